@@ -121,8 +121,17 @@ class Applier {
     if (record.has_fenced()) {
       changed.fenced = record.fenced();
       changed.returning = false;
-      if (!changed.fenced) changed.served = changed.epoch;
+      if (!changed.fenced) {
+        changed.served = changed.epoch;
+        for (const Uuid& online : changed.directories) changed.absent_directories.erase(online);
+      }
     }
+    for (const Uuid& failed : uuids_of(record.failed_directories())) {
+      changed.absent_directories.try_emplace(failed, changed.served);
+      std::erase(changed.directories, failed);
+      CHECK(!changed.directories.empty()) << "entry " << index_ << ": the last directory fails";
+    }
+    if (record.has_cordoned()) changed.cordoned = record.cordoned();
     if (record.has_in_controlled_shutdown()) {
       changed.in_controlled_shutdown = record.in_controlled_shutdown();
     }

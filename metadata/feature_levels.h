@@ -29,6 +29,8 @@ enum class Level : int32_t {
   kVerifiedData = 8,
   // Topics keep records in an object store.
   kTieredStorage = 9,
+  // Brokers have several log directories.
+  kLogDirectories = 9,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

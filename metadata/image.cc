@@ -16,9 +16,23 @@ auto find_or_null(const Map& map, const Key& key) -> const typename Map::mapped_
 
 }  // namespace
 
+bool BrokerImage::has_directory(const Uuid& directory) const {
+  return std::ranges::find(directories, directory) != directories.end();
+}
+
+BrokerEpoch BrokerImage::served_by(const Uuid& directory) const {
+  const auto absent = absent_directories.find(directory);
+  return absent == absent_directories.end() ? served : absent->second;
+}
+
 bool PartitionImage::has_replica(BrokerId broker) const {
   return absl::c_linear_search(replicas, broker);
 }
+Uuid PartitionImage::directory_of(BrokerId broker) const {
+  const auto at = static_cast<size_t>(std::ranges::find(replicas, broker) - replicas.begin());
+  return at < directories.size() ? directories[at] : Uuid();
+}
+
 bool PartitionImage::is_in_sync(BrokerId broker) const {
   return absl::c_linear_search(in_sync, broker);
 }

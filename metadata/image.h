@@ -59,7 +59,7 @@ struct BrokerImage {
   std::string rack;       // empty: none
   std::string peer_host;  // source address of its registration; used if a listener has no host
   std::string host_name;  // host name of its machine; empty: not reported
-  std::vector<Uuid> directories;
+  std::vector<Uuid> directories;  // the online ones; never empty
   std::string software;
   std::map<std::string, std::pair<int32_t, int32_t>> features;  // name -> supported levels
   // The last epoch in which this broker was unfenced. A directory that has stored this epoch or a
@@ -71,7 +71,24 @@ struct BrokerImage {
   bool draining = false;   // set by an operator: it leads only if no other replica can
   bool decommissioning = false;
   int64_t decommission_throttle = 0;  // bytes per second; 0: no limit
+  // log.dirs lists several directories, so a partition's entry in `directories` decides where this
+  // broker's replica is. A new replica has the zero id until the controller has placed it.
+  bool several_directories = false;
+  bool cordoned = false;  // no directory takes new replicas
+  // Directories that failed or were missing, and have not served since, each with its own `served`.
+  std::map<Uuid, BrokerEpoch> absent_directories = {};
 
+  bool has_directory(const Uuid& directory) const;
+  // Whether this broker's replica is in a directory that has failed or is missing (S47).
+  bool is_offline(const PartitionImage& partition) const {
+    if (!several_directories) return false;
+    const Uuid entry = partition.directory_of(id);
+    return !entry.is_none() && !has_directory(entry);
+  }
+  Uuid directory_of_new_replica() const {
+    return several_directories ? Uuid() : directories.front();
+  }
+  BrokerEpoch served_by(const Uuid& directory) const;
   bool may_lead() const { return !fenced && !in_controlled_shutdown; }
   bool may_be_in_sync() const { return (!fenced || returning) && !in_controlled_shutdown; }
   friend bool operator==(const BrokerImage&, const BrokerImage&) = default;

@@ -152,8 +152,8 @@ constexpr ConfigKey kBrokerOnlyKeys[] = {
     {"num.partitions", KeyType::kInt, "1", "Default partition count of new topics.", "", 1,
      kInt32Max},
     {"replica.alter.log.dirs.io.max.bytes.per.second", KeyType::kLong, kLongMaxText,
-     "Rate of moves between log directories. No effect: a broker has one.", "", 0, kLongMax, "",
-     kNoEffect, KeyChange::kBroker},
+     "Bytes per second that a broker copies between its log directories.", "", 0, kLongMax, "",
+     true, KeyChange::kBroker},
 };
 
 }  // namespace

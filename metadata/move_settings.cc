@@ -86,10 +86,12 @@ bool is_balance_key(std::string_view key) { return key.starts_with("balance."); 
 
 absl::Status check_move_key_allowed(const Image& image, std::string_view key) {
   const bool is_new = is_balance_key(key) || key == kLeaderThrottledRate ||
-                      key == kFollowerThrottledRate || key == kLogDirThrottledRate;
-  if (!is_new || is_finalized(image, Level::kReassignments)) return absl::OkStatus();
+                      key == kFollowerThrottledRate || key == kLogDirThrottledRate ||
+                      key == kCordonedLogDirs;
+  const Level level = key == kCordonedLogDirs ? Level::kLogDirectories : Level::kReassignments;
+  if (!is_new || is_finalized(image, level)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(std::string(key), " needs metadata.version ",
-                                                    static_cast<int32_t>(Level::kReassignments),
+                                                    static_cast<int32_t>(level),
                                                     "; run 'barnabas upgrade finalize' first."));
 }
 

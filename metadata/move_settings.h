@@ -16,6 +16,7 @@ namespace barnabas::metadata {
 inline constexpr char kLeaderThrottledRate[] = "leader.replication.throttled.rate";
 inline constexpr char kFollowerThrottledRate[] = "follower.replication.throttled.rate";
 inline constexpr char kLogDirThrottledRate[] = "replica.alter.log.dirs.io.max.bytes.per.second";
+inline constexpr char kCordonedLogDirs[] = "cordoned.log.dirs";
 inline constexpr char kLeaderThrottledReplicas[] = "leader.replication.throttled.replicas";
 inline constexpr char kFollowerThrottledReplicas[] = "follower.replication.throttled.replicas";
 

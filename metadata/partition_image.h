@@ -60,6 +60,8 @@ struct PartitionImage {
   bool awaits_comparison() const { return leader == kNoBroker && !unconfirmed.empty(); }
 
   bool has_replica(BrokerId broker) const;
+  // The zero id if the broker has no replica.
+  Uuid directory_of(BrokerId broker) const;
   bool is_in_sync(BrokerId broker) const;
   friend bool operator==(const PartitionImage&, const PartitionImage&) = default;
 };

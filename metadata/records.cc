@@ -177,6 +177,13 @@ proto::RegisterBroker broker_record(const BrokerImage& broker) {
     written.set_max(range.second);
   }
   record.set_served_epoch(broker.served.value());
+  record.set_several_directories(broker.several_directories);
+  record.set_cordoned(broker.cordoned);
+  for (const auto& [id, served] : broker.absent_directories) {
+    proto::AbsentDirectory& absent = *record.add_absent_directories();
+    absent.set_id(id.bytes());
+    absent.set_served_epoch(served.value());
+  }
   return record;
 }
 
@@ -193,6 +200,11 @@ BrokerImage broker_of(const proto::RegisterBroker& record, LogIndex index) {
   broker.peer_host = record.peer_host();
   broker.host_name = record.host_name();
   broker.directories = uuids_of(record.directories());
+  broker.several_directories = record.several_directories();
+  broker.cordoned = record.cordoned();
+  for (const proto::AbsentDirectory& absent : record.absent_directories()) {
+    broker.absent_directories[uuid_of(absent.id())] = BrokerEpoch{absent.served_epoch()};
+  }
   broker.software = record.software();
   broker.returning = record.returning();
   broker.decommissioning = record.decommission().active();

@@ -74,6 +74,10 @@ constexpr ConfigKey kStaticKeys[] = {
     key("coordinator.skip.bad.records", KeyType::kBool, "false",
         "Whether coordinators skip records of internal topics that they cannot read, instead of "
         "leaving that partition's groups or transactions unserved."),
+    of_one_broker(key(
+        "cordoned.log.dirs", KeyType::kList, kNone,
+        "Entries of log.dirs that get no new replicas; * is all of them. A value set at runtime "
+        "overrides the file.")),
     key("delete.topic.enable", KeyType::kBool, "true", "Whether topics can be deleted."),
     key("fetch.max.bytes", KeyType::kInt, "57671680", "Maximum size of a fetch response.", 1024,
         kStaticIntMax),
@@ -112,7 +116,7 @@ constexpr ConfigKey kStaticKeys[] = {
         "within one.",
         1),
     key("log.dir", KeyType::kString, kNone, "An older name of log.dirs."),
-    key("log.dirs", KeyType::kList, kNone, "Data directory; only one is supported."),
+    key("log.dirs", KeyType::kList, kNone, "Data directories, one for each disk."),
     key("log.dirs.free.min.bytes", KeyType::kLong, "-1",
         "Free space below which produce requests are rejected; -1: 256 MiB, or 5% of a small disk.",
         -1, INT64_MAX / 2),

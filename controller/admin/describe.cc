@@ -74,7 +74,7 @@ void add_waiting_election(const Image& image, const std::string& topic, int32_t 
   for (const BrokerId id : partition.replicas) {
     if (!partition.is_in_sync(id) && std::ranges::count(partition.eligible, id) == 0) continue;
     const BrokerImage* broker = image.broker(id);
-    const bool runs = broker != nullptr && broker->may_lead();
+    const bool runs = broker != nullptr && broker->may_lead() && !broker->is_offline(partition);
     (runs ? election.mutable_running() : election.mutable_absent())->Add(id.value());
   }
 }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "controller/brokers/directory_placement.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/offline_replicas.h"
 #include "controller/decide/registration.h"
@@ -248,6 +249,10 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
 void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   const BrokerImage* broker = ledger_.working().broker(who.broker);
   if (broker == nullptr || broker->epoch != who.epoch) return;
+  if (heartbeat.has_directories() || heartbeat.cordoned() != broker->cordoned) {
+    if (!handle_directories(who, heartbeat)) return;
+    broker = ledger_.working().broker(who.broker);
+  }
   if (heartbeat.offline_replicas_size() > 0) {
     handle_offline_replicas(who, heartbeat);
     if (!ledger_.is_active()) return;
@@ -281,6 +286,20 @@ void Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& h
                << " replica(s) that were counted on; one says: "
                << heartbeat.offline_replicas(0).reason();
   ledger_.commit(decision, [](Fate) {});
+}
+
+// False: a change was not appended. The broker must not be unfenced before it is, because a failed
+// directory would count as having served in this epoch.
+bool Brokers::handle_directories(Incarnation who, const proto::Heartbeat& heartbeat) {
+  const auto append = [this](const proto::Decision& decision) {
+    if (decision.records().empty()) return true;
+    const LogIndex index = ledger_.next_index();
+    ledger_.commit(decision, [](Fate) {});
+    return ledger_.is_active() && ledger_.working().index() >= index;
+  };
+  return append(decide_directory_states(ledger_.working(), who, heartbeat, limits_)) &&
+         append(decide_directory_placement(ledger_.working(), who, heartbeat.directories(), usage_,
+                                           limits_));
 }
 
 // Runs after every heartbeat. The bounded waits need no timer, because the broker to be elected

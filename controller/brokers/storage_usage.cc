@@ -55,9 +55,12 @@ void StorageUsage::forget(BrokerId broker) {
 StorageUsage::Disk StorageUsage::disk(BrokerId broker) const {
   const auto found = disks_.find(broker);
   Disk disk = found == disks_.end() ? Disk() : found->second;
-  disk.reserve_bytes =
-      disk_reserve_ >= 0 ? disk_reserve_ : std::min(disk.total_bytes / 10, kMaxDefaultReserve);
+  disk.reserve_bytes = reserve_of(disk.total_bytes);
   return disk;
+}
+
+int64_t StorageUsage::reserve_of(int64_t total_bytes) const {
+  return disk_reserve_ >= 0 ? disk_reserve_ : std::min(total_bytes / 10, kMaxDefaultReserve);
 }
 
 int64_t StorageUsage::replica_bytes(const metadata::TopicPartition& id, BrokerId broker) const {

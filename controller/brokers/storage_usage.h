@@ -32,6 +32,7 @@ class StorageUsage {
   void set_disk_reserve(int64_t bytes) { disk_reserve_ = bytes; }
 
   Disk disk(BrokerId broker) const;
+  int64_t reserve_of(int64_t total_bytes) const;
   int64_t replica_bytes(const metadata::TopicPartition& id, BrokerId broker) const;
   // The size of the largest in-sync replica.
   int64_t partition_bytes(const metadata::TopicPartition& id,

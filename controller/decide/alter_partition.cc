@@ -83,6 +83,8 @@ Failure check_eligible(const Image& image, const PartitionImage& now,
     } else if (broker->fenced && !(broker->returning && now.is_in_sync(broker->id))) {
       reached("controller: a proposed member was fenced");
       why = "is fenced";
+    } else if (broker->is_offline(now)) {
+      why = "has the replica in an offline log directory";
     } else if (broker->in_controlled_shutdown && broker->id != now.leader) {
       why = "is shutting down";
     } else if (broker->epoch.value() != member.epoch() &&

@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/rules/partition_sweep.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 
@@ -53,6 +54,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
     if (ids.contains(id)) {
       out.may_lead = after.may_lead;
       out.may_be_in_sync = after.may_be_in_sync;
+      if (after.broker != nullptr) out.broker = after.broker;
     }
     return out;
   };
@@ -109,6 +111,32 @@ proto::Decision decide_controlled_shutdown(const Image& image, Incarnation who,
   if (broker == nullptr || broker->in_controlled_shutdown) return decision;
   change_of(*broker, decision)->set_in_controlled_shutdown(true);
   sweep_partitions_of(image, {broker}, BrokerEligibility(), limits, decision);
+  return decision;
+}
+
+proto::Decision decide_directory_states(const Image& image, Incarnation who,
+                                        const proto::Heartbeat& heartbeat, const Limits& limits) {
+  proto::Decision decision;
+  const BrokerImage* broker = find(image, who);
+  if (broker == nullptr || !metadata::is_finalized(image, metadata::Level::kLogDirectories)) {
+    return decision;
+  }
+  // A broker that is not ready may not have read its settings yet.
+  if (heartbeat.ready() && heartbeat.cordoned() != broker->cordoned) {
+    change_of(*broker, decision)->set_cordoned(heartbeat.cordoned());
+  }
+  if (!broker->several_directories) return decision;
+  BrokerImage after = *broker;
+  for (const auto& directory : heartbeat.directories().directories()) {
+    // A broker exits when its last directory fails.
+    if (!directory.failed() || after.directories.size() == 1) continue;
+    if (std::erase(after.directories, Uuid::from_bytes(directory.id()).value_or(Uuid())) == 0)
+      continue;
+    change_of(*broker, decision)->add_failed_directories(directory.id());
+  }
+  if (after.directories != broker->directories) {
+    sweep_partitions_of(image, {broker}, eligibility_of(after), limits, decision);
+  }
   return decision;
 }
 

@@ -13,6 +13,7 @@
 #include "controller/decide/rules/decided.h"
 #include "controller/decide/rules/incarnation.h"
 #include "metadata/image.h"
+#include "proto/session.pb.h"
 
 namespace barnabas::controller {
 
@@ -29,5 +30,10 @@ proto::Decision decide_unfence(const metadata::Image& image, Incarnation who, co
 // The broker keeps serving until its leaderships have moved, and gets no new ones.
 proto::Decision decide_controlled_shutdown(const metadata::Image& image, Incarnation who,
                                            const Limits& limits);
+
+// Records which log directories have failed, and whether all others are cordoned. The replicas of a
+// failed directory are treated as those of a fenced broker, so they can stay in the ELR (S47).
+proto::Decision decide_directory_states(const metadata::Image& image, Incarnation who,
+                                        const proto::Heartbeat& heartbeat, const Limits& limits);
 
 }  // namespace barnabas::controller

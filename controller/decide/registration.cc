@@ -27,6 +27,15 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   if (command.directories().empty()) {
     return {ErrorCode::kInvalidRegistration, "A broker registers at least one directory."};
   }
+  if (!command.last_stops().empty() && command.last_stops_size() != command.directories_size()) {
+    return {ErrorCode::kInvalidRegistration, "Each directory needs a report of its last stop."};
+  }
+  if (!command.last_stops().empty() &&
+      !metadata::is_finalized(image, metadata::Level::kLogDirectories)) {
+    return {ErrorCode::kUnsupportedVersion,
+            "Several log directories need a newer metadata.version. Start this broker with its one "
+            "directory, and run barnabas upgrade finalize first."};
+  }
   std::set<std::string> seen;
   for (const std::string& bytes : command.directories()) {
     const absl::StatusOr<Uuid> id = Uuid::from_bytes(bytes);
@@ -55,11 +64,6 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   return {};
 }
 
-const Uuid& directory_entry(const PartitionImage& partition, BrokerId broker) {
-  const auto at = std::find(partition.replicas.begin(), partition.replicas.end(), broker);
-  return partition.directories[static_cast<size_t>(at - partition.replicas.begin())];
-}
-
 // Decides whether the new incarnation still has the records that the previous one acknowledged.
 class Trust {
  public:
@@ -76,30 +80,26 @@ class Trust {
   }
 
   PartitionIntent intent(const PartitionImage& partition, BrokerId broker) const {
+    if (planted("controller: trusts a wiped directory")) return {};
+    const Uuid entry = partition.directory_of(broker);
+    const bool had_several = before_ != nullptr && before_->several_directories;
+    const bool has_several = !command_.last_stops().empty();
     PartitionIntent intent;
-    const Uuid& entry = directory_entry(partition, broker);
+    if (had_several && entry.is_none()) {  // the replica was never created
+      if (!has_several) intent.placed = {broker, directories_.front()};
+      return intent;
+    }
+    if (has_several) return intent_among_several(partition, broker);
     // An entry can be an outdated marker. The replica is then where the broker last registered.
-    const bool there = absl::c_linear_search(directories_, entry) ||
-                       (remembers_ && before_->directories == directories_);
-    if (planted("controller: trusts a wiped directory")) return intent;
-    if (!there || before_ == nullptr || !is_intact(partition, before_->served)) {
-      reached("controller: what a broker came back with is not trusted");
-      intent.distrusted = broker;
-    }
-    const bool counted =
-        partition.is_in_sync(broker) || absl::c_linear_search(partition.eligible, broker);
-    if (counted && !intent.distrusted && !command_.clean_stop()) {
-      intent.unconfirmed = unconfirmed(partition, broker);
-    }
-    if (there) return intent;
-    if (remembers_ && counted) {
-      const Uuid& held =
-          absl::c_linear_search(before_->directories, entry) ? entry : before_->directories.front();
-      intent.absent = AbsentReplica{held, before_->served};
-    } else if (remembers_ && partition.leader == kNoBroker &&
-               !absl::c_linear_search(partition.last_known_eligible, broker) &&
-               !absl::c_linear_search(before_->directories, entry)) {
-      return intent;  // keeps the marker of an earlier directory
+    const bool there = is_registered(entry) ||
+                       (remembers_ && !had_several && before_->directories == directories_);
+    if (there) return judge(partition, broker, directories_.front());
+    intent = distrust(broker);
+    if (remembers_ && is_counted(partition, broker)) {
+      const Uuid held = held_in(partition);
+      intent.absent = AbsentReplica{held, before_->served_by(held)};
+    } else if (remembers_ && !had_several && may_be_marker(partition, broker)) {
+      return intent;
     }
     intent.new_directory = directories_.front();
     return intent;
@@ -116,21 +116,102 @@ class Trust {
                                                     BrokerId broker) const {
     if (!remembers_ || partition.leader != kNoBroker) return std::nullopt;
     for (const Uuid& directory : directories_) {
-      const std::optional<BrokerEpoch> served = read_absence_marker(
-          directory_entry(partition, broker), directory, partition.leader_epoch);
+      const std::optional<BrokerEpoch> served =
+          read_absence_marker(partition.directory_of(broker), directory, partition.leader_epoch);
       if (served)
-        return PartitionIntent::Returned{broker, directory, is_intact(partition, *served)};
+        return PartitionIntent::Returned{broker, directory,
+                                         is_intact(partition, directory, *served)};
     }
     return std::nullopt;
   }
 
+  // The directories whose replicas the next registration must judge by an older served epoch.
+  void add_absent_directories(const Image& image, proto::RegisterBroker& record) const {
+    if (before_ == nullptr || (!before_->several_directories && !record.several_directories() &&
+                               before_->absent_directories.empty())) {
+      return;
+    }
+    std::set<Uuid> used;
+    image.for_each_partition_of(
+        before_->id,
+        [&](const TopicPartition&, const PartitionImage& state) { used.insert(held_in(state)); });
+    for (const Uuid& directory : used) {
+      const bool goes = before_->has_directory(directory) && !is_registered(directory);
+      if (!goes && !before_->absent_directories.contains(directory)) continue;
+      if (!record.several_directories() && !is_registered(directory)) continue;  // has markers
+      proto::AbsentDirectory& absent = *record.add_absent_directories();
+      absent.set_id(directory.bytes());
+      absent.set_served_epoch(before_->served_by(directory).value());
+    }
+  }
+
  private:
+  static bool is_counted(const PartitionImage& partition, BrokerId broker) {
+    return partition.is_in_sync(broker) || absl::c_linear_search(partition.eligible, broker);
+  }
+  static PartitionIntent distrust(BrokerId broker) {
+    reached("controller: what a broker came back with is not trusted");
+    PartitionIntent intent;
+    intent.distrusted = broker;
+    return intent;
+  }
+  bool is_registered(const Uuid& directory) const {
+    return absl::c_linear_search(directories_, directory);
+  }
+  // The directory in which the previous incarnation had the replica.
+  Uuid held_in(const PartitionImage& partition) const {
+    return before_->several_directories ? partition.directory_of(before_->id)
+                                        : before_->directories.front();
+  }
+  // Whether the entry may stand for an earlier directory that the partition still waits for.
+  bool may_be_marker(const PartitionImage& partition, BrokerId broker) const {
+    return partition.leader == kNoBroker && !is_counted(partition, broker) &&
+           !absl::c_linear_search(partition.last_known_eligible, broker) &&
+           !before_->has_directory(partition.directory_of(broker));
+  }
+
+  // The replica of a missing directory stays assigned to it, and is judged when that returns.
+  PartitionIntent intent_among_several(const PartitionImage& partition, BrokerId broker) const {
+    if (before_ == nullptr) return distrust(broker);
+    if (!before_->several_directories && may_be_marker(partition, broker)) return {};
+    const Uuid held = held_in(partition);
+    PartitionIntent intent =
+        is_registered(held) ? judge(partition, broker, held) : PartitionIntent();
+    if (held != partition.directory_of(broker)) intent.placed = {broker, held};
+    if (!is_registered(held) && planted("controller: takes a missing directory for empty")) {
+      intent.placed = {broker, directories_.front()};
+    }
+    return intent;
+  }
+
+  PartitionIntent judge(const PartitionImage& partition, BrokerId broker,
+                        const Uuid& directory) const {
+    if (before_ == nullptr || !is_intact(partition, directory, before_->served_by(directory))) {
+      return distrust(broker);
+    }
+    PartitionIntent intent;
+    if (is_counted(partition, broker) && !last_stop(directory).clean) {
+      intent.unconfirmed = unconfirmed(partition, broker);
+    }
+    return intent;
+  }
+
+  struct LastStop {
+    int64_t epoch;
+    bool clean;
+  };
+  LastStop last_stop(const Uuid& directory) const {
+    if (command_.last_stops().empty()) return {command_.last_epoch(), command_.clean_stop()};
+    const auto at = static_cast<int>(absl::c_find(directories_, directory) - directories_.begin());
+    return {command_.last_stops(at).epoch(), command_.last_stops(at).clean()};
+  }
+
   // A broker acknowledges nothing in an epoch in which it never served. So a start that was killed
   // before it persisted its epoch does no harm.
-  bool is_intact(const PartitionImage& partition, BrokerEpoch served) const {
-    return command_.last_epoch() >= served.value() &&
-           command_.last_epoch() <= before_->epoch.value() &&
-           (command_.clean_stop() || partition.durability == Durability::kDurable);
+  bool is_intact(const PartitionImage& partition, const Uuid& directory, BrokerEpoch served) const {
+    const LastStop stop = last_stop(directory);
+    return stop.epoch >= served.value() && stop.epoch <= before_->epoch.value() &&
+           (stop.clean || partition.durability == Durability::kDurable);
   }
 
   const proto::Register& command_;
@@ -185,6 +266,7 @@ proto::RegisterBroker& add_registration_record(const proto::Register& command,
   record->set_peer_host(command.peer_host());
   record->set_host_name(command.host_name());
   *record->mutable_directories() = command.directories();
+  record->set_several_directories(!command.last_stops().empty());
   record->set_software(command.software());
   *record->mutable_features() = command.features();
   record->set_fenced(true);
@@ -235,10 +317,16 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     if (!out.again) out.known = before->epoch;
     return out;
   }
+  proto::Decision registration;
+  proto::RegisterBroker& record = add_registration_record(command, registration);
+  record.set_cordoned(before != nullptr && before->cordoned);
+  trust.add_absent_directories(image, record);
+  const BrokerImage after = metadata::broker_of(record, image.index());
   const auto eligibility = [&](BrokerId broker) {
     const bool keeps = planted("controller: a new incarnation keeps its leaderships");
-    return broker == id ? BrokerEligibility{.may_lead = keeps, .may_be_in_sync = true}
-                        : eligibility_in(image)(broker);
+    return broker == id
+               ? BrokerEligibility{.may_lead = keeps, .may_be_in_sync = true, .broker = &after}
+               : eligibility_in(image)(broker);
   };
   PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {
@@ -253,7 +341,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     out.again = true;
     return out;
   }
-  add_registration_record(command, out.decision);
+  out.decision.MergeFrom(registration);
   out.registers = true;
   return out;
 }

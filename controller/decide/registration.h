@@ -9,6 +9,8 @@
 //   the partition's directory is gone (wiped)          -> leaves both, and gets a new directory
 //   that directory is back, and no replica has led
 //     in between (absent_replica.h)                    -> judged as above, and rejoins the ELR
+//   one of several directories is missing              -> offline: leaves the ISR, may stay in the
+//                                                         ELR, and is judged when it returns (S47)
 
 #pragma once
 

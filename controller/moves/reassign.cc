@@ -35,6 +35,9 @@ Failure check_target(const Image& image, const PartitionImage& partition,
     if (broker->decommissioning && !stays) {
       return invalid("names broker ", id.value(), ", which is being decommissioned.");
     }
+    if (broker->cordoned && !partition.has_replica(id)) {
+      return invalid("names broker ", id.value(), ", whose log directories are all cordoned.");
+    }
   }
   return {};
 }
@@ -116,7 +119,7 @@ PartitionIntent move_intent(const Image& image, std::vector<BrokerId> target, in
   MoveRequest& move = intent.move.emplace();
   for (const BrokerId id : target) {
     const BrokerImage* broker = image.broker(id);
-    move.directories.push_back(broker == nullptr ? Uuid() : broker->directories.front());
+    move.directories.push_back(broker == nullptr ? Uuid() : broker->directory_of_new_replica());
   }
   move.target = std::move(target);
   move.throttle = throttle;

@@ -14,6 +14,7 @@ struct ReportedLog {
   int64_t start = 0;
   int64_t end = 0;
   int32_t lineage = 0;
+  int32_t directory = 0;  // index among the directories that its broker registers
 
   // True if both have the same records. Their lineages may differ.
   bool matches(const ReportedLog& other) const {

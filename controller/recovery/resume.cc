@@ -1,5 +1,6 @@
 #include "controller/recovery/resume.h"
 
+#include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -52,11 +53,15 @@ std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
         const int32_t lineage =
             std::max(log.lineage(), catalogs.lineage_at(id, log.partition(), log.last_epoch()));
         if (std::max(log.last_epoch(), lineage) > kMaxAdoptedEpoch) continue;
+        if (log.directory() < 0 || log.directory() >= command.directories_size()) continue;
         ReportedTopic& reported = out[id];
         reported.name = topic.name();
-        reported.partitions[log.partition()][broker] = {log.last_epoch(), log.start(), log.end(),
-                                                        lineage};
-        ++reported.logs;
+        const ReportedLog copy{log.last_epoch(), log.start(), log.end(), lineage, log.directory()};
+        const auto [known, is_new] = reported.partitions[log.partition()].try_emplace(broker, copy);
+        // A directory that was offline holds older copies of the replicas that were rebuilt.
+        if (!is_new)
+          known->second = newest_log({{BrokerId{0}, known->second}, {BrokerId{1}, copy}});
+        reported.logs += is_new ? 1 : 0;
       }
     }
   }
@@ -214,7 +219,7 @@ class ResumePlanner {
         if (follow_move(next, found->second)) note(topic.name, "moved");
         resume_from_logs(topic.name, next, found->second);
       }
-      set_directories(next, topic.partitions[i]);
+      set_directories(next, topic.partitions[i], reported, index);
       if (next != topic.partitions[i] && has_room()) {
         add_change({topic.id, PartitionIndex{index}}, topic.partitions[i], next);
       }
@@ -293,7 +298,7 @@ class ResumePlanner {
         resume_without_logs(next);
         note(reported.name, "empty");
       }
-      set_directories(next, {});
+      set_directories(next, {}, reported, index);
       // Partition 0 is in the decision that creates the topic.
       if (index == 0 ? complete_ : has_room()) {
         *decision_.add_records()->mutable_partition() =
@@ -359,15 +364,22 @@ class ResumePlanner {
     return false;
   }
 
-  void set_directories(PartitionImage& next, const PartitionImage& before) const {
+  void set_directories(PartitionImage& next, const PartitionImage& before,
+                       const ReportedTopic& reported, int32_t index) const {
+    const auto logs = reported.partitions.find(index);
+    const auto directory_of = [&](BrokerId broker) {
+      const Uuid old = before.directory_of(broker);
+      if (!has_reported(broker)) return old;
+      const proto::Register& command = inventories_.at(broker);
+      if (logs != reported.partitions.end() && logs->second.contains(broker)) {
+        return metadata::uuid_of(command.directories(logs->second.at(broker).directory));
+      }
+      if (command.last_stops().empty()) return metadata::uuid_of(command.directories(0));
+      // A log that is too damaged to be reported may be in its old directory.
+      return absl::c_linear_search(command.directories(), old.bytes()) ? old : Uuid();
+    };
     next.directories.clear();
-    for (const BrokerId broker : next.replicas) {
-      const auto old = std::find(before.replicas.begin(), before.replicas.end(), broker);
-      next.directories.push_back(
-          has_reported(broker)
-              ? metadata::uuid_of(inventories_.at(broker).directories(0))
-              : before.directories.at(static_cast<size_t>(old - before.replicas.begin())));
-    }
+    for (const BrokerId broker : next.replicas) next.directories.push_back(directory_of(broker));
   }
 
   void add_change(const metadata::TopicPartition& id, const PartitionImage& now,
@@ -407,6 +419,11 @@ proto::Refused take_report(const metadata::Image& image, const std::string& clus
   if (!failure.failed() && !inventories.contains(id) && inventories.size() >= kMaxReports) {
     failure = {ErrorCode::kPolicyViolation,
                absl::StrCat("A recovery takes the reports of at most ", kMaxReports, " brokers.")};
+  }
+  if (!failure.failed() && command.offline_directories() > 0) {
+    failure = {ErrorCode::kPolicyViolation,
+               "A disaster recovery needs all of this broker's logs, and a log directory is "
+               "offline. Bring it back, or remove it from log.dirs to give up its records."};
   }
   proto::Refused out;
   if (failure.failed()) {

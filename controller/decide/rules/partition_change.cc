@@ -35,7 +35,10 @@ class Builder {
     update_unconfirmed();
     elect();
     keep_eligible();
-    if (next_.leader != now_.leader || unclean_) next_.leader_epoch = now_.leader_epoch.next();
+    const bool reopened = intent_.placed && intent_.placed->reopened && next_.leader != kNoBroker &&
+                          !planted("controller: replaces a log within a leader epoch");
+    if (next_.leader != now_.leader || unclean_ || reopened)
+      next_.leader_epoch = now_.leader_epoch.next();
     if (uncompared_) next_.uncompared_epoch = next_.leader_epoch;
     remember_absent();
     take_back();
@@ -49,10 +52,10 @@ class Builder {
 
  private:
   bool stays(BrokerId broker) const {
-    return broker != intent_.distrusted && rules_.eligibility(broker).may_be_in_sync;
+    return broker != intent_.distrusted && eligibility_of(rules_, next_, broker).may_be_in_sync;
   }
   bool runs(BrokerId broker) const {
-    return broker != intent_.distrusted && rules_.eligibility(broker).may_lead;
+    return broker != intent_.distrusted && eligibility_of(rules_, next_, broker).may_lead;
   }
   bool may_lead(BrokerId broker) const { return runs(broker) && !next_.is_unconfirmed(broker); }
   bool may_lead_and_not_draining(BrokerId broker) const {
@@ -77,6 +80,7 @@ class Builder {
   }
 
   void place() {
+    if (intent_.placed) set_directory(intent_.placed->broker, intent_.placed->directory);
     if (!intent_.new_directory) return;
     set_directory(*intent_.distrusted, *intent_.new_directory);
   }
@@ -238,8 +242,21 @@ class Builder {
     const bool allowed = rules_.unclean_election || intent_.unclean;
     if (alone || allowed) heir = first_that_may_lead(now_.last_known_eligible);
     if (heir == kNoBroker && allowed) heir = first_that_may_lead(next_.replicas);
+    if (heir == kNoBroker && intent_.unclean && !intent_.distrusted)
+      heir = empty_an_offline_replica();
     next_.leader = heir;
     if (heir != kNoBroker) lead_uncleanly(heir);
+  }
+
+  // Only an operator's election gives up the records of an offline directory.
+  BrokerId empty_an_offline_replica() {
+    for (const BrokerId broker : next_.replicas) {
+      if (runs(broker) || !rules_.eligibility(broker).may_lead) continue;
+      set_directory(broker, Uuid());
+      std::erase(next_.unconfirmed, broker);
+      return broker;
+    }
+    return kNoBroker;
   }
 
   void keep_eligible() {
@@ -313,7 +330,7 @@ bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
   for (auto replica = now.replicas.begin();
        replica != now.replicas.end() && member != now.in_sync.end(); ++replica) {
     if (*replica != *member) continue;
-    const BrokerEligibility eligibility = rules.eligibility(*member);
+    const BrokerEligibility eligibility = eligibility_of(rules, now, *member);
     if (!eligibility.may_be_in_sync) return false;
     if (*member == now.leader) led = eligibility.may_lead && !eligibility.draining;
     ++member;

@@ -36,6 +36,7 @@ struct BrokerEligibility {
   bool may_lead = false;
   bool may_be_in_sync = false;  // true with may_lead, and for a broker about to be unfenced
   bool draining = false;        // leads only if no other replica can
+  const metadata::BrokerImage* broker = nullptr;  // for its offline directories
 };
 using EligibilityLookup = absl::FunctionRef<BrokerEligibility(BrokerId)>;
 
@@ -46,6 +47,12 @@ struct PartitionRules {
   EligibilityLookup eligibility;
   int32_t min_in_sync_setting = 1;  // not capped: a move can change the number of replicas
 };
+// The eligibility of one replica. In an offline directory it is as on a fenced broker (S47).
+inline BrokerEligibility eligibility_of(const PartitionRules& rules,
+                                        const metadata::PartitionImage& partition, BrokerId id) {
+  const BrokerEligibility out = rules.eligibility(id);
+  return out.broker != nullptr && out.broker->is_offline(partition) ? BrokerEligibility() : out;
+}
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         EligibilityLookup eligibility);
 
@@ -73,6 +80,15 @@ struct PartitionIntent {
     friend bool operator==(const Returned&, const Returned&) = default;
   };
   std::optional<Returned> returned;
+  // The replica's new directory. `reopened`: the broker replaces a log that it had open. That needs
+  // a new leader epoch, because leaders remember each replica's progress within one (S49).
+  struct Placed {
+    BrokerId broker;
+    Uuid directory;
+    bool reopened = false;
+    friend bool operator==(const Placed&, const Placed&) = default;
+  };
+  std::optional<Placed> placed;
   std::optional<BrokerId> unconfirmed;  // restarted uncleanly (S30)
   std::vector<BrokerId> confirmed;      // hold every committed record
   bool stop_waiting = false;            // elect an unconfirmed member without a comparison

@@ -91,7 +91,7 @@ Violation transition_violation(const PartitionImage& before, const PartitionImag
   if (unclean && (!after.recovering || after.in_sync.size() != 1 || !after.eligible.empty())) {
     return "an uncleanly elected leader is not recovering as the only ISR and ELR member (S13)";
   }
-  if (after.leader != kNoBroker && !rules.eligibility(after.leader).may_lead) {
+  if (after.leader != kNoBroker && !eligibility_of(rules, after, after.leader).may_lead) {
     return "the leader's broker may not lead (I33)";
   }
   if (intent.distrusted && is_in_isr_or_elr(after, *intent.distrusted)) {

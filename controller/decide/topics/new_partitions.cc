@@ -32,6 +32,9 @@ Failure check_manual_assignment(const Image& image, int32_t partition,
     if (image.broker(BrokerId{id})->decommissioning) {
       return wrong(" names broker ", id, ", which is being decommissioned.");
     }
+    if (image.broker(BrokerId{id})->cordoned) {
+      return wrong(" names broker ", id, ", whose log directories are all cordoned.");
+    }
     if (std::find(replicas.begin(), replicas.end(), BrokerId{id}) != replicas.end()) {
       return wrong(" names broker ", id, " twice.");
     }
@@ -53,17 +56,20 @@ Failure check_manual_assignment(const Image& image, int32_t partition,
 Failure brokers_for(const Image& image, int32_t replication_factor,
                     std::vector<PlacementBroker>& out) {
   bool any_live = false;
+  bool any_cordoned = false;
   for (const auto& [id, broker] : image.brokers()) {
-    if (broker.decommissioning) continue;
+    any_cordoned |= broker.cordoned;
+    if (broker.decommissioning || broker.cordoned) continue;
     out.push_back({id, broker.rack, broker.may_lead()});
     any_live |= broker.may_lead();
   }
   if (static_cast<size_t>(replication_factor) > out.size()) {
-    return {
-        ErrorCode::kInvalidReplicationFactor,
-        absl::StrCat("Unable to replicate the partition ", replication_factor, " time(s): only ",
-                     out.size(), " broker(s) are registered",
-                     out.size() < image.brokers().size() ? " and not being decommissioned." : ".")};
+    return {ErrorCode::kInvalidReplicationFactor,
+            absl::StrCat("Unable to replicate the partition ", replication_factor,
+                         " time(s): only ", out.size(), " broker(s) are registered",
+                         any_cordoned ? " and neither cordoned nor being decommissioned."
+                         : out.size() < image.brokers().size() ? " and not being decommissioned."
+                                                               : ".")};
   }
   if (!any_live) {
     return {ErrorCode::kInvalidReplicationFactor,
@@ -81,7 +87,7 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
     partition.replicas = assignment[i];
     for (BrokerId replica : partition.replicas) {
       const BrokerImage& broker = *image.broker(replica);
-      partition.directories.push_back(broker.directories[index % broker.directories.size()]);
+      partition.directories.push_back(broker.directory_of_new_replica());
       (broker.may_lead() ? partition.in_sync : partition.eligible).push_back(replica);
     }
     if (!metadata::is_finalized(image, metadata::Level::kVerifiedData) ||
