@@ -32,12 +32,13 @@ inline void add_ids(const std::vector<BrokerId>& from, std::vector<int32_t>& to)
   for (BrokerId id : from) to.push_back(id.value());
 }
 
-// Appends the replicas whose brokers are fenced or not registered.
+// Appends the replicas whose brokers are fenced or not registered, or whose directory is offline.
 inline void add_offline(const metadata::Image& image, const metadata::PartitionImage& state,
                         std::vector<int32_t>& to) {
   for (BrokerId replica : state.replicas) {
     const metadata::BrokerImage* broker = image.broker(replica);
-    if (broker == nullptr || broker->fenced) to.push_back(replica.value());
+    if (broker == nullptr || broker->fenced || broker->is_offline(state))
+      to.push_back(replica.value());
   }
 }
 

@@ -14,6 +14,7 @@
 #include "broker/api/unreached_clients.h"
 #include "broker/config/advertised_map.h"
 #include "broker/config/host_facts.h"
+#include "broker/partition/log_dirs.h"
 #include "broker/partition/partitions.h"
 #include "broker/replication/lost_leaders.h"
 #include "broker/session/controller_session.h"
@@ -82,7 +83,6 @@ struct Options {
   std::shared_ptr<UnreachedClients> unreached = std::make_shared<UnreachedClients>();
   size_t fetch_max_bytes = 57671680;  // fetch.max.bytes: the broker's own cap
   bool rack_aware_fetch = false;      // replica.selector.class=...RackAwareReplicaSelector
-  std::string log_dir;                // log.dirs
   // For DescribeConfigs. `file`: the settings in this broker's file. `chosen`: the values computed
   // at startup for keys that have no constant default.
   metadata::ConfigMap file;
@@ -104,7 +104,8 @@ struct Services {
   FetchSessions& fetch_sessions;
   ProducerIds& producer_ids;
   AutoCreation& auto_creation;
-  DiskState& disk;
+  const DiskState& disk;  // of all log directories together
+  partition::LogDirs& log_dirs;
   RequestMetrics& metrics;
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;

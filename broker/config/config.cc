@@ -11,6 +11,7 @@
 #include "broker/config/broker_login.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/listener_settings.h"
+#include "broker/config/log_dirs.h"
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "common/config/shell_paths.h"
@@ -84,10 +85,15 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
     reader.fail_whole(
         "log.dirs is missing: name the directory for the data, as in "
         "log.dirs=/var/lib/barnabas");
-  } else if (directories.size() > 1) {
-    reader.fail(key, "a broker has one data directory; run one broker for each disk");
+  } else if (const absl::Status checked = check_log_dirs(directories); !checked.ok()) {
+    reader.fail(key, std::string(checked.message()));
   } else {
     out.directory = directories[0];
+    out.more_directories.assign(directories.begin() + 1, directories.end());
+  }
+  out.cordoned_directories = reader.text("cordoned.log.dirs", "");
+  for (const std::string& entry : parse_cordons(out.cordoned_directories, directories).unknown) {
+    reader.warn("cordoned.log.dirs", absl::StrCat("NOT ENFORCED: ", entry, " is not in log.dirs"));
   }
   out.rack = reader.text("broker.rack", "");
 }

@@ -44,7 +44,16 @@ struct ListenerConfig {
 
 struct BrokerConfig {
   BrokerId node;
-  std::string directory;  // log.dirs
+  // log.dirs. The first directory also holds the process's logs.
+  static constexpr size_t kMaxLogDirectories = 64;
+  std::string directory;
+  std::vector<std::string> more_directories;
+  std::string cordoned_directories;  // cordoned.log.dirs, as in the file
+  std::vector<std::string> directories() const {
+    std::vector<std::string> all = more_directories;
+    all.insert(all.begin(), directory);
+    return all;
+  }
   std::string rack;
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;

@@ -29,6 +29,7 @@ constexpr std::string_view kEffective[] = {
     "controller.quorum.bootstrap.servers",
     "controller.quorum.voters",
     "coordinator.skip.bad.records",
+    "cordoned.log.dirs",
     "delete.topic.enable",
     "fetch.max.bytes",
     "flush.journal.bytes",

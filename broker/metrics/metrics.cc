@@ -29,6 +29,7 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
     collect_transactions(sources_.transactions->facts(), system_clock().wall(), into);
   }
   show_disk(into);
+  show_log_dirs(into);
   if (sources_.quotas != nullptr) show_quotas(*sources_.quotas, into);
 }
 
@@ -55,26 +56,60 @@ void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) co
   into.gauge("kafka_brokers", "Unfenced brokers; take the maximum over brokers", brokers);
 }
 
-void BrokerMetrics::show_disk(Exposition& into) const {
-  const storage::FlushStatistics& flushes = sources_.flushes;
-  into.histogram("barnabas_fsync_seconds", "Duration of a flush round", flushes.sync.snapshot(),
-                 1e6);
-  into.histogram("barnabas_flush_bytes", "Bytes per flush round", flushes.bytes.snapshot(), 1);
-  into.histogram("barnabas_flush_partitions", "Partitions per flush round",
-                 flushes.clients.snapshot(), 1);
-  into.counter("barnabas_fsync_failures_total",
-               "Failed flush rounds; the broker exits after the first", flushes.failures.value());
+void BrokerMetrics::show_log_dirs(Exposition& into) const {
+  const std::vector<partition::LogDirView> views = sources_.log_dirs.describe();
   into.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories",
-             flushes.failures.value() > 0);
+             std::ranges::count(views, nullptr, &partition::LogDirView::disk));
+  for (const partition::LogDirView& view : views) {
+    const Labels labels = {{"path", view.path}};
+    into.gauge("barnabas_log_dir_online", "0: the log directory has failed or is missing",
+               view.disk != nullptr, labels);
+    if (view.disk == nullptr) continue;
+    into.gauge("barnabas_log_dir_cordoned", "1: the log directory gets no new replicas",
+               view.cordoned, labels);
+    into.gauge("barnabas_log_dir_free_bytes", "Free space on the log directory's file system",
+               view.disk->free_bytes.load(), labels);
+    into.gauge("barnabas_log_dir_total_bytes", "Size of the log directory's file system",
+               view.disk->total_bytes.load(), labels);
+    into.gauge("barnabas_log_dir_replicas", "Open replicas in the log directory",
+               view.replicas.size(), labels);
+    into.gauge("barnabas_log_dir_future_replicas", "Replicas that are to move to the log directory",
+               view.futures.size(), labels);
+  }
+}
+
+void BrokerMetrics::show_disk(Exposition& into) const {
+  using storage::FlushStatistics;
+  const auto sum_of = [this](Histogram FlushStatistics::* histogram) {
+    Histogram::Snapshot sum = (sources_.flushes[0]->*histogram).snapshot();
+    for (size_t i = 1; i < sources_.flushes.size(); ++i) {
+      const Histogram::Snapshot one = (sources_.flushes[i]->*histogram).snapshot();
+      std::ranges::transform(sum.counts, one.counts, sum.counts.begin(), std::plus());
+      sum.sum += one.sum;
+      sum.count += one.count;
+    }
+    return sum;
+  };
+  into.histogram("barnabas_fsync_seconds", "Duration of a flush round",
+                 sum_of(&FlushStatistics::sync), 1e6);
+  into.histogram("barnabas_flush_bytes", "Bytes per flush round", sum_of(&FlushStatistics::bytes),
+                 1);
+  into.histogram("barnabas_flush_partitions", "Partitions per flush round",
+                 sum_of(&FlushStatistics::clients), 1);
+  int64_t failures = 0;
+  for (const FlushStatistics* flushes : sources_.flushes) failures += flushes->failures.value();
+  into.counter("barnabas_fsync_failures_total",
+               "Failed flush rounds; the first takes its log directory offline", failures);
   into.gauge("barnabas_kept_replicas",
              "Directories set aside after a disaster recovery or an election",
              sources_.disk.kept_replicas.load());
   into.gauge("barnabas_disk_slow_sync_seconds",
              "Slowest sync of the last minute while syncs repeatedly take 0.5 s or more; else 0",
              static_cast<double>(sources_.disk.wait_ms.load()) / 1000);
-  into.gauge("barnabas_disk_free_bytes", "Free space on the data file system",
+  into.gauge("barnabas_disk_free_bytes",
+             "Free space on the data file system; of several, the fullest",
              sources_.disk.free_bytes.load());
-  into.gauge("barnabas_disk_total_bytes", "Size of the data file system",
+  into.gauge("barnabas_disk_total_bytes", "Size of that file system",
              sources_.disk.total_bytes.load());
   into.gauge("barnabas_disk_free_min_bytes", "Free space below which produce requests are rejected",
              sources_.disk.free_min_bytes.load());

@@ -27,7 +27,8 @@ struct MetricsSources {
   const api::DiskState& disk;
   const ControllerSession& session;
   const partition::Partitions& partitions;
-  const storage::FlushStatistics& flushes;
+  const partition::LogDirs& log_dirs;
+  std::vector<const storage::FlushStatistics*> flushes;  // of each log directory; not empty
   group::Coordinator& groups;
   RemoteOffsets& remote_offsets;
   const quota::Quotas* quotas = nullptr;
@@ -49,7 +50,7 @@ class BrokerMetrics {
  public:
   // `io_threads`: the names of the threads that serve requests.
   BrokerMetrics(MetricsSources sources, std::vector<std::string> io_threads)
-      : sources_(sources), io_threads_(std::move(io_threads)) {}
+      : sources_(std::move(sources)), io_threads_(std::move(io_threads)) {}
 
   // One caller at a time.
   void collect(const SessionFacts& facts, const http::MetricsQuery& query, Instant now,
@@ -58,6 +59,7 @@ class BrokerMetrics {
  private:
   void show_session(const SessionFacts& facts, Exposition& into) const;
   void show_disk(Exposition& into) const;
+  void show_log_dirs(Exposition& into) const;
   void show_idle(Instant now, Exposition& into);
 
   const MetricsSources sources_;

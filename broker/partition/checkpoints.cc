@@ -142,6 +142,25 @@ absl::Status Checkpoints::write_starts(const std::map<Name, Offset>& starts) {
   return absl::OkStatus();
 }
 
+absl::Status Checkpoints::put(const Name& name, const Known& known) {
+  RETURN_IF_ERROR(forget({name}));
+  const auto with = [&name](auto entries, auto value) {
+    entries[name] = value;
+    return entries;
+  };
+  if (known.lineage > Lineage{0}) {
+    RETURN_IF_ERROR(
+        write_lineages(with(lineages_, LineageMark{*known.lineage, known.high_watermark})));
+  }
+  RETURN_IF_ERROR(directory_.write_high_watermarks(with(high_watermarks_, known.high_watermark)));
+  high_watermarks_[name] = known.high_watermark;
+  if (known.log_start > Offset{0}) RETURN_IF_ERROR(write_starts({{name, *known.log_start}}));
+  MutexLock lock(mutex_);
+  RETURN_IF_ERROR(directory_.write_recovery_points(with(recovery_points_, known.recovery_point)));
+  recovery_points_[name] = known.recovery_point;
+  return absl::OkStatus();
+}
+
 absl::Status Checkpoints::write_lineages(LineageMarks marks) {
   std::string text = absl::StrCat(kLineageVersion, "\n", marks.size(), "\n");
   for (const auto& [name, mark] : marks) {

@@ -35,6 +35,11 @@ struct CompactionScheduler::Round {
 void CompactionScheduler::tick(Shells here, Instant now) {
   if (options_.background == nullptr || !due_.has_value() || now < *due_) return;
   due_.reset();
+  if (skipped_.has_value()) {
+    auto others = std::make_shared<std::vector<Shell>>(*here);
+    std::erase_if(*others, [this](const Shell& shell) { return shell->id() == skipped_; });
+    here = std::move(others);
+  }
   auto done = [this, now, &loop = loop_, alive = std::weak_ptr<char>(alive_)](size_t next,
                                                                               uint64_t io_bytes) {
     loop.post([this, now, alive, next, io_bytes] {

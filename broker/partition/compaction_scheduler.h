@@ -14,6 +14,8 @@ class CompactionScheduler {
       : options_(options), disk_(disk), loop_(loop) {}
 
   void tick(Shells here, Instant now);
+  // Later rounds leave out this one replica.
+  void skip(std::optional<TopicPartition> id) { skipped_ = id; }
   // Ends compaction at the next batch. Thread-safe.
   void stop() { *stopped_ = true; }
 
@@ -24,7 +26,8 @@ class CompactionScheduler {
   storage::Disk& disk_;
   Executor& loop_;
   std::optional<Instant> due_ = Instant();  // nullopt: a round is running
-  size_t next_ = 0;                         // where a throttled round stopped
+  std::optional<TopicPartition> skipped_;
+  size_t next_ = 0;  // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();
   const std::shared_ptr<char> alive_ = std::make_shared<char>();
 };

@@ -29,8 +29,12 @@ void FileWorker::run(Job job) {
 }
 
 void FileWorker::stop() {
-  alive_.reset();
+  abandon();
   MutexLock lock(gate_->mutex);
+}
+
+void FileWorker::abandon() {
+  alive_.reset();
   gate_->closed = true;
 }
 

@@ -5,6 +5,7 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <atomic>
 #include <memory>
 
 #include "common/executor.h"
@@ -26,13 +27,15 @@ class FileWorker {
   void run(Job job);
   // Waits for the running job. No other job or continuation runs afterwards.
   void stop();
+  // The same without the wait, for a disk that may hang.
+  void abandon();
   // The time since the current job began; zero when idle.
   Duration busy_for() const { return jobs_ == 0 ? Duration::zero() : loop_.now() - began_; }
 
  private:
   struct Gate {
     Mutex mutex;  // held during a job
-    bool closed GUARDED_BY(mutex) = false;
+    std::atomic<bool> closed = false;
   };
 
   Executor* const thread_;

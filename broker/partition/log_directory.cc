@@ -41,6 +41,13 @@ absl::StatusOr<std::unique_ptr<LogDirectory>> LogDirectory::open(Options options
       new LogDirectory(std::move(options), disk, disk_loop, std::move(data)));
 }
 
+const metadata::PartitionImage* LogDirectory::assigned(const metadata::Image& image,
+                                                       const metadata::TopicPartition& id) const {
+  const metadata::PartitionImage* state = image.partition(id);
+  if (state == nullptr || !state->has_replica(options_.self)) return nullptr;
+  return !options_.one_of_several || state->directory_of(options_.self) == id_ ? state : nullptr;
+}
+
 // From feature level 8, the controller compares the logs after an unclean stop, so a replica that
 // lacks the records of a damaged round cannot make the others drop them.
 absl::StatusOr<storage::JournaledTails> LogDirectory::read_journals() {
@@ -165,10 +172,12 @@ absl::Status LogDirectory::failed() const {
   RETURN_IF_ERROR(flusher_.failed());
   RETURN_IF_ERROR(failed_);
   if (watch_.stalled() <= options_.flush_lag_max) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(
-      "no sync in ", path(), " has returned for ", in_milliseconds(watch_.stalled()),
-      " ms (flush.lag.max.ms): the disk hangs; what this broker led goes to other replicas; look "
-      "at the disk (dmesg) and start the broker again"));
+  return absl::UnavailableError(
+      absl::StrCat("no sync in ", path(), " has returned for ", in_milliseconds(watch_.stalled()),
+                   " ms (flush.lag.max.ms): the disk hangs",
+                   options_.one_of_several ? ""
+                                           : "; what this broker led goes to other replicas; look "
+                                             "at the disk (dmesg) and start the broker again"));
 }
 
 }  // namespace barnabas::partition

@@ -31,6 +31,10 @@ inline ReplicaDirectory directory_of(const metadata::TopicPartition& id, const s
   return {absl::StrCat(topic, "-", id.index.value()), topic, id.index.value(), id.topic};
 }
 
+inline metadata::TopicPartition partition_of(const ReplicaDirectory& replica) {
+  return {replica.topic_id, PartitionIndex(replica.partition)};
+}
+
 inline bool is_disk_failure(const absl::Status& status) {
   return storage::action_of(status) == storage::DiskAction::kGiveUp;
 }
@@ -42,6 +46,7 @@ class LogDirectory {
     BrokerId self;
     int64_t free_bytes_min = -1;  // log.dirs.free.min.bytes; negative: depends on the disk's size
     Duration flush_lag_max = Duration::max();  // a disk that stalls for longer has failed (S20)
+    bool one_of_several = false;
   };
 
   // Locks and identifies the directory. Flushes run on `disk_loop`.
@@ -52,6 +57,10 @@ class LogDirectory {
   std::string path_of(const ReplicaDirectory& replica) const {
     return absl::StrCat(path(), "/", replica.name);
   }
+  const Uuid& id() const { return id_; }
+  // The partition's state if this directory is to hold a replica of it, else nullptr (S48).
+  const metadata::PartitionImage* assigned(const metadata::Image& image,
+                                           const metadata::TopicPartition& id) const;
   storage::Disk& disk() { return disk_; }
   storage::DataDirectory& data() { return *data_; }
   Checkpoints& checkpoints() { return checkpoints_; }
@@ -86,6 +95,7 @@ class LogDirectory {
   Executor& disk_loop_;
   const std::shared_ptr<DiskState> state_ = std::make_shared<DiskState>();
   const std::unique_ptr<storage::DataDirectory> data_;
+  const Uuid id_ = data_->identity().directory_id;
   Checkpoints checkpoints_{*data_};  // after recovery, written on the files thread
   DiskWatch watch_;
   absl::Status failed_;

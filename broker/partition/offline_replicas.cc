@@ -30,7 +30,7 @@ void OfflineReplicas::verify_topic_ids(const metadata::Image& image) {
       return false;
     }
     const TopicPartition id{topic->id, PartitionIndex(directory.partition)};
-    const metadata::PartitionImage* state = assigned_to(self_, image, id);
+    const metadata::PartitionImage* state = directory_.assigned(image, id);
     if (state == nullptr) return false;
     // A power cut may lose the topic id of a new replica, or of any in `replicated` mode.
     const bool had_records = unopened_.missing.contains({directory.topic, directory.partition}) &&
@@ -58,7 +58,7 @@ void OfflineReplicas::verify_topic_ids(const metadata::Image& image) {
 void OfflineReplicas::check_last_epochs(const metadata::Image& image) {
   if (metadata::may_hold_unknown_replicas(image, self_)) return;
   for (const Shells all = table_.all(); const Shell& here : *all) {
-    const metadata::PartitionImage* state = image.partition(here->id());
+    const metadata::PartitionImage* state = directory_.assigned(image, here->id());
     if (state == nullptr) continue;
     // S9: this incarnation leads only in epochs that have no records yet.
     const LeaderEpoch unused =
@@ -74,6 +74,7 @@ void OfflineReplicas::find_lost(const metadata::Image& image) {
   const std::set<Checkpoints::Name> missing = std::exchange(unopened_.missing, {});
   if (missing.empty()) return;
   for (const TopicPartition& id : image.partitions_of(self_)) {
+    if (directory_.assigned(image, id) == nullptr) continue;
     const Checkpoints::Name name{image.topic(id.topic)->name, id.index.value()};
     const metadata::PartitionImage& state = *image.partition(id);
     // In `replicated` mode, a power cut may lose a directory that held committed records. A sole
@@ -90,15 +91,25 @@ void OfflineReplicas::find_lost(const metadata::Image& image) {
   }
 }
 
-// Recovered metadata may be older than this directory, so a replica that it does not assign to this
-// broker may be the only copy of its records.
+// Recovered metadata may be older than this directory, so a replica that it does not assign here
+// may be the only copy of its records. So may one that is assigned to another of this broker's
+// directories, if an operator gave this one up. Otherwise a rebuild or a move has replaced it.
 void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
-  if (!metadata::may_hold_unknown_replicas(image, self_)) return;
+  const bool recovered = metadata::may_hold_unknown_replicas(image, self_);
   const auto keep = [&](const TopicPartition& id, const ReplicaDirectory& directory) {
-    if (assigned_to(self_, image, id) != nullptr) return false;
-    LOG(WARNING) << directory.name << " is not assigned to this broker by the recovered metadata: "
-                 << "it is renamed to *-kept, and stays until you remove it";
-    lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = true});
+    if (directory_.assigned(image, id) != nullptr) return false;
+    const metadata::PartitionImage* state = image.partition(id);
+    if (!recovered && (state == nullptr || !state->has_replica(self_))) return false;
+    const Shell here = table_.find(id);
+    const bool forever = recovered || state->replicas.size() == 1 ||
+                         (here != nullptr && here->view().lineage < state->lineage);
+    LOG(WARNING) << (recovered
+                         ? directory.name +
+                               " is not assigned to this broker by the recovered metadata"
+                         : directory_.path_of(directory) + " belongs in another log directory")
+                 << (forever ? ": it is renamed to *-kept, and stays until you remove it"
+                             : ": it is set aside and kept for a time");
+    lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = forever});
     return true;
   };
   for (const Shells all = table_.all(); const Shell& here : *all) {
@@ -116,7 +127,7 @@ void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metada
   for (auto entry = unopened_.damaged.begin(); entry != unopened_.damaged.end();) {
     const auto& [id, directory] = *entry;
     const metadata::PartitionImage* state = image.partition(id);
-    if (state != nullptr && state->has_replica(self_)) {
+    if (directory_.assigned(image, id) != nullptr) {
       ++entry;
       continue;
     }
@@ -126,8 +137,8 @@ void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metada
     lifecycle_.retire({.directory = directory, .stray = stray});
     entry = unopened_.damaged.erase(entry);
   }
-  std::erase_if(lost_,
-                [&](const auto& lost) { return assigned_to(self_, image, lost.first) == nullptr; });
+  std::erase_if(
+      lost_, [&](const auto& lost) { return directory_.assigned(image, lost.first) == nullptr; });
 }
 
 // A damaged replica is dispensable once the committed state names another leader and has this
@@ -169,6 +180,7 @@ bool OfflineReplicas::is_counted_on(const metadata::PartitionImage& state) const
 
 // An empty log must not replace a needed replica: if it were elected, all records would be lost.
 bool OfflineReplicas::may_create(const TopicPartition& id, const metadata::PartitionImage& state) {
+  if (held_.has_value() && partition_of(*held_) == id) return false;
   if (lost_.contains(id)) {
     if (is_counted_on(state)) return false;
     lost_.erase(id);
@@ -177,8 +189,14 @@ bool OfflineReplicas::may_create(const TopicPartition& id, const metadata::Parti
   return !unopened_.damaged.contains(id);
 }
 
+void OfflineReplicas::cannot_open(const ReplicaDirectory& replica, const std::string& why) {
+  unopened_.damaged[partition_of(replica)] = replica;
+  proposer_.out_of_service(partition_of(replica), why);
+}
+
 std::set<Checkpoints::Name> OfflineReplicas::without_log() const {
   std::set<Checkpoints::Name> names = unopened_.missing;
+  if (held_.has_value()) names.insert({held_->topic, held_->partition});
   for (const auto& [id, name] : lost_) names.insert(name);
   for (const auto& [id, directory] : unopened_.damaged) {
     names.insert({directory.topic, directory.partition});

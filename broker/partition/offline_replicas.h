@@ -30,6 +30,11 @@ class OfflineReplicas {
   // False if the replica, which is not open, must stay offline.
   bool may_create(const TopicPartition& id, const metadata::PartitionImage& state);
 
+  // The one replica that a move has closed. It is not created, and keeps its checkpoint entries.
+  void hold(ReplicaDirectory replica) { held_ = std::move(replica); }
+  ReplicaDirectory release() { return std::exchange(held_, std::nullopt).value(); }
+  void cannot_open(const ReplicaDirectory& replica, const std::string& why);
+
   bool any_damaged() const { return !unopened_.damaged.empty(); }
   // The replicas whose logs are not open, including those that are being retired.
   std::set<Checkpoints::Name> without_log() const;
@@ -50,6 +55,7 @@ class OfflineReplicas {
   FileWorker& worker_;
   ReplicaLifecycle& lifecycle_;
   UnopenedReplicas unopened_;
+  std::optional<ReplicaDirectory> held_;
   std::map<TopicPartition, Checkpoints::Name> lost_;  // the missing ones still assigned here
 };
 

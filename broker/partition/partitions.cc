@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 
 #include "broker/partition/compaction_scheduler.h"
+#include "broker/partition/directory_partitions.h"
 #include "broker/partition/leaders.h"
 #include "broker/partition/log_start_writer.h"
 #include "broker/partition/throttles.h"
@@ -26,7 +27,7 @@ namespace {
 //   OfflineReplicas      damaged and lost replicas                metadata loop
 //   CompactionScheduler  rounds of compaction                     metadata loop, background thread
 //   Upkeep               ticks, retention and checkpoints         metadata loop, upkeep thread
-class LocalPartitions final : public Partitions {
+class LocalPartitions final : public DirectoryPartitions {
  public:
   LocalPartitions(PartitionsOptions options, LogDirectory& directory, const peer::Dialer& dialer,
                   Executor& loop, std::vector<Executor*> fetch_loops, Random& random)
@@ -36,18 +37,18 @@ class LocalPartitions final : public Partitions {
         worker_(options_.files, loop),
         log_starts_(options_, directory, table_, worker_, loop),
         files_(options_.environment, directory, log_starts_, table_, random_->fork("files")),
-        throttles_(options_.environment.self),
-        leaders_({options_.environment.self, directory.data().identity().directory_id,
-                  options_.fetch_wait, options_.fetch_bytes, options_.fetch_response_bytes,
-                  options_.lost_leaders, options_.quiet_rechecks},
-                 options_.inter_broker_listener, dialer, std::move(fetch_loops), *random_,
-                 throttles_.incoming()),
+        leaders_(
+            {options_.environment.self, directory.id(), options_.fetch_wait, options_.fetch_bytes,
+             options_.fetch_response_bytes, options_.lost_leaders, options_.quiet_rechecks},
+            options_.inter_broker_listener, dialer, std::move(fetch_loops), *random_,
+            throttles_.incoming()),
         lifecycle_(options_, directory, table_, files_, worker_,
                    {.starting = std::bind_front(&LocalPartitions::update, this),
                     .published = std::bind_front(&LocalPartitions::published, this)}),
         offline_(options_.environment, directory, table_, files_, worker_, lifecycle_),
         compaction_(options_, directory.disk(), loop),
-        upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, loop) {}
+        upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, *options_.sizes, loop) {
+  }
   // The jobs of both threads must end before any part is destroyed.
   ~LocalPartitions() override {
     upkeep_.stop();
@@ -62,7 +63,6 @@ class LocalPartitions final : public Partitions {
   void apply(const metadata::Image& image, const metadata::Delta& delta, BrokerEpoch own_epoch,
              bool registered) override;
   void when_settled(Task then) override { lifecycle_.when_settled(std::move(then)); }
-  Duration file_wait() const override { return worker_.busy_for(); }
   std::shared_ptr<Partition> find(const TopicPartition& id) const override {
     return table_.find(id);
   }
@@ -71,7 +71,7 @@ class LocalPartitions final : public Partitions {
     return {here->begin(), here->end()};
   }
   replication::RateLimit* leader_throttle() override { return &throttles_.outgoing(); }
-  SizeReporter* size_reporter() override { return &upkeep_.sizes(); }
+  SizeReporter* size_reporter() override { return options_.sizes.get(); }
   bool lacks_replicas() const override { return !lifecycle_.awaited().empty(); }
   uint64_t restore_files() override { return directory_.restore_files(); }
   void tick() override {
@@ -82,12 +82,21 @@ class LocalPartitions final : public Partitions {
   }
   absl::Status stop() override;
   void stop_compaction() override { compaction_.stop(); }
+  void take_offline() override;
+  FileWorker& worker() override { return worker_; }
+  ReplicaFiles& files() override { return files_; }
+  void skip_compaction_of(std::optional<TopicPartition> id) override { compaction_.skip(id); }
+  std::shared_ptr<Shell> hold(const ReplicaDirectory& replica) override;
+  void serve_held(const metadata::Image& image) override;
+  void drop_held(bool keep) override;
 
  private:
   // The local partitions that `delta` may have changed, or all of them if `all` is set.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;
   void retire(const metadata::Image& image, const TopicPartition& id, bool stray);
+  // Ends all use of an open replica by this class.
+  void remove(const TopicPartition& id);
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void update(const metadata::Image& image, const Shell& here) {
     const metadata::PartitionImage& state = *image.partition(here->id());
@@ -106,12 +115,13 @@ class LocalPartitions final : public Partitions {
   ReplicaTable table_;
   LogStartWriter log_starts_;
   ReplicaFiles files_;
-  Throttles throttles_;
+  Throttles& throttles_ = *options_.throttles;
   Leaders leaders_;
   ReplicaLifecycle lifecycle_;
   OfflineReplicas offline_;
   CompactionScheduler compaction_;
   Upkeep upkeep_;
+  std::shared_ptr<Shell> held_;
   bool judged_ = false;                     // the first valid image has been applied
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;  // with `epochs_`, as of the last apply()
   std::map<BrokerId, BrokerEpoch> epochs_;
@@ -126,7 +136,7 @@ std::set<TopicPartition> LocalPartitions::concerned(const metadata::Image& image
   }
   std::set<TopicPartition> out = lifecycle_.awaited();
   for (const TopicPartition& id : delta.partitions) {
-    if (assigned_to(self, image, id) != nullptr || table_.find(id) != nullptr) out.insert(id);
+    if (directory_.assigned(image, id) != nullptr || table_.find(id) != nullptr) out.insert(id);
   }
   return out;
 }
@@ -150,11 +160,11 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
     }
   }
   for (const TopicPartition& id : changed) {
-    const metadata::PartitionImage* state = image.partition(id);
-    if (state != nullptr && state->has_replica(options_.environment.self)) continue;
+    if (directory_.assigned(image, id) != nullptr) continue;
     // A topic counts as deleted only if the deletion was seen. A whole image that lacks the topic
     // may belong to another cluster, or may have been restored (S8).
-    retire(image, id, /*stray=*/!delta.removed_topics.contains(id.topic) && state == nullptr);
+    retire(image, id,
+           /*stray=*/!delta.removed_topics.contains(id.topic) && image.partition(id) == nullptr);
   }
   offline_.drop_unassigned(image, delta);
   lifecycle_.image_changed(image, delta, all);
@@ -163,7 +173,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   for (const auto& [id, broker] : image.brokers()) epochs_[id] = broker.epoch;
   const bool throttles_changed = throttles_.read_settings(image, delta, all);
   for (const TopicPartition& id : concerned(image, delta, all || throttles_changed)) {
-    const metadata::PartitionImage* state = assigned_to(options_.environment.self, image, id);
+    const metadata::PartitionImage* state = directory_.assigned(image, id);
     if (state == nullptr) continue;
     offline_.handle_damaged(id, *state);
     if (const Shell here = table_.find(id)) {
@@ -176,10 +186,17 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
   lifecycle_.advance();
 }
 
+void LocalPartitions::remove(const TopicPartition& id) {
+  table_.erase(id);
+  leaders_.let_go(id);
+  throttles_.forget(id);
+  options_.sizes->set_size(id, 0);
+}
+
 void LocalPartitions::retire(const metadata::Image& image, const TopicPartition& id, bool stray) {
   const Shell going = table_.find(id);
   if (going == nullptr) return;
-  table_.erase(id);
+  remove(id);
   if (stray) {
     reached("broker: a stray was set aside");
   } else if (image.partition(id) != nullptr) {
@@ -187,9 +204,6 @@ void LocalPartitions::retire(const metadata::Image& image, const TopicPartition&
   } else {
     reached("broker: a replica of a deleted topic was retired");
   }
-  leaders_.let_go(id);
-  throttles_.forget(id);
-  upkeep_.sizes().set_size(id, 0);
   going->abandon();
   const ReplicaDirectory directory = directory_of(id, going->topic());
   LOG(INFO) << directory.name
@@ -225,13 +239,57 @@ void LocalPartitions::update_settings(const metadata::Image& image, const metada
   }
 }
 
+std::shared_ptr<Shell> LocalPartitions::hold(const ReplicaDirectory& replica) {
+  CHECK(held_ == nullptr);
+  held_ = std::make_shared<Shell>(table_.find(partition_of(replica)));
+  if (*held_ != nullptr) remove(partition_of(replica));
+  offline_.hold(replica);
+  return held_;
+}
+
+void LocalPartitions::serve_held(const metadata::Image& image) {
+  const ReplicaDirectory replica = offline_.release();
+  const Shell here = *std::exchange(held_, nullptr);
+  CHECK(directory_.assigned(image, partition_of(replica)) != nullptr) << "S48";
+  if (here == nullptr) return offline_.cannot_open(replica, "it could not be opened after a move");
+  here->update_settings(metadata::topic_settings(image, replica.topic, options_.environment.self,
+                                                 options_.topic_defaults));
+  update(image, here);
+  table_.insert(here);
+  metadata::Delta added;
+  added.partitions.insert(here->id());
+  published(image, added);
+}
+
+void LocalPartitions::drop_held(bool keep) {
+  worker_.run([slot = std::exchange(held_, nullptr)]() -> Task {
+    if (*slot != nullptr) (*slot)->abandon();
+    return [] {};
+  });
+  lifecycle_.retire({.directory = offline_.release(), .forget = true, .keep = keep});
+  lifecycle_.advance();
+}
+
+void LocalPartitions::take_offline() {
+  stop_compaction();
+  upkeep_.abandon();
+  worker_.abandon();
+  for (const Shells here = table_.all(); const Shell& shell : *here) {
+    remove(shell->id());
+    shell->abandon();
+  }
+  leaders_.stop();
+  lifecycle_.abandon();
+}
+
 absl::Status LocalPartitions::stop() {
   stop_compaction();
   leaders_.stop();
   upkeep_.stop();
   worker_.stop();
   lifecycle_.stop();
-  const std::vector<Shell> here = *table_.all();
+  std::vector<Shell> here = *table_.all();
+  if (held_ != nullptr && *held_ != nullptr) here.push_back(*held_);
   std::vector<absl::Status> closed(here.size());
   directory_.disk().overlap(here.size(), [&](size_t i) { closed[i] = here[i]->close(); });
   absl::Status first;
@@ -253,12 +311,15 @@ void report_upkeep(const PartitionsOptions& options, const char* job, const absl
   const std::string trouble = status.ok() ? "" : absl::StrCat(job, ": ", status.message());
   LOG_IF(WARNING, !status.ok()) << trouble;
   if (options.conditions != nullptr)
-    options.conditions->set(Condition::kUpkeepFailing, job, trouble);
+    options.conditions->set(Condition::kUpkeepFailing, job + options.conditions_subject, trouble);
 }
 
-std::unique_ptr<Partitions> Partitions::make(PartitionsOptions options, LogDirectory& directory,
-                                             const peer::Dialer& dialer, Executor& loop,
-                                             std::vector<Executor*> fetch_loops, Random& random) {
+std::unique_ptr<DirectoryPartitions> DirectoryPartitions::make(
+    PartitionsOptions options, LogDirectory& directory, const peer::Dialer& dialer, Executor& loop,
+    std::vector<Executor*> fetch_loops, Random& random) {
+  if (options.throttles == nullptr)
+    options.throttles = std::make_shared<Throttles>(options.environment.self);
+  if (options.sizes == nullptr) options.sizes = std::make_shared<SizeReporter>();
   return std::make_unique<LocalPartitions>(std::move(options), directory, dialer, loop,
                                            std::move(fetch_loops), random);
 }

@@ -1,5 +1,5 @@
-// All replicas on this broker: follows the committed image, opens and retires logs, and keeps the
-// fetchers and reporters pointed at the present leaders.
+// The replicas of a broker, or of one of its log directories: follows the committed image, opens
+// and retires logs, and keeps the fetchers and reporters pointed at the present leaders.
 
 #pragma once
 
@@ -27,8 +27,8 @@ class RateLimit;
 
 namespace barnabas::partition {
 
-class LogDirectory;
 class SizeReporter;
+class Throttles;
 
 // The results of LogDirectory's disk checks, which run once a second. Thread-safe.
 struct DiskState {
@@ -74,6 +74,10 @@ struct PartitionsOptions {
   // On the metadata loop: the replicas in `delta.partitions` were created after apply() returned.
   std::function<void(const metadata::Delta& delta)> opened = nullptr;
   std::shared_ptr<Conditions> conditions = nullptr;  // gets upkeep_failing
+  std::string conditions_subject = {};               // tells the log directories apart
+  // Shared by a broker's log directories; nullptr: the directory has its own.
+  std::shared_ptr<Throttles> throttles = nullptr;
+  std::shared_ptr<SizeReporter> sizes = nullptr;
 };
 
 // Logs a failed job and raises its upkeep_failing condition; a success clears it. Thread-safe.
@@ -85,15 +89,7 @@ std::optional<Endpoint> endpoint_of(const metadata::BrokerImage& broker,
 
 class Partitions {
  public:
-  // `loop`: the broker's metadata loop. Fetchers are spread over `fetch_loops` round-robin.
-  static std::unique_ptr<Partitions> make(PartitionsOptions options, LogDirectory& directory,
-                                          const peer::Dialer& dialer, Executor& loop,
-                                          std::vector<Executor*> fetch_loops, Random& random);
   virtual ~Partitions() = default;
-
-  // At startup: opens every partition directory, in parallel if the disk benefits. Logs progress
-  // and damage. A damaged partition stays offline while the others serve.
-  virtual absl::Status recover(bool clean) = 0;
 
   // On the metadata loop. `delta.whole`: compare everything. Strays (directories of topics that the
   // image lacks) are detected only once `registered` (the image includes this broker's
@@ -105,8 +101,6 @@ class Partitions {
   // On the metadata loop. Runs `then` once the replicas of all images so far are created or
   // retired, at once if they are. Calls complete in order.
   virtual void when_settled(Task then) { then(); }
-  // On the metadata loop: how long the files thread has been at its current job.
-  virtual Duration file_wait() const { return Duration::zero(); }
 
   // Returns nullptr if this broker has no such replica. Thread-safe.
   virtual std::shared_ptr<Partition> find(const metadata::TopicPartition& id) const = 0;
@@ -126,8 +120,6 @@ class Partitions {
 
   // Writes high watermark, recovery point and log start checkpoints; background deletion.
   virtual void tick() = 0;
-  // A clean stop: closes every log, checkpoints; OK only if everything is on disk.
-  virtual absl::Status stop() = 0;
   // Ends compaction at the next batch; thread-safe. Before the background loop is stopped.
   virtual void stop_compaction() = 0;
 };

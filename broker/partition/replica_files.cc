@@ -83,7 +83,7 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
   ASSIGN_OR_RETURN(const std::vector<ReplicaDirectory> found, directory_.find_replicas());
   UnopenedReplicas unopened;
   unopened.missing = checkpoints.with_records();
-  if (progress != nullptr) progress->found = static_cast<int64_t>(found.size());
+  if (progress != nullptr) progress->found += static_cast<int64_t>(found.size());
   std::vector<absl::StatusOr<Shell>> results(found.size());
   disk_.overlap(found.size(), [&](size_t i) {
     const ReplicaDirectory& directory = found[i];
@@ -191,6 +191,15 @@ void ReplicaFiles::retire(const std::vector<Retirement>& step) {
   if (absl::Status status = directory_.checkpoints().forget(gone); !status.ok()) {
     LOG(ERROR) << "forgetting " << gone.size() << " partitions: " << status.message();
   }
+}
+
+absl::StatusOr<Shell> ReplicaFiles::reopen(const ReplicaDirectory& replica,
+                                           const Checkpoints::Known& known, bool clean) {
+  ASSIGN_OR_RETURN(Shell shell,
+                   open(partition_of(replica), replica.topic, directory_.path_of(replica),
+                        clean ? Origin::kCleanStop : Origin::kCrash, known, {}, {}));
+  shell->with_log([](storage::Log& log) { log.void_journal(); });
+  return shell;
 }
 
 void ReplicaFiles::mark_damaged(const ReplicaDirectory& replica) {

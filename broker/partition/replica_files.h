@@ -45,6 +45,10 @@ class ReplicaFiles {
   // Shortens `step` to the replicas that it had time for, at least one.
   void create(std::vector<NewReplica>& step);
   void retire(const std::vector<Retirement>& step);
+  // Opens a log that this process has closed, here or before it was copied. `clean`: closing
+  // worked.
+  absl::StatusOr<Shell> reopen(const ReplicaDirectory& replica, const Checkpoints::Known& known,
+                               bool clean);
   // Prevents the next start from opening the replica.
   void mark_damaged(const ReplicaDirectory& replica);
 

@@ -17,12 +17,11 @@ constexpr size_t kRetirementsPerStep = 2048;  // a rename each, and one checkpoi
 
 void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
-  const BrokerId self = options_.environment.self;
   image_ = &image;
   for (auto& [id, fate] : creating_) {
     const bool removed = delta.removed_topics.contains(id.topic);
     if (!all && !removed && !delta.partitions.contains(id)) continue;
-    if (assigned_to(self, image, id) != nullptr) {
+    if (directory_.assigned(image, id) != nullptr) {
       fate = Fate::kWanted;
     } else if (image.partition(id) != nullptr || removed) {
       fate = Fate::kDeleted;
@@ -30,7 +29,8 @@ void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadat
       fate = Fate::kUnknown;
     }
   }
-  std::erase_if(awaited_, [&](const auto& id) { return assigned_to(self, image, id) == nullptr; });
+  std::erase_if(awaited_,
+                [&](const auto& id) { return directory_.assigned(image, id) == nullptr; });
   update_topics(image, delta, all);
 }
 
@@ -116,6 +116,14 @@ void ReplicaLifecycle::tick() {
 void ReplicaLifecycle::stop() {
   files_.retire({to_retire_.begin(), to_retire_.end()});
   to_retire_.clear();
+}
+
+void ReplicaLifecycle::abandon() {
+  to_create_.clear();
+  creating_.clear();
+  to_retire_.clear();
+  awaited_.clear();
+  run_settle_waiters();
 }
 
 void ReplicaLifecycle::next_step() {

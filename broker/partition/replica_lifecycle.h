@@ -16,13 +16,6 @@
 
 namespace barnabas::partition {
 
-// The partition's state if `broker` is one of its replicas, else nullptr.
-inline const metadata::PartitionImage* assigned_to(BrokerId broker, const metadata::Image& image,
-                                                   const TopicPartition& id) {
-  const metadata::PartitionImage* state = image.partition(id);
-  return state != nullptr && state->has_replica(broker) ? state : nullptr;
-}
-
 class ReplicaLifecycle {
  public:
   struct Events {
@@ -52,6 +45,8 @@ class ReplicaLifecycle {
   void when_settled(Task then);
   // After the worker has stopped: completes the queued retirements on the calling thread.
   void stop();
+  // After the worker was abandoned: drops the queued work.
+  void abandon();
 
   // Replicas that were reported out of service and await creation, e.g. once there is space.
   const std::set<TopicPartition>& awaited() const { return awaited_; }

@@ -43,7 +43,7 @@ void SizeReporter::add_to(proto::Heartbeat& heartbeat) {
     topic->add_bytes(size(*next));
   }
   unreported_.erase(unreported_.begin(), next);
-  if (measured_all_ && unreported_.empty() && !std::exchange(said_complete_, true)) {
+  if (unmeasured_ <= 0 && unreported_.empty() && !std::exchange(said_complete_, true)) {
     heartbeat.mutable_sizes()->set_complete(true);
   }
 }

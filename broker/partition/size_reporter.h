@@ -21,11 +21,13 @@ class SizeReporter {
   // Upkeep measures this many per second, and heartbeats are more frequent, so a backlog drains.
   static constexpr int kSizesPerHeartbeat = 5000;
 
+  explicit SizeReporter(int directories = 1) : unmeasured_(directories) {}
+
   int64_t size(const metadata::TopicPartition& id) const;
   // `bytes` is 0 for a replica that is gone.
   void set_size(const metadata::TopicPartition& id, int64_t bytes);
-  // Every replica has been measured at least once.
-  void measured_all() { measured_all_ = true; }
+  // Every replica of one log directory has been measured. Call once for each directory.
+  void measured_all() { --unmeasured_; }
 
   // The session has a new stream, so the controller may know nothing.
   void restart();
@@ -35,7 +37,7 @@ class SizeReporter {
   absl::flat_hash_map<metadata::TopicPartition, int64_t> sizes_;  // without empty replicas
   absl::btree_set<metadata::TopicPartition> unreported_;
   bool first_ = true;
-  bool measured_all_ = false;
+  int unmeasured_;  // log directories
   bool said_complete_ = false;
 };
 

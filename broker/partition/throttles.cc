@@ -16,7 +16,7 @@ int64_t lower_rate(int64_t a, int64_t b) { return a == 0 || b == 0 ? a + b : std
 bool Throttles::read_settings(const metadata::Image& image, const metadata::Delta& delta,
                               bool all) {
   if (!all && !delta.features && delta.configs.empty() && delta.brokers.empty()) return false;
-  const bool had_rates = !rates_.empty();
+  if (!rates_.empty()) had_rates_at_ = image.index();
   rates_.clear();
   lists_.clear();
   const metadata::ConfigResources& configs = image.all_configs();
@@ -27,7 +27,7 @@ bool Throttles::read_settings(const metadata::Image& image, const metadata::Delt
                            resource.second.contains(metadata::kFollowerThrottledRate);
                   });
   if (!any_is_set || !metadata::is_finalized(image, metadata::Level::kReassignments)) {
-    return had_rates;
+    return had_rates_at_ == image.index();
   }
   for (const auto& [id, broker] : image.brokers()) {
     const metadata::ConfigMap settings =

@@ -43,6 +43,7 @@ class Throttles {
   const std::shared_ptr<replication::RateLimit> incoming_ =
       std::make_shared<replication::RateLimit>();
   std::map<std::pair<BrokerId, Side>, int64_t> rates_;  // only brokers that have a rate
+  LogIndex had_rates_at_{-1};  // each log directory reads the settings of one image
   std::map<std::tuple<Uuid, BrokerId, Side>, metadata::ThrottledPartitions> lists_;  // a cache
 };
 

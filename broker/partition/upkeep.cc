@@ -113,17 +113,26 @@ class Upkeep::Ticker {
 
 Upkeep::Upkeep(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,
                ReplicaLifecycle& lifecycle, OfflineReplicas& offline, FileWorker& files,
-               Executor& loop)
+               SizeReporter& sizes, Executor& loop)
     : options_(options),
       directory_(directory),
       table_(table),
       lifecycle_(lifecycle),
       offline_(offline),
       files_(files),
+      sizes_(sizes),
       ticker_(std::make_unique<Ticker>(options, directory.data(), table)),
       worker_(options.upkeep, loop) {}
 
 Upkeep::~Upkeep() = default;
+
+void Upkeep::abandon() {
+  worker_.abandon();
+  if (!std::exchange(measured_, true)) sizes_.measured_all();
+  for (const char* job : {"writing checkpoints", "removing deleted replicas"}) {
+    report_upkeep(options_, job, absl::OkStatus());
+  }
+}
 
 void Upkeep::tick(const Shells& here, Instant now) {
   leftovers_ |= lifecycle_.take_retired();  // a full disk may need the space soon
@@ -144,7 +153,7 @@ void Upkeep::tick(const Shells& here, Instant now) {
         for (const auto& [id, bytes] : result.sizes) {
           if (sizes_.size(id) != bytes && table_.find(id) != nullptr) sizes_.set_size(id, bytes);
         }
-        if (result.measured_all) sizes_.measured_all();
+        if (result.measured_all && !std::exchange(measured_, true)) sizes_.measured_all();
       };
     });
   }

@@ -12,14 +12,16 @@ namespace barnabas::partition {
 class Upkeep {
  public:
   Upkeep(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,
-         ReplicaLifecycle& lifecycle, OfflineReplicas& offline, FileWorker& files, Executor& loop);
+         ReplicaLifecycle& lifecycle, OfflineReplicas& offline, FileWorker& files,
+         SizeReporter& sizes, Executor& loop);
   ~Upkeep();
 
   void tick(const Shells& here, Instant now);
   void invalidate_checkpoints() { checkpoints_stale_ = true; }
-  SizeReporter& sizes() { return sizes_; }
   // Waits for the upkeep thread's job. No other job runs there afterwards.
   void stop() { worker_.stop(); }
+  // Likewise without the wait, once the directory has failed.
+  void abandon();
 
  private:
   class Ticker;  // owns the state of the upkeep thread
@@ -32,7 +34,8 @@ class Upkeep {
   ReplicaLifecycle& lifecycle_;
   OfflineReplicas& offline_;
   FileWorker& files_;
-  SizeReporter sizes_;
+  SizeReporter& sizes_;
+  bool measured_ = false;
   bool ticking_ = false;
   bool checkpointing_ = false;
   bool checkpoints_stale_ = true;

@@ -27,6 +27,21 @@ std::vector<proto::DamagedRange> DamageReport::ranges() const {
   return out;
 }
 
+void DamageReport::add(const DamageReport& other, bool online) {
+  for (const auto counter :
+       {&DamageReport::checked_bytes, &DamageReport::passes, &DamageReport::repaired,
+        &DamageReport::discarded, &DamageReport::directory_files, &DamageReport::other_files}) {
+    this->*counter += other.*counter;
+  }
+  if (!online) return;
+  auto segments = [&other] {
+    MutexLock lock(other.mutex_);
+    return other.segments_;
+  }();
+  MutexLock lock(mutex_);
+  segments_.merge(segments);
+}
+
 void DamageReport::collect(Exposition& into) const {
   const auto counter = [&](const char* name, const char* help, uint64_t value) {
     into.counter(name, help, static_cast<double>(value));

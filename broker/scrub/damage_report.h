@@ -29,6 +29,8 @@ class DamageReport {
   std::vector<proto::DamagedRange> ranges() const;
   uint64_t damaged_files() const { return directory_files + other_files; }
   void collect(Exposition& into) const;
+  // Adds the counters of another log directory's report and, if that is `online`, its ranges.
+  void add(const DamageReport& other, bool online);
 
   std::atomic<uint64_t> checked_bytes{0};
   std::atomic<uint64_t> passes{0};

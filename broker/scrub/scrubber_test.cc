@@ -22,7 +22,6 @@ using std::chrono::seconds;
 class OnePartition final : public partition::Partitions {
  public:
   explicit OnePartition(partition::Node& node) : node_(node) {}
-  absl::Status recover(bool /*clean*/) override { return absl::OkStatus(); }
   void apply(const metadata::Image& /*image*/, const metadata::Delta& /*delta*/,
              BrokerEpoch /*own_epoch*/, bool /*registered*/) override {}
   std::shared_ptr<partition::Partition> find(
@@ -33,7 +32,6 @@ class OnePartition final : public partition::Partitions {
     return {node_.partition};
   }
   void tick() override {}
-  absl::Status stop() override { return absl::OkStatus(); }
   void stop_compaction() override {}
 
  private:

@@ -72,7 +72,6 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
   options_.advertised_map = config_.advertised_map;
   options_.fetch_max_bytes = config_.fetch_max_bytes;
   options_.rack_aware_fetch = config_.rack_aware_fetch;
-  options_.log_dir = config_.directory;
   options_.file = config_.file;
   options_.topic_defaults = config_.topic_defaults;
   options_.chosen = {{"num.network.threads", std::to_string(config_.network_threads)},
@@ -80,7 +79,7 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
                      {"node.id", std::to_string(config_.node.value())},
                      {"inter.broker.listener.name", config_.inter_broker_listener},
                      {"log.dir", config_.directory},
-                     {"log.dirs", config_.directory}};
+                     {"log.dirs", absl::StrJoin(config_.directories(), ",")}};
 }
 
 Broker::~Broker() {
@@ -98,14 +97,10 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, Broke
   // Check the ports first, so that a port conflict leaves the directory and its clean-shutdown
   // marker untouched.
   RETURN_IF_ERROR(broker->check_listeners());
-  RETURN_IF_ERROR(broker->open_directory());
+  RETURN_IF_ERROR(broker->open_directories());
   broker->make_parts();
   RETURN_IF_ERROR(broker->open_listeners(/*chosen_by_kernel=*/true));
-  RETURN_IF_ERROR(broker->partitions_->recover(broker->directory_->data().was_clean()));
-  Executor* const background = broker->seams_.background_loop;
-  RETURN_IF_ERROR(broker->directory_->begin_journal(
-      broker->config_.journal_bytes, *broker->random_,
-      background != nullptr ? *background : broker->seams_.disk_loop));
+  RETURN_IF_ERROR(broker->volumes_.recover(*broker->random_));
   broker->session_->start(broker->registered_listeners());
   broker->tick();
   return broker;
@@ -113,15 +108,15 @@ absl::StatusOr<std::unique_ptr<Broker>> Broker::start(BrokerConfig config, Broke
 
 // ---- Start ----
 
-absl::Status Broker::open_directory() {
-  ASSIGN_OR_RETURN(directory_,
-                   partition::LogDirectory::open({config_.directory, config_.node,
-                                                  config_.free_bytes_min, config_.flush_lag_max},
-                                                 seams_.disk, seams_.disk_loop, *random_));
-  recorded_level_.read(directory_->data());
-  options_.cluster_id = directory_->data().identity().cluster_id;
-  catalog_.load();
-  if (seams_.io_can_write) directory_->flusher().serve(seams_.io_loops);
+absl::Status Broker::open_directories() {
+  std::vector<DiskSeams> disks = {{seams_.disk, seams_.disk_loop, seams_.background_loop,
+                                   seams_.files_loop, seams_.upkeep_loop}};
+  std::ranges::copy(seams_.more_disks, std::back_inserter(disks));
+  RETURN_IF_ERROR(volumes_.open(disks, *random_));
+  options_.cluster_id = volumes_.cluster_id();
+  for (const Volume* volume : volumes_.online()) {
+    if (seams_.io_can_write) volume->log().flusher().serve(seams_.io_loops);
+  }
   return absl::OkStatus();
 }
 
@@ -147,13 +142,12 @@ absl::Status Broker::registered(const std::string& cluster_id, BrokerEpoch epoch
   epoch_ = epoch;
   image_is_usable_ = false;
   // Writes nothing: it only refuses the directory of another cluster.
-  if (!options_.cluster_id.empty()) RETURN_IF_ERROR(directory_->data().join_cluster(cluster_id));
+  for (const Volume* volume : volumes_.online()) {
+    storage::DataDirectory& data = volume->log().data();
+    if (!data.identity().cluster_id.empty()) RETURN_IF_ERROR(data.join_cluster(cluster_id));
+  }
   options_.cluster_id = cluster_id;
-  files_.run([this, cluster_id, epoch]() -> Task {
-    absl::Status status = directory_->data().join_cluster(cluster_id);
-    if (status.ok()) status = directory_->data().set_broker_epoch(epoch);
-    return [this, status] { epoch_written(status); };
-  });
+  volumes_.write_epoch(cluster_id, epoch, std::bind_front(&Broker::epoch_written, this));
   return absl::OkStatus();
 }
 
@@ -171,11 +165,13 @@ void Broker::epoch_written(const absl::Status& status) {
 
 void Broker::controllers_changed(const std::vector<Endpoint>& controllers) {
   // A failure only warns: the list matters only after a restart with an outdated configuration.
-  files_.run([this, controllers]() -> Task {
-    const absl::Status kept = directory_->data().set_controllers(controllers);
-    LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
-    return [] {};
-  });
+  for (Volume* volume : volumes_.online()) {
+    volume->files().run([volume, controllers]() -> Task {
+      const absl::Status kept = volume->log().data().set_controllers(controllers);
+      LOG_IF(WARNING, !kept.ok()) << "cannot keep where the controllers are: " << kept.message();
+      return [] {};
+    });
+  }
 }
 
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
@@ -189,17 +185,20 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   // An image from before this registration may lack ACLs.
   if (own && seams_.authorizer != nullptr) seams_.authorizer->publish(image.acls());
   image_is_usable_ = own && epoch_durable_;
-  if (image_is_usable_) recorded_level_.update(image, directory_->data(), files_);
+  for (Volume* volume : volumes_.online()) {
+    if (image_is_usable_) volume->record_level(image);
+  }
   partitions_->apply(image, delta, epoch_, image_is_usable_);
   if (image_is_usable_) log_reporter_.image_changed(image, delta);
   if (image_is_usable_) tier_->image_changed(*partitions_, image, delta);
   if (own && image.broker(config_.node) == nullptr &&
-      metadata::is_retired_directory(image, config_.node,
-                                     directory_->data().identity().directory_id)) {
+      metadata::is_retired_directory(image, config_.node, volumes_.online().front()->log().id())) {
     LOG(INFO) << "stopping: broker " << config_.node << " has been decommissioned";
     return close_connections();
   }
-  if (image_is_usable_) catalog_.image_changed(image, delta);
+  for (Volume* volume : volumes_.online()) {
+    if (image_is_usable_) volume->catalog().image_changed(image, delta);
+  }
   groups_->image_changed(image, delta, image_is_usable_);
   quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_is_usable_);
@@ -280,8 +279,7 @@ void Broker::serve() {
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
   server_->open();
-  directory_->count_kept_replicas(files_);
-  if (scrubber_ != nullptr) scrubber_->start(*partitions_);
+  for (Volume* volume : volumes_.online()) volume->serve();
   session_->set_ready();
 }
 
@@ -325,8 +323,7 @@ void Broker::refused(absl::Status why) {
   if (epoch_ == kNoBrokerEpoch && phase_ == Phase::kStarting) {
     // Nothing was served or replicated. Stop cleanly, so that the start after a configuration fix
     // need not scan the logs.
-    absl::Status kept = partitions_->stop();
-    if (kept.ok()) kept = directory_->data().mark_clean();
+    const absl::Status kept = volumes_.close();
     LOG_IF(WARNING, !kept.ok()) << "the next start looks through all logs: " << kept.message();
   }
   end(std::move(why));
@@ -334,40 +331,24 @@ void Broker::refused(absl::Status why) {
 
 // ---- Once a second ----
 
-void Broker::look_for_damaged_files(Instant now) {
-  if (scrubber_ == nullptr) return;
-  if (config_.scrub_bytes_per_second > 0 && now - catalog_verified_ >= config_.scrub_interval) {
-    catalog_verified_ = now;
-    catalog_.verify();
-  }
-  scrubber_->count_damaged_files(catalog_.take_damaged());
-  directory_->state().damaged_files = scrubber_->report().damaged_files();
-}
-
 void Broker::tick() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
   const Instant now = seams_.metadata_loop.now();
   const bool has_stood_still =
       now - std::exchange(ticked_, now) > kTick + config_.flush_lag_max / 2;
-  directory_->watch_disk(now, partitions_->file_wait(), seams_.was_busy() || has_stood_still);
-  if (absl::Status trouble = directory_->failed(); !trouble.ok()) return end(std::move(trouble));
-  directory_->check_free_space();
-  partition::DiskState& disk = directory_->state();
-  if (disk.tail_kept.exchange(false) || disk.kept_replicas > 0) {
-    directory_->count_kept_replicas(files_);
-  }
+  absl::Status trouble = volumes_.watch(seams_.was_busy() || has_stood_still);
+  if (!trouble.ok()) return end(std::move(trouble));
   if (defaults_due_ && phase_ == Phase::kServing) offer_defaults([] {});
   if (image_is_usable_ && partitions_->lacks_replicas()) {
     partitions_->apply(session_->image(), {}, epoch_, /*registered=*/true);
   }
-  if (image_is_usable_) recorded_level_.update(session_->image(), directory_->data(), files_);
-  seams_.conditions->set(Condition::kLevelNotRecorded, "", recorded_level_.trouble());
+  for (Volume* volume : volumes_.online()) {
+    if (image_is_usable_) volume->record_level(session_->image());
+  }
   partitions_->tick();
   shares_->tick();
   tier_->tick();
-  catalog_.save();
-  seams_.conditions->set(Condition::kUpkeepFailing, "catalog", catalog_.trouble());
-  look_for_damaged_files(seams_.metadata_loop.now());
+  for (Volume* volume : volumes_.online()) volume->maintain();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }
 
@@ -398,17 +379,14 @@ void Broker::close_connections() {
   transactions_->stop();
   shares_->stop();
   tier_->stop();
-  if (scrubber_ != nullptr) scrubber_->stop();
+  volumes_.stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
     if (alive.lock() != nullptr) close_logs();
   });
 }
 
 void Broker::close_logs() {
-  files_.stop();
-  absl::Status status = partitions_->stop();
-  // The marker says "everything is on disk", so it comes last and only if that is so.
-  if (status.ok()) status = directory_->data().mark_clean();
+  absl::Status status = volumes_.close();
   if (!status.ok()) LOG(ERROR) << "not a clean stop: " << status;
   session_->stop();
   events_.ended(std::move(status));
@@ -418,7 +396,7 @@ void Broker::end(absl::Status why) {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
   tier_->stop();
-  if (scrubber_ != nullptr) scrubber_->stop();
+  volumes_.stop();
   LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();
   events_.ended(std::move(why));
 }

@@ -1,15 +1,15 @@
 // A broker, built on the interfaces in BrokerSeams. The daemon supplies real loops and disks; the
 // simulator supplies one executor for everything.
 //
-//   start(): lock and read the directory, recover the replicas
+//   start(): lock and read the directories, recover the replicas
 //     -> register (a new incarnation, which fences the old one; S9)
 //     -> the epoch is durable (S10) -> follow the image until it has reached the registration
 //     -> listeners -> unfenced: serving
 //   stop(): leaderships are moved away (bounded) -> connections -> logs -> clean marker, last
 //
-// A failed or hung disk (S20), a final refusal by the controller or a similar fatal error calls
-// events.ended with the reason, and the process must exit. The controller sees the session close
-// and moves the broker's leaderships. Everything below runs on the metadata loop.
+// The last disk failing or hanging (S20), a final refusal by the controller or a similar fatal
+// error calls events.ended with the reason, and the process must exit. The controller sees the
+// session close and moves the broker's leaderships. Everything below runs on the metadata loop.
 
 #pragma once
 
@@ -31,13 +31,9 @@
 #include "broker/group/coordinator.h"
 #include "broker/metrics/remote_offsets.h"
 #include "broker/network/server.h"
-#include "broker/partition/file_worker.h"
-#include "broker/partition/log_directory.h"
 #include "broker/partition/partitions.h"
-#include "broker/scrub/scrubber.h"
 #include "broker/server/log_reporter.h"
-#include "broker/server/recorded_level.h"
-#include "broker/server/topic_catalog.h"
+#include "broker/server/volumes.h"
 #include "broker/session/session.h"
 #include "broker/tier/service.h"
 #include "broker/transaction/service/service.h"
@@ -78,6 +74,8 @@ struct BrokerSeams {
   // Called once a second: whether work, and not the disk, has held up a loop since the last call.
   std::function<bool()> was_busy = [] { return false; };
   tier::TierSeams tier{};
+  // For BrokerConfig::more_directories. The disk and its loops above serve the first directory.
+  std::vector<DiskSeams> more_disks{};
 };
 
 struct BrokerEvents {
@@ -110,14 +108,11 @@ class Broker final : public SessionEvents {
   share::Service& shares() { return *shares_; }
   const tier::Service& tier() const { return *tier_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
-  // nullptr without a background loop.
-  scrub::Scrubber* scrubber() { return scrubber_.get(); }
+  const Volumes& volumes() const { return volumes_; }
   bool is_serving() const { return phase_ == Phase::kServing; }
   bool is_stopping() const { return phase_ == Phase::kStopping || phase_ == Phase::kEnded; }
   bool is_fenced() const { return fenced_; }
   BrokerEpoch epoch() const { return epoch_; }
-  const api::DiskState& disk_state() const { return directory_->state(); }
-  const storage::FlushStatistics& flushes() const { return directory_->flusher().statistics(); }
   const std::string& cluster_id() const { return options_.cluster_id; }
 
  private:
@@ -125,13 +120,15 @@ class Broker final : public SessionEvents {
 
   Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events, std::string reachable_host);
 
-  absl::Status open_directory();
+  absl::Status open_directories();
   absl::Status check_listeners();
   absl::Status open_listeners(bool chosen_by_kernel);
   void offer_defaults(Task then);
   void serve();
   std::vector<metadata::ListenerAddress> registered_listeners() const;
   void make_parts();
+  void make_session();
+  void make_replicas();
   void epoch_written(const absl::Status& status);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
@@ -149,7 +146,6 @@ class Broker final : public SessionEvents {
   // and when the dynamic setting changes (metadata/advertised.h).
   void check_advertised_addresses(const metadata::Image& image);
   void tick();
-  void look_for_damaged_files(Instant now);
   void close_connections();
   void close_logs();
   void end(absl::Status why);
@@ -179,14 +175,12 @@ class Broker final : public SessionEvents {
   LogReporter log_reporter_{config_.node};
 
   // Before the parts that use it, so that it outlives them and their jobs.
-  std::unique_ptr<partition::LogDirectory> directory_;
-  RecordedLevel recorded_level_;
-  partition::FileWorker files_{seams_.files_loop, seams_.metadata_loop};
-  TopicCatalog catalog_{seams_.disk, config_.directory, files_};
+  Volumes volumes_{config_, seams_.metadata_loop, *seams_.conditions};
   std::unique_ptr<Session> session_;
-  std::unique_ptr<scrub::Scrubber> scrubber_;
   std::unique_ptr<tier::Service> tier_;
-  std::unique_ptr<partition::Partitions> partitions_;
+  // Owned by `volumes_`, and destroyed at this place: before the parts above, after those below.
+  std::unique_ptr<directories::DirectorySet, std::function<void(void*)>> partitions_{
+      nullptr, [this](void*) { volumes_.drop_parts(); }};
   std::unique_ptr<api::FetchSessions> fetch_sessions_;
   std::unique_ptr<api::ProducerIds> producer_ids_;
   std::unique_ptr<api::AutoCreation> auto_creation_;
@@ -202,7 +196,6 @@ class Broker final : public SessionEvents {
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;
   Instant ticked_;
-  Instant catalog_verified_;
   TimerId stop_timer_ = 0;
 };
 

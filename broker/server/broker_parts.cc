@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "broker/partition/size_reporter.h"
+#include "broker/partition/throttles.h"
 #include "broker/quota/quotas.h"
-#include "broker/scrub/broker_peers.h"
 #include "broker/server/broker.h"
-#include "broker/server/recovery.h"
 #include "broker/share/service/service.h"
 #include "common/version.h"
 #include "metadata/feature_levels.h"
+#include "storage/log/resources.h"
 
 namespace barnabas::broker {
 namespace {
@@ -42,48 +42,39 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
 
 }  // namespace
 
-void Broker::make_parts() {
-  // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
-  // and the session's image updates the replicas. Only this function wires that cycle.
-  const storage::DataDirectory& data = directory_->data();
-  partition::DiskState* const disk = &directory_->state();
+void Broker::make_session() {
+  const partition::DiskState* const disk = &volumes_.state();
   SessionOptions session;
   session.controllers = config_.controllers;
-  session.learned_controllers = data.controllers();
+  session.learned_controllers = volumes_.newest().log().data().controllers();
   session.self = config_.node;
   session.incarnation = Uuid::make(*random_);
-  session.cluster_id = data.identity().cluster_id;
+  session.cluster_id = volumes_.cluster_id();
   session.rack = config_.rack;
   session.host_name = config_.host.name;
-  session.directories = {data.identity().directory_id};
-  session.last_epoch = data.last_broker_epoch();
-  session.clean_stop = data.was_clean();
+  session.directories = [this](proto::Register& out) { volumes_.add_to(out); };
   session.software = kVersion;
   session.has_tiered_store = seams_.tier.objects != nullptr;
   session.conditions = seams_.conditions;
-  session.inventory = [this](proto::Inventory& out) {
-    take_inventory(*partitions_, out);
-    catalog_.add_to(out);
-  };
+  session.inventory = [this](proto::Inventory& out) { volumes_.add_to(out); };
   session.attached = [this] {
     partitions_->size_reporter()->restart();
     log_reporter_.restart();
   };
-  session.urgent = [this] { return log_reporter_.has_reports(); };
+  session.urgent = [this] { return log_reporter_.has_reports() || partitions_->is_urgent(); };
   session.describe = [guesses = options_.guesses, unreached = options_.unreached, disk, this,
                       begun = seams_.metadata_loop.now(),
                       clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
     out.set_uptime_ms(
         std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
-    out.set_disk_free_bytes(static_cast<int64_t>(disk->free_bytes.load()));
-    out.set_disk_total_bytes(static_cast<int64_t>(disk->total_bytes.load()));
-    out.set_disk_full(disk->full.load());
+    volumes_.add_space_to(out);
+    partitions_->add_to(out);
     out.set_kept_replicas(disk->kept_replicas.load());
     if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
       out.set_disk_wait_ms(disk->wait_ms.load());
-      if (scrubber_ != nullptr) {
-        for (auto& range : scrubber_->report().ranges()) *out.add_damaged() = std::move(range);
-      }
+      scrub::DamageReport damage;
+      volumes_.add_damage_to(damage);
+      for (auto& range : damage.ranges()) *out.add_damaged() = std::move(range);
     }
     if (metadata::is_finalized(session_->image(), metadata::Level::kReassignments)) {
       partitions_->size_reporter()->add_to(out);
@@ -109,63 +100,73 @@ void Broker::make_parts() {
   session_ = std::make_unique<Session>(std::move(session),
                                        login_transport_ ? *login_transport_ : seams_.transport,
                                        seams_.metadata_loop, *random_, *this);
-  if (Executor* loop = seams_.background_loop) {
-    scrubber_ = std::make_unique<scrub::Scrubber>(
-        scrub::ScrubOptions{config_.scrub_bytes_per_second, config_.scrub_interval}, seams_.disk,
-        std::make_unique<scrub::BrokerPeers>(config_.node, *session_, dialer_, *loop,
-                                             config_.inter_broker_listener),
-        *loop);
-  }
+}
+
+void Broker::make_replicas() {
+  // The limits on descriptors, memory and rates hold for all directories together.
+  const auto count = static_cast<int>(volumes_.online().size());
+  const auto options = [this, count, resources = std::make_shared<storage::LogResources>(),
+                        throttles = std::make_shared<partition::Throttles>(config_.node),
+                        sizes = std::make_shared<partition::SizeReporter>(count)](
+                           storage::FlushScheduler& flusher, partition::Proposer& proposer) {
+    partition::PartitionsOptions partitions{
+        partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(), flusher,
+                                        proposer},
+        config_.inter_broker_listener};
+    partitions.environment.replica_lag_max = config_.replica_lag_max;
+    partitions.environment.flush_lag_max = config_.flush_lag_max;
+    partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
+    partitions.environment.producer_expiry = config_.producer_expiry;
+    partitions.environment.tier_loader = &tier_->loader();
+    partitions.environment.tier_starts = tier_.get();
+    partitions.environment.rescan_bytes =
+        config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
+    partitions.environment.log_options.resources = resources;
+    partitions.throttles = throttles;
+    partitions.sizes = sizes;
+    partitions.quiet_rechecks = config_.quiet_rechecks.value_or(partitions.quiet_rechecks);
+    partitions.fetch_wait = config_.replica_fetch_wait;
+    partitions.fetch_bytes = config_.replica_fetch_bytes;
+    partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
+    partitions.retention_check = config_.retention_check;
+    partitions.topic_defaults = config_.topic_defaults;
+    partitions.stray_keep = config_.stray_keep;
+    partitions.compaction_pause = config_.compaction_pause;
+    partitions.compaction_bytes_per_second =
+        std::max<int64_t>(config_.compaction_bytes_per_second / count, 1);
+    partitions.compaction_keys_bytes = config_.compaction_keys_bytes / static_cast<size_t>(count);
+    partitions.lost_leaders = &lost_leaders_;
+    partitions.conditions = seams_.conditions;
+    partitions.recovery = seams_.recovery;
+    partitions.opened = [this](const metadata::Delta& delta) {
+      if (phase_ == Phase::kEnded) return;
+      log_reporter_.image_changed(session_->image(), delta);
+      tier_->image_changed(*partitions_, session_->image(), delta);
+      groups_->image_changed(session_->image(), delta, /*registered=*/true);
+      transactions().image_changed(session_->image(), delta, /*registered=*/true);
+      shares_->image_changed(session_->image(), delta, /*registered=*/true);
+    };
+    return partitions;
+  };
+  volumes_.make_parts({*session_, dialer_, seams_.io_loops, options},
+                      {config_.node, seams_.metadata_loop, [this] { return session_->attached(); },
+                       [this] { session_->heartbeat(); }},
+                      *random_);
+  partitions_.reset(&volumes_.replicas());
+}
+
+// The parts depend on each other in a cycle: replicas propose ISR changes through the session,
+// and the session's image updates the replicas. Only this file wires that cycle.
+void Broker::make_parts() {
+  make_session();
   tier_ = std::make_unique<tier::Service>(
       tier::Service::Parts{
           config_.node, config_.tier, options_.cluster_id, seams_.tier, seams_.metadata_loop,
-          *seams_.conditions, *disk,
+          *seams_.conditions, volumes_.state(),
           [this](proto::ChangeTiers changes) { session_->change_tiers(std::move(changes)); }},
       *random_);
-  partition::PartitionsOptions partitions{
-      partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(),
-                                      directory_->flusher(), *session_},
-      config_.inter_broker_listener};
-  partitions.environment.replica_lag_max = config_.replica_lag_max;
-  partitions.environment.flush_lag_max = config_.flush_lag_max;
-  partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
-  partitions.environment.producer_expiry = config_.producer_expiry;
-  partitions.environment.disk_room = &disk->room;
-  partitions.environment.damage = scrubber_.get();
-  partitions.environment.disk = &seams_.disk;
-  partitions.environment.tier_loader = &tier_->loader();
-  partitions.environment.tier_starts = tier_.get();
-  partitions.environment.tail_kept = &disk->tail_kept;
-  partitions.environment.transactions_enabled = &recorded_level_.transactions();
-  partitions.environment.rescan_bytes =
-      config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
-  const size_t quiet_rechecks = config_.quiet_rechecks.value_or(partitions.quiet_rechecks);
-  partitions.quiet_rechecks = quiet_rechecks;
-  partitions.fetch_wait = config_.replica_fetch_wait;
-  partitions.fetch_bytes = config_.replica_fetch_bytes;
-  partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
-  partitions.retention_check = config_.retention_check;
-  partitions.topic_defaults = config_.topic_defaults;
-  partitions.stray_keep = config_.stray_keep;
-  partitions.background = config_.compaction ? seams_.background_loop : nullptr;
-  partitions.compaction_pause = config_.compaction_pause;
-  partitions.compaction_bytes_per_second = config_.compaction_bytes_per_second;
-  partitions.compaction_keys_bytes = config_.compaction_keys_bytes;
-  partitions.lost_leaders = &lost_leaders_;
-  partitions.conditions = seams_.conditions;
-  partitions.recovery = seams_.recovery;
-  partitions.files = seams_.files_loop;
-  partitions.upkeep = seams_.upkeep_loop;
-  partitions.opened = [this](const metadata::Delta& delta) {
-    if (phase_ == Phase::kEnded) return;
-    log_reporter_.image_changed(session_->image(), delta);
-    tier_->image_changed(*partitions_, session_->image(), delta);
-    groups_->image_changed(session_->image(), delta, /*registered=*/true);
-    transactions().image_changed(session_->image(), delta, /*registered=*/true);
-    shares_->image_changed(session_->image(), delta, /*registered=*/true);
-  };
-  partitions_ = partition::Partitions::make(std::move(partitions), *directory_, dialer_,
-                                            seams_.metadata_loop, seams_.io_loops, *random_);
+  make_replicas();
+  const size_t quiet_rechecks = config_.quiet_rechecks.value_or(replication::kQuietRechecks);
   fetch_sessions_ = std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle,
                                                          quiet_rechecks, *random_, seams_.memory);
   producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
@@ -177,9 +178,10 @@ void Broker::make_parts() {
   remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
-  services_ = std::make_unique<api::Services>(api::Services{
-      options_, *session_, *partitions_, seams_.metadata_loop.clock(), *fetch_sessions_,
-      *producer_ids_, *auto_creation_, *disk, metrics_, lost_leaders_, *groups_, readers_.get()});
+  services_ = std::make_unique<api::Services>(
+      api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
+                    *fetch_sessions_, *producer_ids_, *auto_creation_, volumes_.state(),
+                    *partitions_, metrics_, lost_leaders_, *groups_, readers_.get()});
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->audit = seams_.audit;

@@ -71,9 +71,12 @@ int run(const std::string& file) {
   auto config = parse_config(*properties, usable_cores());
   if (!config.ok()) return fail(config.status());
 
-  const LoggingOptions logging{.program = "barnabas-broker",
-                               .directory = config->directory + "/logs"};
-  if (absl::Status status = start_logging(logging); !status.ok()) return fail(status);
+  absl::Status logging;
+  for (const std::string& directory : config->directories()) {
+    logging = start_logging({.program = "barnabas-broker", .directory = directory + "/logs"});
+    if (logging.ok()) break;
+  }
+  if (!logging.ok()) return fail(logging);
   LOG(INFO) << "barnabas-broker " << config->node << " starts, pid " << getpid();
   for (const std::string& remark : replaced) LOG(INFO) << remark;
   for (const std::string& remark : config->remarks) LOG(WARNING) << remark;

@@ -19,13 +19,13 @@ void BrokerObservation::show(Broker& broker) {
   for (size_t i = 1; i < loops_.size(); ++i) io_threads.push_back(loops_[i].name);
   {
     MutexLock lock(mutex_);
-    scrubber_ = broker.scrubber();
+    volumes_ = &broker.volumes();
     tier_ = &broker.tier().health();
     metrics_ = std::make_shared<BrokerMetrics>(
-        MetricsSources{self_, broker.metrics(), broker.disk_state(), broker.session(),
-                       broker.partitions(), broker.flushes(), broker.groups(),
-                       broker.remote_offsets(), &broker.quotas(), &broker.transactions(),
-                       &broker.shares()},
+        MetricsSources{self_, broker.metrics(), volumes_->state(), broker.session(),
+                       broker.partitions(), volumes_->replicas(), volumes_->flushes(),
+                       broker.groups(), broker.remote_offsets(), &broker.quotas(),
+                       &broker.transactions(), &broker.shares()},
         std::move(io_threads));
   }
   look();
@@ -61,7 +61,11 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
     MutexLock lock(mutex_);
     facts = facts_;
     metrics = metrics_;
-    if (scrubber_ != nullptr) scrubber_->report().collect(into);
+    if (volumes_ != nullptr) {
+      scrub::DamageReport damage;
+      volumes_->add_damage_to(damage);
+      damage.collect(into);
+    }
     if (tier_ != nullptr) tier_->collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);

@@ -47,7 +47,7 @@ class BrokerObservation final : public http::Observed {
   // Hold it only briefly: the metadata loop takes it too.
   Mutex mutex_;
   SessionFacts facts_ GUARDED_BY(mutex_);
-  const scrub::Scrubber* scrubber_ GUARDED_BY(mutex_) = nullptr;
+  const Volumes* volumes_ GUARDED_BY(mutex_) = nullptr;
   const tier::Health* tier_ GUARDED_BY(mutex_) = nullptr;
   std::shared_ptr<BrokerMetrics> metrics_ GUARDED_BY(mutex_);
 };

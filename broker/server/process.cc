@@ -54,6 +54,19 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
 
 }  // namespace
 
+BrokerProcess::DiskThreads::DiskThreads(const std::string& suffix)
+    : syncs("disk" + suffix),
+      background("background" + suffix),
+      files("files" + suffix),
+      upkeep("upkeep" + suffix) {
+  // Lowers the priority of the background thread only: on Linux, id 0 means the calling thread.
+  background.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
+}
+
+DiskSeams BrokerProcess::DiskThreads::seams() {
+  return {disk, syncs.loop(), &background.loop(), &files.loop(), &upkeep.loop()};
+}
+
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     : events_(std::move(events)),
       memory_(make_memory_budget(config.memory, kBrokerUserBytes)),
@@ -63,12 +76,10 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       tls_(config, *audit_),
       random_(system_random()),
       transport_(tls_.add_to(tcp_options(config, *memory_, *conditions_)), tls_.grpc_options()),
-      disk_loop_("disk"),
-      disk_(&disk_loop_.loop()),
-      background_("background"),
       metadata_("metadata") {
-  // Lowers the priority of the background thread only: on Linux, id 0 means the calling thread.
-  background_.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
+  const std::vector<std::string> paths = config.directories();
+  for (size_t i = 0; i < paths.size(); ++i)
+    disks_.emplace_back(i == 0 ? "" : "-" + std::to_string(i));
   for (int i = 0; i < kReadThreads; ++i) {
     readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
   }
@@ -76,7 +87,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), [this](EventLoop& loop) {
       std::unique_ptr<storage::WriteRing> ring = storage::WriteRing::make(loop);
       if (ring == nullptr) return;
-      disk_.use(loop, *ring);
+      for (DiskThreads& one : disks_) one.disk.use(loop, *ring);
       rings_.push_back(std::move(ring));
     }));
   }
@@ -89,8 +100,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   }
   if (!tls_.logs_in_at_controllers()) config.controller_login.reset();
   absl::Status status = tls_.status();
-  if (status.ok())
-    status = storage::check_formats(disk_, config.directory, metadata::kNewestMetadataVersion);
+  for (size_t i = 0; i < paths.size() && status.ok(); ++i) {
+    status = storage::check_formats(disks_[i].disk, paths[i], metadata::kNewestMetadataVersion);
+  }
   if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value())) {
     status = logins_.start(config.sasl, *audit_);
   }
@@ -116,11 +128,11 @@ BrokerProcess::~BrokerProcess() {
   if (store_ != nullptr) store_->cancel();
   for (auto& thread : store_threads_) thread->stop();
   metadata_.stop();
-  files_.stop();
-  upkeep_.stop();
-  disk_loop_.stop();
   if (broker_ != nullptr) broker_->partitions().stop_compaction();
-  background_.stop();
+  for (DiskThreads& one : disks_) {
+    for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
+      thread->stop();
+  }
   broker_.reset();
 }
 
@@ -187,17 +199,18 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   BrokerEvents events;
   events.serving = [this] { events_.serving(broker_->endpoints()); };
   events.ended = [this](const absl::Status& status) { events_.ended(status); };
+  const DiskSeams first = disks_[0].seams();
   BrokerSeams seams{transport_,
-                    disk_,
+                    first.disk,
                     *random_,
                     metadata_.loop(),
                     io_loops,
-                    disk_loop_.loop(),
+                    first.disk_loop,
                     &observation_->recovery(),
-                    &background_.loop(),
+                    first.background_loop,
                     /*io_can_write=*/rings_.size() == io_.size(),
-                    &files_.loop(),
-                    &upkeep_.loop(),
+                    first.files_loop,
+                    first.upkeep_loop,
                     read_loops};
   seams.authorizer = authorizer_.get();
   seams.authenticator = logins_.authenticator();
@@ -206,6 +219,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.worker_loop = &worker_.loop();
   seams.memory = memory_;
   seams.tier = tier_;
+  for (size_t i = 1; i < disks_.size(); ++i) seams.more_disks.push_back(disks_[i].seams());
   // Flush rounds begin and end on the network threads.
   seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);

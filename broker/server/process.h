@@ -11,6 +11,7 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/status/status.h>
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -66,6 +67,16 @@ class BrokerProcess {
   std::vector<Executor*> loops();
 
  private:
+  // The disk of one log directory, and the threads that wait for it.
+  struct DiskThreads {
+    explicit DiskThreads(const std::string& suffix);
+    DiskSeams seams();
+
+    LoopThread syncs;
+    storage::PosixDisk disk{&syncs.loop()};
+    LoopThread background, files, upkeep;
+  };
+
   void start(BrokerConfig config, const std::string& host);
   absl::Status open_port(const BrokerConfig& config);
   absl::Status open_store(const TierSettings& settings);
@@ -79,16 +90,12 @@ class BrokerProcess {
   const BrokerTls tls_;
   const std::unique_ptr<Random> random_;
   RealTransport transport_;
-  LoopThread disk_loop_;
-  storage::PosixDisk disk_;
+  std::deque<DiskThreads> disks_;
   std::vector<std::unique_ptr<LoopThread>> io_;
   std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // one per io_ thread, if supported
   std::unique_ptr<tier::OpenedStore> store_;                // null without tiered storage
   tier::TierSeams tier_;
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
-  LoopThread background_;
-  LoopThread files_{"files"};
-  LoopThread upkeep_{"upkeep"};
   LoopThread worker_{"worker"};
   std::vector<std::unique_ptr<LoopThread>> readers_;
   std::vector<std::unique_ptr<LoopThread>> store_threads_;

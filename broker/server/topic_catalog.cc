@@ -159,7 +159,7 @@ void TopicCatalog::verify() {
 }
 
 void TopicCatalog::add_to(proto::Inventory& inventory) const {
-  if (index_ > 0) *inventory.mutable_catalog() = to_proto();
+  if (index_ > inventory.catalog().index()) *inventory.mutable_catalog() = to_proto();
 }
 
 }  // namespace barnabas::broker

@@ -39,6 +39,7 @@ class TopicCatalog {
   uint64_t take_damaged() { return std::exchange(damaged_, 0); }
   // Why the last write failed; empty if it did not.
   const std::string& trouble() const { return trouble_; }
+  // Unless the inventory has a newer catalog, from another log directory.
   void add_to(proto::Inventory& inventory) const;
 
  private:

@@ -216,17 +216,16 @@ proto::BrokerMessage Session::introduction() const {
   }
   registration.set_rack(options_.rack);
   registration.set_host_name(options_.host_name);
-  for (const Uuid& directory : options_.directories) {
-    registration.add_directories(directory.bytes());
-  }
-  registration.set_last_epoch(options_.last_epoch.value());
-  registration.set_clean_stop(options_.clean_stop);
+  options_.directories(registration);
   registration.set_software(options_.software);
   if (inventory_wanted_ && options_.inventory != nullptr) {
     options_.inventory(*registration.mutable_inventory());
   }
   proto::FeatureRange range;
-  range.set_min(metadata::kOldestMetadataVersion);
+  // An older controller would ignore all but the ids of several directories.
+  range.set_min(registration.last_stops().empty()
+                    ? metadata::kOldestMetadataVersion
+                    : static_cast<int32_t>(metadata::Level::kLogDirectories));
   range.set_max(metadata::kNewestMetadataVersion);
   (*registration.mutable_features())[metadata::kMetadataVersion] = range;
   if (options_.has_tiered_store) {
@@ -254,7 +253,9 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
                                                  ", attached as epoch ", epoch.value(),
                                                  ": this incarnation was replaced")));
   }
-  if (metadata::predates_recovery(epoch, options_.last_epoch)) {
+  proto::Register stored;
+  options_.directories(stored);
+  if (metadata::predates_recovery(epoch, BrokerEpoch{stored.last_epoch()})) {
     return fatal(absl::FailedPreconditionError(absl::StrCat(
         "the controller at ", to_string(link.endpoint()),
         " has metadata from before barnabas quorum recover. Stop it and empty its directory")));

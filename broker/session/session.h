@@ -45,9 +45,8 @@ struct SessionOptions {
   std::string cluster_id;  // empty: the broker has not joined a cluster yet
   std::string rack;
   std::string host_name;  // the machine's own host name
-  std::vector<Uuid> directories;
-  BrokerEpoch last_epoch = kNoBrokerEpoch;  // the last one that used this directory (S10)
-  bool clean_stop = false;
+  // Adds the log directories and how their last use ended (S10).
+  std::function<void(proto::Register&)> directories;
   std::string software;
   bool has_tiered_store = false;
 
@@ -127,6 +126,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   const metadata::Image& image() const { return follower_.image(); }
   BrokerEpoch epoch() const { return epoch_; }
   bool attached() const { return active_ != nullptr; }
+  // Sends the next heartbeat now, if the session is attached.
+  void heartbeat();
   // Dropped unless the session is attached.
   void change_tiers(proto::ChangeTiers changes);
   size_t admin_requests() const { return admin_.size(); }  // still unanswered
@@ -173,7 +174,6 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void fatal(absl::Status why);
 
   void take(absl::StatusOr<std::optional<metadata::Delta>> changed);
-  void heartbeat();
   void send_heartbeat();
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
   void update_known_controllers(const google::protobuf::RepeatedPtrField<std::string>& endpoints);

@@ -33,8 +33,11 @@ class SessionAnswers : public SessionPort {
 TEST_F(SessionAnswers, S10_ARegistrationSaysWhoseDirectoriesTheseAreAndHowTheyWereLeft) {
   options_.rack = "tower";
   options_.directories.push_back(Uuid::make(*random_));
-  options_.last_epoch = BrokerEpoch{41};
-  options_.clean_stop = true;
+  options_.directories = [add_id = options_.directories](proto::Register& out) {
+    add_id(out);
+    out.set_last_epoch(41);
+    out.set_clean_stop(true);
+  };
   options_.software = "barnabas 1";
   start_and_catch_up(1);
   const proto::Register& said = active().last(Message::kRegister)->register_();

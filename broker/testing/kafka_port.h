@@ -69,7 +69,6 @@ class HandSession final : public broker::ControllerSession {
 
 class HandPartitions final : public partition::Partitions {
  public:
-  absl::Status recover(bool) override { return absl::OkStatus(); }
   void apply(const metadata::Image&, const metadata::Delta&, BrokerEpoch, bool) override {}
   std::shared_ptr<partition::Partition> find(const metadata::TopicPartition& id) const override {
     const auto found = replicas.find(id);
@@ -81,10 +80,31 @@ class HandPartitions final : public partition::Partitions {
     return out;
   }
   void tick() override {}
-  absl::Status stop() override { return absl::OkStatus(); }
   void stop_compaction() override {}
 
   std::map<metadata::TopicPartition, std::shared_ptr<partition::Partition>> replicas;
+};
+
+class OneLogDir final : public partition::LogDirs {
+ public:
+  OneLogDir(const HandPartitions& partitions, const api::DiskState& disk)
+      : partitions_(partitions), disk_(disk) {}
+  std::vector<partition::LogDirView> describe() const override {
+    return {{"/data", false, &disk_, partitions_.all()}};
+  }
+  std::optional<size_t> index_of(std::string_view path) const override {
+    return path == "/data" ? std::optional<size_t>(0) : std::nullopt;
+  }
+  kafka::ErrorCode move(const metadata::TopicPartition&, size_t) override {
+    return kafka::ErrorCode::kNone;
+  }
+  const api::DiskState* full_disk_of(const metadata::TopicPartition&) const override {
+    return disk_.full ? &disk_ : nullptr;
+  }
+
+ private:
+  const HandPartitions& partitions_;
+  const api::DiskState& disk_;
 };
 
 // One connection of a client; frames arrive in `frames`.
@@ -160,8 +180,8 @@ class KafkaPort {
         producer_ids(session),
         auto_creation(session),
         groups(group_options(), session, partitions, {&broker}, *random),
-        services{options_,      session,    partitions, broker.clock(), sessions, producer_ids,
-                 auto_creation, disk_state, metrics,    lost_leaders,   groups},
+        services{options_,      session,    partitions, broker.clock(), sessions,     producer_ids,
+                 auto_creation, disk_state, log_dirs,   metrics,        lost_leaders, groups},
         server(broker_transport, {&broker}, services, limits) {
     options_.self = BrokerId{1};
     options_.cluster_id = "castle";
@@ -354,6 +374,7 @@ class KafkaPort {
   api::AutoCreation auto_creation;
   group::Coordinator groups;
   api::DiskState disk_state;
+  OneLogDir log_dirs{partitions, disk_state};
   api::RequestMetrics metrics;
   replication::LostLeaders lost_leaders;
   api::Services services;

@@ -79,7 +79,10 @@ class SessionPort : public testing::Test {
     }
     options_.self = BrokerId{1};
     options_.incarnation = Uuid::make(*random_);
-    options_.directories = {Uuid::make(*random_)};
+    options_.directories = [id = Uuid::make(*random_)](proto::Register& out) {
+      out.add_directories(id.bytes());
+      out.set_last_epoch(-1);
+    };
   }
 
   // Creates the session from the current options_.

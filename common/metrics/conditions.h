@@ -49,6 +49,9 @@ enum class Condition : uint8_t {
   kTieredStoreFailing,
   kTieredStoreMismatch,
   kTieredObjectDamaged,
+  kLogDirectoryOffline,
+  kReplicasWithoutDirectory,
+  kLogDirectoryMoveFailed,
 };
 
 enum class Severity : uint8_t {
@@ -144,6 +147,17 @@ inline constexpr ConditionType kConditionTypes[] = {
      "consumers get CORRUPT_MESSAGE for the records of a missing or damaged object",
      "barnabas tier verify lists the objects; put them back, or delete the records up to their "
      "end"},
+    {"log_directory_offline", Severity::kDegraded,
+     "the directory's replicas are out of service until they are rebuilt in the other directories",
+     "mount or replace the disk, or remove it from log.dirs, and restart the broker. See "
+     "docs/guide/disks.md"},
+    {"replicas_without_directory", Severity::kDegraded,
+     "these replicas wait for their old disk, or for a leader to copy from and a directory with "
+     "room",
+     "bring the disk back, free space, uncordon or add a directory, or move the replicas to other "
+     "brokers. See docs/guide/disks.md"},
+    {"log_directory_move_failed", Severity::kWarning, "the replica stays in its old log directory",
+     "correct what the error names, and request the move again"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

@@ -150,6 +150,8 @@ class Log {
   const std::string& directory() const { return home_.directory; }
   const RecoveryReport& recovery() const { return report_; }
   const SegmentList& segments() const { return segments_; }
+  // Counts truncations. Between two of them, a segment with the same id only grows.
+  uint64_t generation() const { return flush_.generation(); }
   // A producer snapshot is due at this offset whenever it changes.
   Offset active_segment_base() const { return active().base(); }
   SnapshotFiles& snapshots() { return snapshots_; }
@@ -291,6 +293,8 @@ class Log {
   // True if the last round could not cover all records, so that another one is due without a new
   // append.
   bool has_staged_segments() const { return active().staged(); }
+  // For a log that was copied to this disk: the journal may hold batches of an earlier copy (S22).
+  void void_journal() { flush_.void_journal_from(start_); }
   // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
   absl::Status close();
 

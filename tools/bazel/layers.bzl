@@ -57,6 +57,7 @@ _FOLDERS = {
         "partition/replica",
         "partition/shell",
         "partition",
+        "directories",
         "session",
         "quota",
         "scrub",

@@ -1,5 +1,5 @@
-// DescribeLogDirs (35): the replicas in this broker's only data directory. The directory is never
-// offline, since a broker with a failed disk stops, and never cordoned (closed to new replicas).
+// DescribeLogDirs (35): the replicas in each of this broker's log directories, and those moving
+// there.
 
 #include "kafka/messages/describe_log_dirs.h"
 
@@ -20,28 +20,49 @@ namespace {
 
 using kafka::DescribeLogDirsRequest;
 using kafka::DescribeLogDirsResponse;
-using PartitionPtr = std::shared_ptr<partition::Partition>;
+using AskedReplicas = std::optional<std::map<std::string_view, std::set<int32_t>>>;  // nullopt: all
 
-// The requested local replicas, by topic and partition.
-std::map<std::string, std::map<int32_t, PartitionPtr>> chosen(
-    const Services& services, const DescribeLogDirsRequest& request) {
-  std::map<std::string, std::set<int32_t>> asked;
-  if (request.topics.has_value()) {
-    for (const auto& topic : *request.topics) {
-      asked[std::string(topic.topic)].insert(topic.partitions.begin(), topic.partitions.end());
+// `out` refers to the strings of `view`.
+template <class Result>
+void add_replicas(const Services& services, const partition::LogDirView& view,
+                  const AskedReplicas& asked, Result& out) {
+  struct Size {
+    uint64_t bytes;
+    int64_t lag;
+    bool future;
+  };
+  std::map<std::string_view, std::map<int32_t, Size>> sizes;
+  const auto is_asked = [&](std::string_view topic, const metadata::TopicPartition& id) {
+    return !asked.has_value() ||
+           (asked->contains(topic) && asked->at(topic).contains(id.index.value()));
+  };
+  for (const auto& replica : view.replicas) {
+    if (!is_asked(replica->topic(), replica->id())) continue;
+    const partition::PartitionView log = replica->view();
+    // How far the log end is behind the high watermark.
+    sizes[replica->topic()][replica->id().index.value()] = {
+        log.size_bytes, distance(log.log_end, log.high_watermark), false};
+  }
+  if (view.closed.has_value() && is_asked(view.closed->topic, view.closed->id)) {
+    sizes[view.closed->topic][view.closed->id.index.value()] = {view.closed->bytes, 0, false};
+  }
+  for (const partition::LogDirView::Future& future : view.futures) {
+    if (!is_asked(future.topic, future.id)) continue;
+    const auto replica = services.partitions.find(future.id);
+    sizes[future.topic][future.id.index.value()] = {
+        future.bytes, replica == nullptr ? 0 : distance(future.end, replica->view().log_end), true};
+  }
+  for (const auto& [name, partitions] : sizes) {
+    auto& topic = out.topics.emplace_back();
+    topic.name = name;
+    for (const auto& [index, size] : partitions) {
+      auto& line = topic.partitions.emplace_back();
+      line.partition_index = index;
+      line.partition_size = static_cast<int64_t>(size.bytes);
+      line.offset_lag = std::max<int64_t>(size.lag, 0);
+      line.is_future_key = size.future;
     }
   }
-  std::map<std::string, std::map<int32_t, PartitionPtr>> out;
-  for (PartitionPtr& replica : services.partitions.all()) {
-    const int32_t index = replica->id().index.value();
-    if (request.topics.has_value()) {
-      const auto topic = asked.find(replica->topic());
-      if (topic == asked.end() || !topic->second.contains(index)) continue;
-    }
-    const std::string& name = replica->topic();
-    out[name][index] = std::move(replica);
-  }
-  return out;
 }
 
 }  // namespace
@@ -49,23 +70,28 @@ std::map<std::string, std::map<int32_t, PartitionPtr>> chosen(
 void handle_describe_log_dirs(Services& services, Request request, Responder responder) {
   DescribeLogDirsRequest message;
   if (!decode(request, message, responder)) return;
-  const auto replicas = chosen(services, message);
-  DescribeLogDirsResponse response;
-  auto& directory = response.results.emplace_back();
-  directory.log_dir = services.options.log_dir;
-  directory.total_bytes = static_cast<int64_t>(services.disk.total_bytes.load());
-  directory.usable_bytes = static_cast<int64_t>(services.disk.free_bytes.load());
-  for (const auto& [name, partitions] : replicas) {
-    auto& topic = directory.topics.emplace_back();
-    topic.name = name;
-    for (const auto& [index, replica] : partitions) {
-      const partition::PartitionView view = replica->view();
-      auto& out = topic.partitions.emplace_back();
-      out.partition_index = index;
-      out.partition_size = static_cast<int64_t>(view.size_bytes);
-      // How far the log end is behind the high watermark.
-      out.offset_lag = std::max<int64_t>(distance(view.log_end, view.high_watermark), 0);
+  AskedReplicas asked;
+  if (message.topics.has_value()) {
+    asked.emplace();
+    for (const auto& topic : *message.topics) {
+      (*asked)[topic.topic].insert(topic.partitions.begin(), topic.partitions.end());
     }
+  }
+  const std::vector<partition::LogDirView> views = services.log_dirs.describe();
+  DescribeLogDirsResponse response;
+  size_t topics = 0;
+  for (const partition::LogDirView& view : views) {
+    auto& directory = response.results.emplace_back();
+    directory.log_dir = view.path;
+    directory.is_cordoned = view.cordoned;
+    if (view.disk == nullptr) {
+      directory.error_code = code(kafka::ErrorCode::kKafkaStorageError);
+      continue;
+    }
+    directory.total_bytes = static_cast<int64_t>(view.disk->total_bytes.load());
+    directory.usable_bytes = static_cast<int64_t>(view.disk->free_bytes.load());
+    add_replicas(services, view, asked, directory);
+    topics += directory.topics.size();
   }
   using Field = std::array<char, sizeof(int64_t)>;
   const auto add_if_asked = [&](uint32_t tag, int64_t value, Field& bytes) {
@@ -78,7 +104,7 @@ void handle_describe_log_dirs(Services& services, Request request, Responder res
   add_if_asked(kafka::kSlowDiskTag, services.disk.wait_ms.load(), wait_ms);
   add_if_asked(kafka::kDamagedFilesTag, static_cast<int64_t>(services.disk.damaged_files.load()),
                damaged_files);
-  responder.send(response, 0, 256 + 64 * replicas.size());
+  responder.send(response, 0, 256 + 64 * topics);
 }
 
 }  // namespace barnabas::api

@@ -16,7 +16,6 @@ using std::chrono::seconds;
 class DescribeLogDirs : public testing::Test {
  protected:
   DescribeLogDirs() : client(port.connect()) {
-    port.options().log_dir = "/data";
     port.disk_state.free_bytes = 700;
     port.disk_state.total_bytes = 1000;
   }

@@ -108,7 +108,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   // Validates a batch before it reaches its partition. kNone: the batch may proceed.
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
-                      const ProduceRequest::PartitionProduceData& data) const;
+                      const ProduceRequest::PartitionProduceData& data,
+                      const metadata::TopicPartition& id) const;
   // Tells the replica of batches that were refused with a retriable error before they reached it,
   // so that a pipelined batch does not overtake them. `replica` is null while it is not open.
   void keep_order(const Request& request, const ProduceRequest::TopicProduceData& topic,
@@ -134,7 +135,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 
 ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& message,
                                  const ProduceRequest::TopicProduceData& topic,
-                                 const ProduceRequest::PartitionProduceData& data) const {
+                                 const ProduceRequest::PartitionProduceData& data,
+                                 const metadata::TopicPartition& id) const {
   ProduceAnswer answer;
   const auto refuse = [&](ErrorCode error, std::string text) {
     answer.error = error;
@@ -175,14 +177,14 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
                   "the record batch belongs to a transaction, and the request names none");
   }
   // Reject appends before the file system is really full. Acks and reads continue.
-  if (services_.disk.full.load(std::memory_order_relaxed)) {
+  if (const DiskState* disk = services_.log_dirs.full_disk_of(id)) {
     services_.metrics.produce_refused_disk_full.add(1);
-    return refuse(ErrorCode::kKafkaStorageError,
-                  absl::StrCat("the disk of broker ", services_.options.self.value(),
-                               " is nearly full: ", services_.disk.free_bytes.load(),
-                               " bytes are free, log.dirs.free.min.bytes is ",
-                               services_.disk.free_min_bytes.load(),
-                               "; free space or lower retention, produce resumes by itself"));
+    return refuse(
+        ErrorCode::kKafkaStorageError,
+        absl::StrCat("the disk of broker ", services_.options.self.value(),
+                     " is nearly full: ", disk->free_bytes.load(),
+                     " bytes are free, log.dirs.free.min.bytes is ", disk->free_min_bytes.load(),
+                     "; free space or lower retention, produce resumes by itself"));
   }
   return answer;
 }
@@ -241,7 +243,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       ProduceAnswer refusal;
       refusal.error = denied;
       if (denied == ErrorCode::kNone)
-        refusal = check(request, message, message.topic_data[t], data);
+        refusal = check(request, message, message.topic_data[t], data, lookups[t][p].id);
       ReplicaLookup& at = lookups[t][p];
       if (refusal.error == ErrorCode::kNone) {
         find_replica(services_, at);

@@ -154,8 +154,8 @@ void Replica::fence(const std::string& trouble, Outcome& outcome) {
              << ". Its other replicas go on; see the lines above for the cause, then restart the"
              << " broker. If another replica leads by then, what is damaged here is copied again";
   core_.fence(trouble, outcome.effects);
-  // A disk failure stops the whole broker but does not affect data that was already synced, so the
-  // next incarnation is trusted as after any crash.
+  // A disk failure ends the whole directory but does not affect data that was already synced, so
+  // the next incarnation is trusted as after any crash.
   if (disk_failure_.ok()) context_.environment.proposer.out_of_service(context_.id, trouble);
 }
 

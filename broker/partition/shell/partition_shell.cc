@@ -418,12 +418,13 @@ uint64_t PartitionShell::restore_derived_files(Offset segment, bool whole_log) {
 
 // ---- Stop ----
 
-absl::Status PartitionShell::close() {
+absl::Status PartitionShell::close(absl::FunctionRef<void(const storage::Log&)> closed) {
   Step step(*this);
   if (!replica_.has_log()) return absl::OkStatus();
   if (replica_.is_out_of_service()) return absl::FailedPreconditionError(replica_.core().trouble());
   producers_.before_close();
   absl::Status status = replica_.log().close();
+  if (status.ok()) closed(replica_.log());
   replica_.core().fence("closed", step.outcome.effects);
   settle(step.outcome);
   return status;

@@ -103,7 +103,11 @@ class PartitionShell final : public Partition, public Follower {
   void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   uint64_t restore_derived_files(Offset segment, bool whole_log) override;
-  absl::Status close() override;
+  absl::Status close() override {
+    return close([](const storage::Log&) {});
+  }
+  // `closed` sees the log's final state, under the lock, if closing has worked.
+  absl::Status close(absl::FunctionRef<void(const storage::Log&)> closed);
   void abandon() override;
   const metadata::TopicPartition& id() const override { return context_.id; }
   const std::string& topic() const override { return context_.topic; }

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/log_directory.h"
+#include "broker/partition/directory_partitions.h"
 #include "broker/partition/partitions.h"
 #include "broker/partition/testing/broker_ids.h"
 #include "common/sim/sim_transport.h"
@@ -77,8 +77,8 @@ class OneBroker : public ::testing::Test {
       options.upkeep = &upkeep.emplace(*loop, disk);
     }
     options.stray_keep = std::chrono::hours(1);
-    partitions =
-        Partitions::make(std::move(options), *log_directory, *transport, *loop, {loop}, *random);
+    partitions = DirectoryPartitions::make(std::move(options), *log_directory, *transport, *loop,
+                                           {loop}, *random);
   }
   void down() {
     simulation.kill("broker");
@@ -196,7 +196,7 @@ class OneBroker : public ::testing::Test {
   bool use_threads = false;                             // use the next two, from the next start
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;
-  std::unique_ptr<Partitions> partitions;
+  std::unique_ptr<DirectoryPartitions> partitions;
   metadata::Image image;
   LogIndex index{0};
   int32_t epoch = 0;

@@ -125,7 +125,8 @@ void Links::produce(const std::string& topic, int32_t preferred, Buffer batch, P
   }
   api::find_replica(services_, at);
   if (at.error != ErrorCode::kNone) return done(produce_error(at.error, ""));
-  if (services_.disk.full.load()) return done("the disk of the partition's leader is nearly full");
+  if (services_.log_dirs.full_disk_of(at.id) != nullptr)
+    return done("the disk of the partition's leader is nearly full");
   const auto finish = [done = std::make_shared<ProduceDone>(std::move(done))](
                           const partition::ProduceAnswer& answer) {
     (*done)(produce_error(answer.error, answer.message));

@@ -1,0 +1,35 @@
+// The Proposer of one among several log directories. It reports a replica as out of service only
+// while the metadata assigns it to this directory: a damaged leftover must not remove the sound
+// replica in another directory from the ISR.
+
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "broker/partition/log_directory.h"
+#include "common/mutex.h"
+
+namespace barnabas::directories {
+
+class DirectoryProposer final : public partition::Proposer {
+ public:
+  explicit DirectoryProposer(partition::Proposer& session) : session_(session) {}
+
+  void propose(partition::InSyncProposal proposal) override {
+    session_.propose(std::move(proposal));
+  }
+  void out_of_service(const metadata::TopicPartition& id, const std::string& why) override;
+  void back_in_service(const metadata::TopicPartition& id) override;
+
+  // Passes on or withdraws the reports. On the metadata loop, after each image and each second.
+  void update(const metadata::Image& image, const partition::LogDirectory& directory);
+
+ private:
+  partition::Proposer& session_;
+  Mutex mutex_;
+  std::map<metadata::TopicPartition, std::string> new_ GUARDED_BY(mutex_);
+  std::set<metadata::TopicPartition> reported_ GUARDED_BY(mutex_);
+};
+
+}  // namespace barnabas::directories

@@ -1,0 +1,66 @@
+// The requested moves between a broker's log directories. They run one at a time. Each has a
+// "-future" directory at its destination, from which the next start resumes the request.
+//
+// Runs on the metadata loop, unless stated.
+
+#pragma once
+
+#include <map>
+#include <memory>
+
+#include "broker/directories/replica_move.h"
+#include "broker/partition/log_dirs.h"
+#include "common/metrics/conditions.h"
+
+namespace barnabas::directories {
+
+class MoveQueue {
+ public:
+  static constexpr Duration kFailureShownFor = std::chrono::minutes(10);
+
+  MoveQueue(const MoveContext& context, const Directories& directories, Conditions& conditions)
+      : context_(context), directories_(directories), conditions_(conditions) {}
+
+  // Thread-safe.
+  kafka::ErrorCode request(const TopicPartition& id, const Directory& to);
+  std::vector<partition::LogDirView> describe() const;
+
+  // After the first image: queues the moves of the previous run again.
+  void resume();
+  void tick();
+  // Starts no further move, and drops the running one. The directories stop next.
+  void stop();
+  ReplicaMove* running() const { return running_.get(); }
+
+ private:
+  struct Request {
+    const Directory* to;
+    partition::LogDirView::Future future;
+  };
+
+  // Makes the "-future" directories and the running move match the requests.
+  void advance();
+  void set_future(const TopicPartition& id, const Directory* to);
+  void start(const TopicPartition& id, const Directory& to);
+  void ended(const TopicPartition& id, const Directory& to, const absl::Status& status);
+  void add_replicas(const Directory& directory, partition::LogDirView& view) const REQUIRES(mutex_);
+  void mark_changed(const TopicPartition& id) REQUIRES(mutex_);
+
+  const MoveContext& context_;
+  const Directories& directories_;
+  Conditions& conditions_;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  bool stopped_ = false;
+  std::shared_ptr<ReplicaMove> running_;
+  std::map<TopicPartition, const Directory*> futures_;
+  std::map<TopicPartition, Instant> failures_;
+
+  mutable Mutex mutex_;
+  std::map<TopicPartition, Request> requests_ GUARDED_BY(mutex_);
+  std::set<TopicPartition> changed_ GUARDED_BY(mutex_);
+  // The running move, once it has closed the replica.
+  std::optional<Request> switching_ GUARDED_BY(mutex_);
+  const Directory* switching_from_ GUARDED_BY(mutex_) = nullptr;
+};
+
+}  // namespace barnabas::directories
