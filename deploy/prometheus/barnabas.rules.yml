@@ -11,7 +11,7 @@ groups:
           summary: "{{ $value }} partitions have fewer replicas in sync than they should"
           description: >-
             One more failure may make them refuse writes. Usual cause: a broker is down or its disk
-            is slow. See barnabas status, and barnabas_fsync_seconds of the brokers.
+            is slow or offline. See barnabas status, and barnabas_fsync_seconds of the brokers.
 
       - alert: Offline
         expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
@@ -21,7 +21,7 @@ groups:
           summary: "{{ $value }} partitions have no leader"
           description: >-
             They can neither be written nor read. Usual cause: all brokers that hold acknowledged
-            records of them are down. Start these; barnabas topic describe names them.
+            records of them are down, or their disks are offline. See barnabas status and topic describe.
 
       - alert: ElectionWaiting
         expr: max(barnabas_cluster_waiting_elections) > 0
@@ -74,7 +74,8 @@ groups:
           summary: "{{ $labels.instance }} refuses records, or is about to: its disk is full"
           description: >-
             Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
-            once a tenth more than log.dirs.free.min.bytes is free.
+            once a tenth more than log.dirs.free.min.bytes is free. Of several log directories, only
+            the full one refuses records: see barnabas_log_dir_free_bytes.
 
       - alert: DiskSlow
         expr: barnabas_disk_slow_sync_seconds > 0
@@ -109,13 +110,17 @@ groups:
             can cost records that have no other replica. Check the device with dmesg and smartctl.
 
       - alert: DiskFillingIn4h
+        # barnabas_disk_free_bytes is the fullest log directory's, which need not be the one that fills.
         expr: >-
-          predict_linear(barnabas_disk_free_bytes[1h], 4 * 3600) < 0
+          (predict_linear(barnabas_log_dir_free_bytes[1h], 4 * 3600) < 0
+          and barnabas_log_dir_free_bytes / barnabas_log_dir_total_bytes < 0.5)
+          or (predict_linear(barnabas_disk_free_bytes[1h], 4 * 3600) < 0
           and barnabas_disk_free_bytes / barnabas_disk_total_bytes < 0.5
+          unless ignoring (path) barnabas_log_dir_free_bytes)
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "the disk of {{ $labels.instance }} is full in less than four hours"
+          summary: "the disk {{ with $labels.path }}{{ . }} {{ end }}of {{ $labels.instance }} is full in less than four hours"
           description: >-
             At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
             topic grows: kafka_log_log_size at /metrics/full.

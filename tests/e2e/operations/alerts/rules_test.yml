@@ -24,7 +24,7 @@ tests:
               summary: 3 partitions have fewer replicas in sync than they should
               description: >-
                 One more failure may make them refuse writes. Usual cause: a broker is down or its disk
-                is slow. See barnabas status, and barnabas_fsync_seconds of the brokers.
+                is slow or offline. See barnabas status, and barnabas_fsync_seconds of the brokers.
       - { eval_time: 15m, alertname: UnderReplicated, exp_alerts: [] }
       - eval_time: 3m
         alertname: UnderMinIsr
@@ -42,7 +42,7 @@ tests:
               summary: 2 partitions have no leader
               description: >-
                 They can neither be written nor read. Usual cause: all brokers that hold acknowledged
-                records of them are down. Start these; barnabas topic describe names them.
+                records of them are down, or their disks are offline. See barnabas status and topic describe.
       - { eval_time: 15m, alertname: Offline, exp_alerts: [] }
 
   - name: one broker returns from a full crash, and a second one ten minutes later
@@ -151,6 +151,46 @@ tests:
                 At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
                 topic grows: kafka_log_log_size at /metrics/full.
 
+  - name: a log directory fills beside a fuller one, and a broker's only directory alerts once
+    interval: 1m
+    input_series:
+      - series: barnabas_disk_free_bytes{instance="two"}
+        values: 20000x60
+      - series: barnabas_disk_total_bytes{instance="two"}
+        values: 100000x60
+      - series: barnabas_log_dir_free_bytes{instance="two",path="/a"}
+        values: 20000x60
+      - series: barnabas_log_dir_total_bytes{instance="two",path="/a"}
+        values: 100000x60
+      - series: barnabas_log_dir_free_bytes{instance="two",path="/b"}
+        values: 40000-150x60
+      - series: barnabas_log_dir_total_bytes{instance="two",path="/b"}
+        values: 100000x60
+      - series: barnabas_disk_free_bytes{instance="one"}
+        values: 40000-150x60
+      - series: barnabas_disk_total_bytes{instance="one"}
+        values: 100000x60
+      - series: barnabas_log_dir_free_bytes{instance="one",path="/a"}
+        values: 40000-150x60
+      - series: barnabas_log_dir_total_bytes{instance="one",path="/a"}
+        values: 100000x60
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: DiskFillingIn4h
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: two, path: /b }
+            exp_annotations:
+              summary: the disk /b of two is full in less than four hours
+              description: >-
+                At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
+                topic grows: kafka_log_log_size at /metrics/full.
+          - exp_labels: { severity: warning, instance: one, path: /a }
+            exp_annotations:
+              summary: the disk /a of one is full in less than four hours
+              description: >-
+                At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
+                topic grows: kafka_log_log_size at /metrics/full.
+
   - name: one disk is full, one has a little more than it needs
     interval: 1m
     input_series:
@@ -172,7 +212,8 @@ tests:
               summary: "full refuses records, or is about to: its disk is full"
               description: >-
                 Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
-                once a tenth more than log.dirs.free.min.bytes is free.
+                once a tenth more than log.dirs.free.min.bytes is free. Of several log directories, only
+                the full one refuses records: see barnabas_log_dir_free_bytes.
 
   - name: one disk stays slow, one recovers
     interval: 1m
