@@ -14,7 +14,8 @@ namespace barnabas::directories {
 
 class DirectoryProposer final : public partition::Proposer {
  public:
-  explicit DirectoryProposer(partition::Proposer& session) : session_(session) {}
+  DirectoryProposer(partition::Proposer& session, partition::LogDirectory& directory)
+      : session_(session), directory_(directory) {}
 
   void propose(partition::InSyncProposal proposal) override {
     session_.propose(std::move(proposal));
@@ -23,10 +24,11 @@ class DirectoryProposer final : public partition::Proposer {
   void back_in_service(const metadata::TopicPartition& id) override;
 
   // Passes on or withdraws the reports. On the metadata loop, after each image and each second.
-  void update(const metadata::Image& image, const partition::LogDirectory& directory);
+  void update(const metadata::Image& image);
 
  private:
   partition::Proposer& session_;
+  partition::LogDirectory& directory_;
   Mutex mutex_;
   std::map<metadata::TopicPartition, std::string> new_ GUARDED_BY(mutex_);
   std::set<metadata::TopicPartition> reported_ GUARDED_BY(mutex_);

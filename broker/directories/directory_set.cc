@@ -46,7 +46,7 @@ void DirectorySet::apply(const metadata::Image& image, const metadata::Delta& de
 
 void DirectorySet::update_proposers() {
   for (const Directory& directory : directories_) {
-    if (directory.proposer != nullptr) directory.proposer->update(*context_.image, *directory.log);
+    if (directory.proposer != nullptr) directory.proposer->update(*context_.image);
   }
 }
 

@@ -46,7 +46,9 @@ class DirectorySet final : public partition::Partitions, public partition::LogDi
   bool is_urgent() const;
 
  private:
-  bool has_several() const { return directories_.size() > 1; }
+  bool has_several() const {
+    return directories_.size() > 1 || directories_[0].log->is_one_of_several();
+  }
   bool is_cordoned() const;
   void read_settings(const metadata::Image& image);
   void find_unplaced(const metadata::Image& image, const metadata::Delta& delta, bool all);

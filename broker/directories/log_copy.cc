@@ -50,6 +50,10 @@ absl::StatusOr<std::set<std::string>> LogCopyReader::make_round_final() {
   for (const std::string& name : listed) {
     if (name.ends_with(storage::kDeletedSuffix) || name.ends_with(storage::kTemporarySuffix))
       continue;
+    if (!files_.contains(name) && disk_.list(absl::StrCat(directory_, "/", name)).ok()) {
+      return absl::FailedPreconditionError(absl::StrCat("the directory ", directory_, "/", name,
+                                                        " is no part of the log; take it away"));
+    }
     ASSIGN_OR_RETURN(const storage::FilePtr opened,
                      disk_.open(absl::StrCat(directory_, "/", name), storage::OpenMode::kRead));
     names.insert(name);

@@ -89,6 +89,11 @@ TEST_F(LogCopy, ACopyThatLostAFileIsRefused) {
   EXPECT_TRUE(absl::IsDataLoss(write_pieces(to_, "/future", {{"0.log", 10, "more"}})));
 }
 
+TEST_F(LogCopy, AForeignDirectoryIsNoDiskFailure) {
+  ASSERT_TRUE(disk_.make_directories(absl::StrCat(kDirectory, "/backup")).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(reader_.make_round_final().status()));
+}
+
 TEST(FutureName, OnlyItsOwnFormIsParsed) {
   const TopicPartition id{Uuid::make(*seeded_random(1)), PartitionIndex{12}};
   EXPECT_EQ(parse_future_name(future_name(id)), id);

@@ -130,7 +130,7 @@ void MoveQueue::set_future(const TopicPartition& id, const Directory* to) {
   if (!to->online) return;
   to->replicas->worker().run([to, id]() -> Task {
     // Without the directory, the first write fails the move.
-    if (to->log->disk().exists(to->path)) {
+    if (to->log->check_present().ok()) {
       to->log->disk().make_directories(absl::StrCat(to->path, "/", future_name(id))).IgnoreError();
     }
     return [] {};

@@ -63,7 +63,7 @@ void ReplicaMove::run(const Directory& on, Step step, void (ReplicaMove::*next)(
   on.replicas->worker().run([weak = weak_from_this(), &on, work = work_, phase = phase_,
                              step = std::move(step), next]() mutable -> Task {
     return [weak, &on, phase, next, status = step(*work)] {
-      if (partition::is_disk_failure(status)) on.log->fail(status);
+      if (absl::IsInternal(status)) on.log->fail(status);
       const std::shared_ptr<ReplicaMove> self = weak.lock();
       if (self == nullptr || self->phase_ != phase) return;
       status.ok() ? (*self.*next)() : self->fail(status);

@@ -10,6 +10,7 @@
 #include "common/status.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
+#include "storage/directory/state_files.h"
 #include "storage/journal/journal.h"
 #include "storage/log/segment/file_names.h"
 
@@ -18,6 +19,7 @@ namespace {
 
 // A journal file takes at most 1/64 of the file system.
 constexpr uint64_t kJournalDiskDivisor = 64;
+constexpr char kVanished[] = "its files are gone or unreadable";
 
 // Free space is checked once a second, so the reserve must outlast one second of full load.
 uint64_t least_free(int64_t configured, const storage::Space& space) {
@@ -111,7 +113,8 @@ absl::Status LogDirectory::begin_journal(uint64_t bytes, Random& random, Executo
 }
 
 uint64_t LogDirectory::restore_files() {
-  const absl::Status status = data_->restore_files();
+  absl::Status status = check_present();
+  if (status.ok()) status = data_->restore_files();
   LOG_IF(WARNING, !status.ok()) << "checking the files in " << path() << ": " << status.message();
   return data_->restored_files() + damaged_files_;
 }
@@ -168,9 +171,19 @@ void LogDirectory::count_kept_replicas(FileWorker& files) {
   });
 }
 
+absl::Status LogDirectory::check_present() {
+  if (!options_.one_of_several) return absl::OkStatus();
+  const absl::StatusOr<std::string> identity =
+      storage::read_state_file(disk_, path() + "/meta.properties");
+  if (absl::IsResourceExhausted(identity.status())) return identity.status();
+  if (identity.value_or("").find(id_.text()) == std::string::npos) vanished_ = true;
+  return vanished_ ? absl::InternalError(kVanished) : absl::OkStatus();
+}
+
 absl::Status LogDirectory::failed() const {
   RETURN_IF_ERROR(flusher_.failed());
   RETURN_IF_ERROR(failed_);
+  if (vanished_) return absl::InternalError(kVanished);
   if (watch_.stalled() <= options_.flush_lag_max) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat("no sync in ", path(), " has returned for ", in_milliseconds(watch_.stalled()),

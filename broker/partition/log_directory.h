@@ -58,6 +58,7 @@ class LogDirectory {
     return absl::StrCat(path(), "/", replica.name);
   }
   const Uuid& id() const { return id_; }
+  bool is_one_of_several() const { return options_.one_of_several; }
   // The partition's state if this directory is to hold a replica of it, else nullptr (S48).
   const metadata::PartitionImage* assigned(const metadata::Image& image,
                                            const metadata::TopicPartition& id) const;
@@ -80,6 +81,9 @@ class LogDirectory {
   void check_free_space();
   void count_kept_replicas(FileWorker& files);
 
+  // Fails one of several directories if its path no longer leads to it. After a lazy unmount, open
+  // files still take writes, and new ones land in the mount point. Thread-safe; reads one file.
+  absl::Status check_present();
   // Records a disk failure outside of a flush. The first one is kept, and OK is ignored.
   void fail(const absl::Status& why) { failed_.Update(why); }
   // Not OK if the disk has failed or hangs: no replica here may lead or acknowledge any more.
@@ -99,6 +103,7 @@ class LogDirectory {
   Checkpoints checkpoints_{*data_};  // after recovery, written on the files thread
   DiskWatch watch_;
   absl::Status failed_;
+  std::atomic<bool> vanished_ = false;
   uint64_t damaged_files_ = 0;  // found by recovery
   // Last, so that it releases its replicas and the journal while the directory is still locked.
   storage::FlushScheduler flusher_{disk_, disk_loop_};

@@ -159,11 +159,15 @@ void ReplicaFiles::create(std::vector<NewReplica>& step) {
   const absl::Status forgotten = directory_.checkpoints().forget(names);
   const auto create_one = [&](NewReplica& replica) -> absl::StatusOr<Shell> {
     RETURN_IF_ERROR(forgotten);
+    RETURN_IF_ERROR(directory_.check_present());
     ASSIGN_OR_RETURN(const std::string path,
                      directory_.data().make_partition(replica.topic, replica.id.index.value(),
                                                       replica.id.topic));
     replica.has_directory = true;
-    return open(replica.id, replica.topic, path, Origin::kJustCreated, {}, replica.settings, {});
+    auto opened =
+        open(replica.id, replica.topic, path, Origin::kJustCreated, {}, replica.settings, {});
+    RETURN_IF_ERROR(directory_.check_present());
+    return opened;
   };
   const Clock& clock = environment_.clock;
   const Instant begun = clock.now();
@@ -198,6 +202,7 @@ absl::StatusOr<Shell> ReplicaFiles::reopen(const ReplicaDirectory& replica,
   ASSIGN_OR_RETURN(Shell shell,
                    open(partition_of(replica), replica.topic, directory_.path_of(replica),
                         clean ? Origin::kCleanStop : Origin::kCrash, known, {}, {}));
+  RETURN_IF_ERROR(directory_.check_present());
   shell->with_log([](storage::Log& log) { log.void_journal(); });
   return shell;
 }

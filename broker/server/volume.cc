@@ -23,8 +23,8 @@ void Volume::make_parts(const Wiring& wiring, Random& random) {
         *loop);
   }
   partition::Proposer& session = wiring.session;
-  if (!config_.more_directories.empty())
-    proposer_ = std::make_unique<directories::DirectoryProposer>(session);
+  if (log_->is_one_of_several())
+    proposer_ = std::make_unique<directories::DirectoryProposer>(session, *log_);
   partition::PartitionsOptions options =
       wiring.options(log_->flusher(), proposer_ != nullptr ? *proposer_ : session);
   options.environment.disk_room = &log_->state().room;
@@ -84,22 +84,19 @@ absl::Status Volume::watch(bool paused) {
   log_->check_free_space();
   partition::DiskState& disk = log_->state();
   if (disk.tail_kept.exchange(false) || disk.kept_replicas > 0) log_->count_kept_replicas(files_);
-  if (!config_.more_directories.empty() && loop_.now() >= probe_at_) probe();
+  if (log_->is_one_of_several() && loop_.now() >= probe_at_) probe();
   return absl::OkStatus();
 }
 
 void Volume::probe() {
   probe_at_ = Instant::max();
   files_.run([this]() -> Task {
-    // Open files still take writes after a volume was detached lazily, or emptied.
-    const bool there = seams_.disk.exists(log_->path() + "/.lock") ||
-                       seams_.disk.exists(log_->path() + "/meta.properties");
-    return
-        [this, status = there ? storage::replace_file(seams_.disk, log_->path() + "/.probe", "0\n")
-                              : absl::NotFoundError("its files are gone or unreadable")] {
-          probe_at_ = loop_.now() + kProbeEvery;
-          if (!absl::IsResourceExhausted(status)) log_->fail(status);
-        };
+    absl::Status status = log_->check_present();
+    if (status.ok()) status = storage::replace_file(seams_.disk, log_->path() + "/.probe", "0\n");
+    return [this, status] {
+      probe_at_ = loop_.now() + kProbeEvery;
+      if (!absl::IsResourceExhausted(status)) log_->fail(status);
+    };
   });
 }
 

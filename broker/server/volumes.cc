@@ -30,6 +30,7 @@ bool is_configuration_error(const absl::Status& status) {
 absl::Status Volumes::open(const std::vector<DiskSeams>& disks, Random& random) {
   const std::vector<std::string> paths = config_.directories();
   CHECK_EQ(paths.size(), disks.size());
+  several_ |= disks[0].disk.exists(absl::StrCat(paths[0], "/", kUsedPathsName));
   for (size_t i = 0; i < paths.size() && has_several(); ++i) {
     const std::set<std::string> lines = absl::StrSplit(
         storage::read_state_file(disks[i].disk, absl::StrCat(paths[i], "/", kUsedPathsName))

@@ -48,7 +48,7 @@ class Volumes {
   absl::Status close();
 
  private:
-  bool has_several() const { return !config_.more_directories.empty(); }
+  bool has_several() const { return several_; }
   absl::Status open_one(size_t at, const DiskSeams& seams, Random& random);
   void report_offline(size_t at, const absl::Status& why);
   absl::Status take_offline(size_t at, const absl::Status& why);
@@ -63,6 +63,9 @@ class Volumes {
   std::vector<Volume*> online_;
   std::unique_ptr<directories::DirectorySet> replicas_;
   std::set<std::string> used_paths_;  // the entries that have held a log directory
+  // Also once log.dirs has shrunk to one entry: the replicas of a removed directory must stay
+  // offline.
+  bool several_ = !config_.more_directories.empty();
   std::string cluster_id_;
   std::set<size_t> without_epoch_;
   std::function<void(const absl::Status&)> epoch_written_;
