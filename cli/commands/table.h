@@ -48,6 +48,11 @@ void define_node_decommission(Command& command);
 void define_partition_move(Command& command);
 void define_partition_moves(Command& command);
 void define_balance(Command& command);
+void define_disk_list(Command& command);
+void define_disk_move(Command& command);
+void define_disk_cordon(Command& command);
+void define_disk_uncordon(Command& command);
+void define_disk_drain(Command& command);
 void define_node_may_restart(Command& command);
 void define_events(Command& command);
 void define_quota_list(Command& command);
@@ -170,6 +175,13 @@ inline constexpr CommandEntry kCommands[] = {
      define_partition_move},
     {"partition moves", "List queued and running moves", define_partition_moves},
     {"balance", "Even out bytes, replicas and leaders across the brokers", define_balance},
+    {"disk", "Manage the brokers' log directories"},
+    {"disk list", "List log directories with their space, replicas and moves", define_disk_list},
+    {"disk move", "Move a replica to another log directory of its broker", define_disk_move},
+    {"disk cordon", "Keep new replicas out of a log directory", define_disk_cordon},
+    {"disk uncordon", "Let a log directory take new replicas again", define_disk_uncordon},
+    {"disk drain", "Cordon a log directory and move its replicas to the broker's others",
+     define_disk_drain},
     {"tier", "Inspect tiered storage, and restore topics from it"},
     {"tier status", "Show the records in each tier, the upload lag and the store's failures",
      define_tier_status},

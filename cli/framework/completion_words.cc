@@ -53,7 +53,7 @@ void value_of(const CLI::Option& option, const std::vector<std::string>& words, 
     out.names = Names::kTopics;
   } else if (name == "group" || name == "groups" || name == "--group") {
     out.names = Names::kGroups;
-  } else if (name == "node" || name == "--node") {
+  } else if (name == "node" || name == "broker" || name == "--node") {
     out.names = Names::kNodes;
   } else if (name == "controller") {
     out.names = Names::kControllers;

@@ -6,6 +6,7 @@
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
+#include "cli/kafka_tools/directory_moves.h"
 #include "cli/kafka_tools/framework/json_input.h"
 #include "cli/kafka_tools/reassignments.h"
 #include "cli/output/json_text.h"
@@ -24,13 +25,18 @@ std::string dashed_list(const Assignments& partitions) {
 
 const char* plural_s(size_t count) { return count == 1 ? "" : "s"; }
 
-std::string assignment_json(const Assignments& assignments) {
+// With `directories`, it names the present directory of each replica.
+std::string assignment_json(const Assignments& assignments, DirectoryMoves* directories = nullptr) {
   std::vector<Json> entries;
   for (const auto& [id, replicas] : assignments) {
+    std::vector<std::string> paths;
+    for (const int32_t broker : replicas) {
+      paths.push_back(directories == nullptr ? kAnyLogDir : directories->current_path(broker, id));
+    }
     entries.push_back(Json{{"topic", id.topic},
                            {"partition", id.partition},
                            {"replicas", replicas},
-                           {"log_dirs", std::vector<std::string>(replicas.size(), "any")}});
+                           {"log_dirs", paths}});
   }
   return json_text({{"version", 1}, {"partitions", std::move(entries)}});
 }
@@ -44,7 +50,12 @@ class ReassignTool {
     if (arguments_.has("generate")) return generate();
     ASSIGN_OR_RETURN(active_, active_reassignments(cluster_));
     if (arguments_.has("list")) return list();
-    ASSIGN_OR_RETURN(targets_, read_assignments(arguments_.value_or("reassignment-json-file", "")));
+    ASSIGN_OR_RETURN(const AssignmentFile file,
+                     read_assignments(arguments_.value_or("reassignment-json-file", "")));
+    targets_ = file.replicas;
+    RETURN_IF_ERROR(directories_.choose(file));
+    ASSIGN_OR_RETURN(const int64_t timeout_ms, arguments_.number_or("timeout", timeout_.count()));
+    timeout_ = std::chrono::milliseconds(timeout_ms);
     for (const auto& [id, replicas] : targets_) topics_.insert(id.topic);
     ASSIGN_OR_RETURN(current_, current_assignments(cluster_, topics_));
     if (arguments_.has("execute")) return execute();
@@ -123,13 +134,16 @@ class ReassignTool {
                         [](BrokerId id) { return id.value(); });
     }
     out_ << "Current partition replica assignment\n"
-         << assignment_json(current_) << "\n\nProposed partition reassignment configuration\n"
+         << assignment_json(current_, &directories_)
+         << "\n\nProposed partition reassignment configuration\n"
          << assignment_json(proposed) << '\n';
     return absl::OkStatus();
   }
 
   absl::Status execute() {
     ASSIGN_OR_RETURN(const int64_t throttle, arguments_.number_or("throttle", -1));
+    ASSIGN_OR_RETURN(const int64_t disk_throttle,
+                     arguments_.number_or("replica-alter-log-dirs-throttle", -1));
     if (targets_.empty()) {
       return absl::InvalidArgumentError("Partition reassignment list cannot be empty");
     }
@@ -149,18 +163,29 @@ class ReassignTool {
         return absl::NotFoundError(absl::StrCat("Unknown broker id ", broker));
       }
     }
+    RETURN_IF_ERROR(directories_.check_paths());
     out_ << "Current partition replica assignment\n\n"
-         << assignment_json(rollback)
+         << assignment_json(rollback, &directories_)
          << "\n\nSave this to use as the --reassignment-json-file option during rollback\n";
-    if (throttle >= 0) {
-      out_ << "Warning: You must run --verify periodically, until the reassignment completes, to "
-              "ensure the throttle is removed.\n";
-      RETURN_IF_ERROR(set_throttles(cluster_, active_, current_, targets_, throttle));
-      out_ << "The inter-broker throttle limit was set to " << throttle << " B/s\n";
-    }
+    RETURN_IF_ERROR(apply_throttles(throttle, disk_throttle));
     RETURN_IF_ERROR(alter(targets_, "Error reassigning partition(s):"));
     out_ << "Successfully started partition reassignment" << plural_s(targets_.size()) << " for "
          << dashed_list(targets_) << '\n';
+    return directories_.start(timeout_);
+  }
+
+  absl::Status apply_throttles(int64_t brokers, int64_t disks) {
+    if (brokers < 0 && disks < 0) return absl::OkStatus();
+    out_ << "Warning: You must run --verify periodically, until the reassignment completes, to "
+            "ensure the throttle is removed.\n";
+    if (brokers >= 0) {
+      RETURN_IF_ERROR(set_throttles(cluster_, active_, current_, targets_, brokers));
+      out_ << "The inter-broker throttle limit was set to " << brokers << " B/s\n";
+    }
+    if (disks >= 0) {
+      RETURN_IF_ERROR(set_log_dir_throttles(cluster_, directories_.brokers(), disks));
+      out_ << "The replica-alter-dir throttle limit was set to " << disks << " B/s\n";
+    }
     return absl::OkStatus();
   }
 
@@ -177,11 +202,12 @@ class ReassignTool {
              << absl::StrJoin(target, ",") << ".\n";
       }
     }
-    out_ << '\n';
-    return active_.empty() ? remove_throttles() : absl::OkStatus();
+    return directories_.verify() && active_.empty() ? remove_throttles() : absl::OkStatus();
   }
 
   absl::Status cancel() {
+    // First, because a cancelled reassignment removes its new replicas.
+    RETURN_IF_ERROR(directories_.cancel(timeout_));
     Assignments cancelled;
     for (const auto& [id, target] : targets_) {
       if (active_.contains(id)) cancelled[id] = {};
@@ -223,6 +249,8 @@ class ReassignTool {
   WireCluster& cluster_;
   const Arguments& arguments_;
   std::ostream& out_;
+  DirectoryMoves directories_{cluster_, out_};
+  std::chrono::milliseconds timeout_{10'000};
   ActiveReassignments active_;
   Assignments targets_;  // from the file
   std::set<std::string> topics_;
@@ -265,10 +293,11 @@ int reassign_partitions(const std::vector<std::string>& words, Streams streams) 
       {"additional", Takes::kNothing, "Execute although other moves are in progress"},
       {"preserve-throttles", Takes::kNothing, "Do not remove throttles"},
       {"disallow-replication-factor-change", Takes::kNothing, "Refuse to change replica counts"},
-      {"replica-alter-log-dirs-throttle", Takes::kValue, "No effect: a broker has one directory"},
-      {"timeout", Takes::kValue, "No effect: a broker has one directory"},
+      {"replica-alter-log-dirs-throttle", Takes::kValue,
+       "Bytes per second between log directories"},
+      {"timeout", Takes::kValue, "Milliseconds to wait for moves between log directories to start"},
   });
-  Invocation call("Move partitions between brokers.", flags, streams);
+  Invocation call("Move partitions between brokers and log directories.", flags, streams);
   if (const auto code = call.read(words)) return *code;
   if (const std::string wrong = reassign_misuse(call); !wrong.empty()) return call.misuse(wrong);
   const auto cluster = find_cluster(call);

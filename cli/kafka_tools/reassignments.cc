@@ -161,6 +161,16 @@ absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& acti
   return change_throttles(cluster, changes);
 }
 
+absl::Status set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+                                   int64_t rate) {
+  ThrottleChanges changes;
+  for (const int32_t broker : brokers) {
+    auto& values = changes[{metadata::ResourceType::kBroker, std::to_string(broker)}];
+    values[metadata::kLogDirThrottledRate] = std::to_string(rate);
+  }
+  return change_throttles(cluster, changes);
+}
+
 absl::Status clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                              const std::set<std::string>& topics) {
   ThrottleChanges changes;

@@ -38,6 +38,8 @@ absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
 // Throttles the active moves and those from `current` to `targets`.
 absl::Status set_throttles(WireCluster& cluster, const ActiveReassignments& active,
                            const Assignments& current, const Assignments& targets, int64_t rate);
+absl::Status set_log_dir_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
+                                   int64_t rate);
 absl::Status clear_throttles(WireCluster& cluster, const std::set<int32_t>& brokers,
                              const std::set<std::string>& topics);
 

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "common/random.h"
@@ -52,6 +53,19 @@ absl::Status inspect_directory(storage::Disk& disk, int32_t node, NodeDirectory&
   return absl::OkStatus();
 }
 
+// A controller must not start afresh on the mount point of a missing disk.
+absl::Status check_metadata_disk(storage::Disk& disk, const NodeDirectory& metadata,
+                                 const NodeDirectory& data) {
+  const std::string new_disk = data.path + "/new-disk";
+  if (!data.is_left_to_broker || metadata.is_formatted() ||
+      !metadata.path.starts_with(data.path + "/") || disk.exists(new_disk)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the directory ", data.path, " should hold the controller's metadata, but has no data. ",
+      "Mount its disk or, if the disk was replaced, create the file ", new_disk));
+}
+
 }  // namespace
 
 std::string NodeDirectory::cluster_id() const {
@@ -62,10 +76,22 @@ std::string NodeDirectory::cluster_id() const {
 absl::StatusOr<std::vector<NodeDirectory>> inspect_directories(const NodeLayout& layout) {
   std::vector<NodeDirectory> directories;
   if (layout.is_controller) directories.push_back({layout.controller_directory, true});
-  if (layout.is_broker) directories.push_back({layout.broker_directory, false});
+  for (const std::string& path : layout.broker_directories) directories.push_back({path, false});
   storage::PosixDisk disk(nullptr);
   for (NodeDirectory& directory : directories) {
-    RETURN_IF_ERROR(inspect_directory(disk, layout.id, directory));
+    absl::Status status = inspect_directory(disk, layout.id, directory);
+    if (status.ok()) continue;
+    const bool may_be_offline = !directory.is_controllers && layout.broker_directories.size() > 1;
+    if (!may_be_offline || absl::IsFailedPrecondition(status)) return status;
+    directory.is_left_to_broker = true;
+  }
+  const bool is_in_use = std::ranges::any_of(directories, [](const NodeDirectory& one) {
+    return !one.is_controllers && (one.is_formatted() || one.is_left_to_broker);
+  });
+  for (NodeDirectory& directory : directories) {
+    if (directory.is_controllers) continue;
+    directory.is_left_to_broker = is_in_use && !directory.is_formatted();
+    if (layout.is_controller) RETURN_IF_ERROR(check_metadata_disk(disk, directories[0], directory));
   }
   return directories;
 }

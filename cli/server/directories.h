@@ -18,6 +18,9 @@ struct NodeDirectory {
   bool is_controllers = false;
   // Its meta.properties, with the cluster id that it was formatted for. Empty: not formatted.
   std::map<std::string, std::string> identity = {};
+  // One of several that is unreadable, or empty beside a formatted one. It must not be formatted:
+  // only the broker can tell a new disk from one that is not mounted.
+  bool is_left_to_broker = false;
 
   bool is_formatted() const { return !identity.empty(); }
   std::string cluster_id() const;  // empty: none yet

@@ -81,25 +81,23 @@ std::string without_final_slashes(std::string path) {
 
 void read_directories(ConfigReader& reader, NodeLayout& layout) {
   const char* const key = reader.has("log.dirs") ? "log.dirs" : "log.dir";
-  const std::vector<std::string> directories = reader.list(key);
+  std::vector<std::string> directories = reader.list(key);
   if (directories.empty()) return reader.fail(key, "name the directory for the data");
   const std::string metadata = without_final_slashes(reader.text("metadata.log.dir", ""));
-  if (directories.size() > 1 && (layout.is_broker || metadata.empty())) {
-    return reader.fail(
-        key, absl::StrCat("a node has one data directory. Write ", key, "=", directories[0],
-                          ". To use the other disks, run one more broker on each, with its own "
-                          "node.id and ports, or join them with RAID or LVM"));
-  }
-  const std::string data = without_final_slashes(directories[0]);
-  if (layout.is_broker) layout.broker_directory = data;
+  for (std::string& directory : directories) directory = without_final_slashes(directory);
+  if (layout.is_broker) layout.broker_directories = directories;
   if (!layout.is_controller) return;
-  layout.controller_directory = metadata.empty() ? data : metadata;
-  // A node that gives up its broker role keeps its metadata where it was.
-  std::error_code error;
-  const std::string inside = layout.controller_directory + kMetadataSubdirectory;
-  if (layout.controller_directory == layout.broker_directory ||
-      std::filesystem::exists(inside, error)) {
-    layout.controller_directory = inside;
+  // The metadata stays where it is if log.dirs is reordered, or the node gives up its broker role.
+  const auto has_metadata = [](const std::string& directory) {
+    std::error_code error;
+    return std::filesystem::exists(directory + kMetadataSubdirectory, error);
+  };
+  std::string& chosen = layout.controller_directory;
+  const auto used = std::ranges::find_if(directories, has_metadata);
+  chosen = used == directories.end() ? directories[0] : *used;
+  if (!metadata.empty()) chosen = metadata;
+  if (has_metadata(chosen) || std::ranges::count(layout.broker_directories, chosen) > 0) {
+    chosen += kMetadataSubdirectory;
   }
 }
 

@@ -28,7 +28,7 @@ struct NodeLayout {
   bool is_controller = false;
   std::string cluster_id;  // empty: not configured
 
-  std::string broker_directory;
+  std::vector<std::string> broker_directories;
   std::vector<Listener> broker_listeners;
   std::vector<Listener> broker_advertised;  // empty: auto
 

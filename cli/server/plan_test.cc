@@ -131,6 +131,19 @@ TEST_F(ServerPlans, MetadataLogDirSeparatesTheDirectories) {
   EXPECT_EQ(directory(data() + "/"), data() + "/__cluster_metadata");
 }
 
+TEST_F(ServerPlans, TheControllerUsesTheFirstDirectoryOrTheOneThatHasItsMetadata) {
+  const std::string second = root_ + "/second";
+  const std::string file = kCombined + ("log.dirs=" + data() + "," + second + "\n");
+  ASSERT_EQ(errors(of_file(file)), "");
+  EXPECT_THAT(of_file(file).broker->directories(), testing::ElementsAre(data(), second));
+  EXPECT_EQ(of_file(file).controller->directory, data() + kMetadataSubdirectory);
+  EXPECT_EQ(of_file(file + "metadata.log.dir=" + second).controller->directory,
+            second + kMetadataSubdirectory);
+  write("/second/__cluster_metadata/vote", "");
+  EXPECT_EQ(of_file(file).controller->directory, second + kMetadataSubdirectory);
+  EXPECT_THAT(errors(of_file(file + "log.dirs=/a,/a/")), HasSubstr("listed twice"));
+}
+
 TEST_F(ServerPlans, OverridesBeatVariablesWhichBeatTheFile) {
   const std::string file = std::string(kCombined) + "broker.rack=file\n";
   EXPECT_EQ(of_file(file).broker->rack, "file");
@@ -163,12 +176,10 @@ TEST_F(ServerPlans, AnErrorQuotesTheLineAsWrittenAndOnlyOnce) {
   EXPECT_EQ(std::ranges::count_if(plan.findings, &ConfigFinding::is_error), 2);
 }
 
-TEST_F(ServerPlans, ZooKeeperAndSeveralDirectoriesGetTheLinesToWrite) {
+TEST_F(ServerPlans, ZooKeeperAndMissingRolesGetTheLinesToWrite) {
   EXPECT_THAT(errors(of_file("broker.id=0\nzookeeper.connect=zk:2181\n")),
               testing::AllOf(HasSubstr(":3: zookeeper.connect=zk:2181: "),
                              HasSubstr("process.roles=broker,controller")));
-  EXPECT_THAT(errors(of_file(std::string(kCombined) + "log.dirs=/a,/b\n")),
-              HasSubstr("Write log.dirs=/a."));
   EXPECT_THAT(errors(of_file("node.id=1\n")), HasSubstr("process.roles is missing"));
 }
 

@@ -30,6 +30,7 @@ absl::Status write_directories(const ServerPlan& plan) {
   ASSIGN_OR_RETURN(const std::vector<NodeDirectory> directories, inspect_directories(plan.layout));
   storage::PosixDisk disk(nullptr);
   for (const NodeDirectory& directory : directories) {
+    if (directory.is_left_to_broker) continue;
     if (!directory.is_controllers) {
       if (directory.is_formatted() || plan.layout.cluster_id.empty()) continue;
       RETURN_IF_ERROR(
@@ -212,12 +213,18 @@ std::optional<client::Problem> check_plan(const ServerPlan& plan) {
   if (status.ok()) return std::nullopt;
   return client::Problem{client::ExitCode::kPrecondition, "use the data directory",
                          std::string(status.message()),
-                         "the directory belongs to another node or cluster; nothing was changed",
+                         "the directory belongs to another node or cluster, or its disk is "
+                         "missing; nothing was changed",
                          "correct the settings, or name an empty directory in log.dirs"};
 }
 
 std::string log_directory(const NodeLayout& layout) {
-  return (layout.is_broker ? layout.broker_directory : layout.controller_directory) + "/logs";
+  if (!layout.is_broker) return layout.controller_directory + "/logs";
+  // Skips disks that are missing or read-only.
+  for (const std::string& directory : layout.broker_directories) {
+    if (access((directory + "/meta.properties").c_str(), W_OK) == 0) return directory + "/logs";
+  }
+  return layout.broker_directories.front() + "/logs";
 }
 
 void run_server(ServerPlan plan, const ServerHooks& hooks) {

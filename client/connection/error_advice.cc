@@ -157,7 +157,7 @@ constexpr ErrorAdvice kAdvice[] = {
     {kKafkaStorageError, ExitCode::kPrecondition, "a broker's disk is full or failing",
      "barnabas status, then the log of the broker and df"},
     {kLogDirNotFound, ExitCode::kNotFound, "the broker has no such log directory",
-     "log.dirs of the broker"},
+     "barnabas disk list"},
     {kSaslAuthenticationFailed, ExitCode::kUnauthorised,
      "the user name, password or token is wrong or missing",
      "check sasl.mechanism and sasl.jaas.config of the client; the node's audit log names the "

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <algorithm>
 #include <set>
 
 #include "common/metrics/conditions.h"
@@ -42,6 +43,13 @@ std::optional<Advice> advise_unasked_voters(AdminClient& client,
                              absl::StrJoin(missing, ", ")),
                 "a broker relays requests only to the active controller",
                 "run barnabas status where the controllers can be reached"};
+}
+
+bool has_offline_directory(const proto::BrokerView& broker) {
+  return std::ranges::any_of(broker.conditions(), [](const proto::NodeCondition& condition) {
+    return condition.name() == type_of(Condition::kLogDirectoryOffline).name ||
+           condition.name() == type_of(Condition::kReplicasWithoutDirectory).name;
+  });
 }
 
 std::vector<ConditionAdvice> advise_conditions(

@@ -25,6 +25,8 @@ std::optional<Advice> advise_unasked_voters(AdminClient& client,
 // Whether the leader has heard from this voter just now.
 bool is_heard(const proto::VoterView& voter);
 
+bool has_offline_directory(const proto::BrokerView& broker);
+
 // Those of the running brokers, and of the controllers that gave `quorums`.
 std::vector<ConditionAdvice> advise_conditions(
     const proto::DescribeClusterAnswer& cluster,

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "client/health/conditions.h"
 #include "client/text/words.h"
 
 namespace barnabas::client {
@@ -24,9 +25,14 @@ std::optional<Advice> advise_waiting_elections(const proto::DescribeClusterAnswe
     absent.insert(one.absent().begin(), one.absent().end());
   }
   const bool more = waiting.count() > std::ssize(names);
-  const std::string first_step = absent.empty()
-                                     ? "wait for the brokers to report their logs"
-                                     : absl::StrCat("start broker ", absl::StrJoin(absent, " or "));
+  std::string first_step = absent.empty()
+                               ? "wait for the brokers to report their logs"
+                               : absl::StrCat("start broker ", absl::StrJoin(absent, " or "));
+  for (const proto::BrokerView& broker : cluster.brokers()) {
+    if (!absent.contains(broker.id()) || !has_offline_directory(broker)) continue;
+    absl::StrAppend(&first_step, " (broker ", broker.id(),
+                    " needs its offline log directory back, and a restart)");
+  }
   return Advice{
       absl::StrCat(counted(waiting.count(), "partition waits", "partitions wait"),
                    " for a second replica before electing a leader: ", absl::StrJoin(names, ", "),

@@ -101,17 +101,8 @@ struct ReplicaOnDisk {
   int64_t lag = 0;  // records behind the high watermark
 };
 
-struct Disk {
-  int32_t node = -1;
-  std::string directory;
-  int code = 0;
-  int64_t total_bytes = -1;  // -1: not known
-  int64_t usable_bytes = -1;
-};
-
 struct LogDirs {
-  std::vector<ReplicaOnDisk> replicas;
-  std::vector<Disk> disks;
+  std::vector<ReplicaOnDisk> replicas;  // without future replicas and offline directories
 };
 
 struct ConfigValue {
@@ -131,6 +122,7 @@ struct ReplicaRecords {
   std::string batches;          // the last one may be cut off
 };
 
+class DiskPort;
 class TransactionPort;
 
 class ClusterPort {
@@ -138,6 +130,7 @@ class ClusterPort {
   virtual ~ClusterPort() = default;
 
   virtual TransactionPort& transactions() = 0;
+  virtual DiskPort& directories() = 0;
 
   // The partitions of each; UNKNOWN_TOPIC_OR_PARTITION is a problem. Nothing is created.
   virtual Result<std::map<std::string, std::vector<int32_t>>> partitions(

@@ -8,6 +8,7 @@
 
 #include "client/kafka_admin/broker_pool.h"
 #include "client/kafka_admin/cluster_port.h"
+#include "client/kafka_admin/wire_disks.h"
 #include "client/kafka_admin/wire_transactions.h"
 
 namespace barnabas::client {
@@ -20,6 +21,7 @@ class WireCluster final : public ClusterPort {
   // For requests that have no method below.
   BrokerPool& pool() { return pool_; }
   TransactionPort& transactions() override { return transactions_; }
+  DiskPort& directories() override { return directories_; }
 
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override;
@@ -49,6 +51,7 @@ class WireCluster final : public ClusterPort {
  private:
   BrokerPool pool_;
   WireTransactions transactions_{pool_};
+  WireDisks directories_{pool_};
   std::chrono::milliseconds timeout_;
 };
 

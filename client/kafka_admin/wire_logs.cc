@@ -239,8 +239,6 @@ Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
     if (!answer.ok()) return answer.problem();
     for (const auto& directory : answer.value().body.results) {
       const std::string path(directory.log_dir);
-      found.disks.push_back(
-          {id, path, directory.error_code, directory.total_bytes, directory.usable_bytes});
       for (const auto& topic : directory.topics) {
         for (const auto& partition : topic.partitions) {
           if (partition.is_future_key) continue;

@@ -37,6 +37,7 @@ class ReachableBrokers final : public client::ClusterPort {
   Result<client::LogDirs> log_dirs(const std::set<std::string>& topics) override;
 
   client::TransactionPort& transactions() override { return all_.transactions(); }
+  client::DiskPort& directories() override { return all_.directories(); }
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override {
     return all_.partitions(topics);

@@ -46,7 +46,9 @@ void check_controller_port(const server::NodeLayout& layout, std::vector<ConfigF
 }
 
 void check_directory_paths(const server::NodeLayout& layout, std::vector<ConfigFinding>& findings) {
-  for (const std::string& directory : {layout.broker_directory, layout.controller_directory}) {
+  std::vector<std::string> directories = layout.broker_directories;
+  directories.push_back(layout.controller_directory);
+  for (const std::string& directory : directories) {
     std::error_code error;
     for (std::filesystem::path path = directory; path.has_relative_path();
          path = path.parent_path()) {

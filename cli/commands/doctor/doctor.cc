@@ -290,8 +290,9 @@ class Doctor {
       report_.fail("leaders", "",
                    {absl::StrCat(counted(std::ssize(view.leaderless), "partition", "partitions"),
                                  " without a leader (LEADER_NOT_AVAILABLE 5): ", shown),
-                    "the brokers that hold the newest records do not run",
-                    "barnabas status names them; start them"});
+                    "the brokers that hold the newest records do not run, or their log directories "
+                    "are offline",
+                    "barnabas status names them; start them with their disks"});
     }
     bool offered = false;
     int32_t leader = -1;

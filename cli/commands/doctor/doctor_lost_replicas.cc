@@ -30,7 +30,7 @@ Advice advise_lost_replicas(const ClusterView& view, const Endpoint& bootstrap) 
   return {absl::StrCat(counted(std::ssize(view.lost), "partition", "partitions"),
                        " without a leader (LEADER_NOT_AVAILABLE 5): ", names),
           "their brokers run, but no replica is known to hold all committed records: a disk was "
-          "replaced, is not mounted, or lost writes",
+          "replaced, is not mounted, has failed, or lost writes",
           absl::StrCat("if the old data exists, restart its broker with it in log.dirs; if not, "
                        "accept the loss",
                        several ? ", partition by partition" : "",

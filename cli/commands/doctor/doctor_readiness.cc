@@ -95,16 +95,21 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
                      "start it; barnabas quorum status shows the voters"});
     }
   }
+  const bool lacks_disk = std::ranges::any_of(cluster.brokers(), client::has_offline_directory);
+  const char* const fix =
+      lacks_disk ? "barnabas disk list shows the offline log directories, and barnabas status "
+                   "whether their replicas can be rebuilt"
+                 : "barnabas topic describe names the replicas; start their brokers, or check "
+                   "their logs for why they do not fetch";
   const auto add_partitions = [&](int32_t count, const char* what, const char* cause) {
     if (count == 0) return;
-    out.push_back({counted(count, "partition has", "partitions have") + what, cause,
-                   "barnabas topic describe names the replicas; start their brokers, or check "
-                   "their logs for why they do not fetch"});
+    out.push_back({counted(count, "partition has", "partitions have") + what, cause, fix});
   };
   add_partitions(cluster.under_min_in_sync(), " fewer replicas in sync than min.insync.replicas",
                  "acks=all is refused there");
   add_partitions(cluster.under_replicated(), " a replica that is not in sync",
-                 "its broker is down or slow, or its fetches fail");
+                 lacks_disk ? "its log directory is offline, or its broker is down or slow"
+                            : "its broker is down or slow, or its fetches fail");
   return out;
 }
 

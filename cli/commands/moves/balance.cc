@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include "cli/commands/moves/disk_moves.h"
 #include "cli/commands/moves/move_options.h"
 #include "cli/commands/moves/move_progress.h"
 #include "cli/commands/table.h"
@@ -17,6 +18,7 @@ namespace {
 struct BalanceOptions {
   bool plan_only = false;
   bool yes = false;
+  bool disks = false;
 };
 
 std::string before_and_after(const std::string& before, const std::string& after) {
@@ -94,6 +96,86 @@ int balance(const Context& context, const BalanceOptions& options, const MoveOpt
   return 0;
 }
 
+// `all` adds the moves under way to those that are `planned`.
+void print_disk_plan(const Output& output, const std::vector<BrokerDisks>& brokers,
+                     const DiskMoves& planned, const DiskMoves& all) {
+  if (output.data()) {
+    return output.print_data(Json{{"moves", disk_moves_json(planned)},
+                                  {"moves_in_progress", all.size() - planned.size()}},
+                             "moves");
+  }
+  if (output.quiet) return;
+  Table table({{"broker", Align::kRight},
+               {"state"},
+               {"replicas", Align::kRight},
+               {"data", Align::kRight},
+               {"path"}});
+  for (const BrokerDisks& disks : brokers) {
+    for (const LogDirectory& one : disks.directories) {
+      int64_t replicas = std::ssize(one.replicas), bytes = one.replica_bytes();
+      for (const DiskMove& move : all) {
+        if (move.broker != disks.broker || (move.from != one.path && move.to != one.path)) continue;
+        const int sign = move.to == one.path ? 1 : -1;
+        replicas += sign;
+        bytes += sign * move.bytes;
+      }
+      table.add({absl::StrCat(disks.broker), state_of(one),
+                 before_and_after(absl::StrCat(one.replicas.size()), absl::StrCat(replicas)),
+                 before_and_after(output.size(one.replica_bytes()), output.size(bytes)), one.path});
+    }
+  }
+  output.print(table);
+  if (output.wide() && !planned.empty()) {
+    Table moves({{"broker", Align::kRight}, {"partition"}, {"from"}, {"to"}});
+    for (const DiskMove& move : planned) {
+      moves.add({absl::StrCat(move.broker), replica_name(move.replica), move.from, move.to});
+    }
+    output.print(moves);
+  }
+  output.out << (planned.empty() ? "nothing to move"
+                                 : "the plan copies " + disk_moves_text(planned))
+             << '\n';
+}
+
+int balance_disks(const Context& context, const BalanceOptions& options,
+                  const MoveOptions& moving) {
+  const Output& output = context.output;
+  const auto brokers = describe_disks(context);
+  if (!brokers.ok()) return output.fail(brokers.problem());
+  DiskMoves planned, all;
+  for (const BrokerDisks& disks : brokers.value()) {
+    for (const DiskMove& move : moves_under_way(disks)) all.push_back(move);
+    if (moving.cancel) continue;
+    const auto reserve = disk_reserve(context, disks.broker);
+    if (!reserve.ok()) return output.fail(reserve.problem());
+    for (const DiskMove& move : plan_disk_balance(disks, reserve.value())) {
+      planned.push_back(move);
+      all.push_back(move);
+    }
+  }
+  if (moving.cancel) {
+    const auto problem = cancel_disk_moves(context, all);
+    return problem.has_value() ? output.fail(*problem) : report_disk_moves(output, all, moving);
+  }
+  print_disk_plan(output, brokers.value(), planned, all);
+  if (const int64_t earlier = std::ssize(all) - std::ssize(planned); earlier > 0) {
+    output.note(counted(earlier, "move is", "moves are") + " already under way");
+  }
+  if (options.plan_only) return 0;
+  if (!planned.empty() && !options.yes) {
+    if (auto refusal = confirm(output, "balance the disks")) {
+      refusal->cause = "a balance copies data between disks, so it needs confirmation";
+      return output.fail(*refusal);
+    }
+  }
+  for (const BrokerDisks& disks : brokers.value()) {
+    if (auto problem = throttle_disks(context, disks.broker, moving)) return output.fail(*problem);
+  }
+  if (const auto problem = run_disk_moves(context, all, moving)) return output.fail(*problem);
+  if (!output.data() && !all.empty()) report_disk_moves(output, all, moving);
+  return 0;
+}
+
 }  // namespace
 
 void define_balance(Command& command) {
@@ -102,7 +184,11 @@ void define_balance(Command& command) {
   command.option("--plan", options.plan_only, "Show the plan and change nothing")
       .excludes("--cancel");
   command.option("-y,--yes", options.yes, "Do not ask for confirmation");
+  command.option("--disks", options.disks,
+                 "Even out the log directories within each broker instead");
+  command.timeout_per_request = true;
   command.run = [&](const Context& context) {
+    if (options.disks) return balance_disks(context, options, moving);
     return moving.cancel ? cancel_all_moves(context) : balance(context, options, moving);
   };
 }

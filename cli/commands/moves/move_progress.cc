@@ -86,45 +86,54 @@ Remaining remaining_moves(const proto::ListReassignmentsAnswer& list) {
   return left;
 }
 
-std::optional<Problem> wait_for_moves(
-    const Context& context, proto::ListReassignmentsRequest request, const Waiting& waiting,
-    absl::FunctionRef<Result<Remaining>(const proto::ListReassignmentsAnswer&)> measure) {
-  request.set_limit(1);
+std::optional<Problem> wait_with_progress(const Context& context, const Waiting& waiting,
+                                          const std::string& server,
+                                          absl::FunctionRef<Result<Remaining>()> poll) {
   const Milliseconds start = context.patience.now();
   Milliseconds heard_at = start;
   Milliseconds report_at = start + kReportEvery;
-  std::string state = "the controller has not responded";
+  std::string state = "the " + server + " has not responded";
   Eta eta;
   for (;;) {
-    const auto list = move_requests(context).list(request);
+    const Result<Remaining> polled = poll();
     const Milliseconds now = context.patience.now();
-    if (list.ok()) {
+    if (polled.ok()) {
       heard_at = now;
-      const Result<Remaining> measured = measure(list.value());
-      if (!measured.ok()) return measured.problem();
-      const Remaining& left = measured.value();
-      if (left.done) return std::nullopt;
+      const Remaining& left = polled.value();
+      if (left.done || left.failure.has_value()) return left.failure;
       eta.add(now, left);
       state = absl::StrCat(counted(left.count, waiting.one, waiting.many), " and ",
                            size_text(static_cast<uint64_t>(left.bytes)), " left",
                            left.blocked.empty() ? eta.text() : "; blocked: " + left.blocked);
     } else {
-      const ExitCode exit = list.problem().exit;
+      const ExitCode exit = polled.problem().exit;
       const bool outage = exit == ExitCode::kUnreachable || exit == ExitCode::kTimedOut;
-      if (!outage || now - heard_at >= kLongestOutage) return list.problem();
+      if (!outage || now - heard_at >= kLongestOutage) return polled.problem();
     }
     if (context.common.timeout_given && now - start >= context.common.timeout) {
       return Problem{ExitCode::kTimedOut, waiting.tried,
                      absl::StrCat("after ", text_of(now - start), ": ", state),
-                     "--timeout ends only the wait; the controller continues the moves",
+                     "--timeout ends only the wait; the " + server + " continues the moves",
                      absl::StrCat(waiting.resume, " waits again")};
     }
     if (now >= report_at) {
       report_at = now + kReportEvery;
-      context.output.note(list.ok() ? state : "waiting for a controller");
+      context.output.note(polled.ok() ? state : "waiting for a " + server);
     }
     context.patience.wait(std::clamp((now - start) / 20, kShortestPoll, kLongestPoll));
   }
+}
+
+std::optional<Problem> wait_for_moves(
+    const Context& context, proto::ListReassignmentsRequest request, const Waiting& waiting,
+    absl::FunctionRef<Result<Remaining>(const proto::ListReassignmentsAnswer&)> measure) {
+  request.set_limit(1);
+  return wait_with_progress(context, waiting, "controller", [&]() -> Result<Remaining> {
+    const auto list = move_requests(context).list(request);
+    if (!list.ok()) return list.problem();
+    const Result<Remaining> left = measure(list.value());
+    return left.ok() ? left.value() : Remaining{.failure = left.problem()};
+  });
 }
 
 }  // namespace barnabas::cli

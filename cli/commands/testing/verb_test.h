@@ -20,6 +20,7 @@
 #include "cli/framework/client_names.h"
 #include "cli/framework/command_line.h"
 #include "cli/output/output.h"
+#include "client/testing/fake_disks.h"
 #include "client/testing/fake_transactions.h"
 
 namespace barnabas::cli {
@@ -41,6 +42,7 @@ class FakeBrokers final : public ClusterPort {
   };
 
   client::TransactionPort& transactions() override { return coordinators; }
+  client::DiskPort& directories() override { return volumes; }
 
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override {
@@ -180,6 +182,7 @@ class FakeBrokers final : public ClusterPort {
   std::map<std::string, std::map<TopicPartition, CommittedOffset>> offsets_of;
   std::map<TopicPartition, Log> logs;
   client::FakeTransactions coordinators;
+  client::FakeDisks volumes;
   LogDirs disks;
   std::function<client::ReplicaRecords(int32_t node, int64_t offset)> replica;
   std::vector<ConfigValue> node_values;

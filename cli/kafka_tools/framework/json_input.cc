@@ -196,21 +196,26 @@ absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& f
   return in_json_file(file, partitions.status());
 }
 
-absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
-    const std::string& file) {
+absl::StatusOr<AssignmentFile> read_assignments(const std::string& file) {
   ASSIGN_OR_RETURN(const auto text, read_text_file(file));
   const auto partitions = parse_partitions(text, /*with_offsets=*/false);
   if (!partitions.ok()) return in_json_file(file, partitions.status());
   JsonDocument document{};
   RETURN_IF_ERROR(parse_document(text, document));
-  std::map<TopicPartition, std::vector<int32_t>> out;
+  AssignmentFile out;
   for (size_t i = 0; i < partitions->size(); ++i) {
     auto replicas = parse_replicas(document.root["partitions"][i]);
     if (!replicas.ok()) {
       return in_json_file(file, json_error(text, document.entry_positions.at(i),
                                            std::string(replicas.status().message())));
     }
-    out[(*partitions)[i].id] = *std::move(replicas);
+    const TopicPartition& id = (*partitions)[i].id;
+    out.replicas[id] = *std::move(replicas);
+    std::vector<std::string> paths;
+    for (const JsonValue& path : document.root["partitions"][i].value("log_dirs", JsonValue())) {
+      paths.push_back(path.is_string() ? path.get<std::string>() : path.dump());
+    }
+    if (paths != std::vector<std::string>(paths.size(), kAnyLogDir)) out.log_dirs[id] = paths;
   }
   return out;
 }

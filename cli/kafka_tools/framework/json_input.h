@@ -27,10 +27,13 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
 absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
                                                             bool with_offsets);
 
-// The same with "replicas": [1, 2, 3] in each entry. A broker has one log directory, so "log_dirs"
-// is ignored.
-absl::StatusOr<std::map<TopicPartition, std::vector<int32_t>>> read_assignments(
-    const std::string& file);
+inline constexpr char kAnyLogDir[] = "any";
+struct AssignmentFile {
+  std::map<TopicPartition, std::vector<int32_t>> replicas;
+  std::map<TopicPartition, std::vector<std::string>> log_dirs;  // only lists that name a path
+};
+// The same with "replicas": [1, 2] in each entry, and optionally "log_dirs": ["any", "/b"].
+absl::StatusOr<AssignmentFile> read_assignments(const std::string& file);
 // {"topics": [{"topic": "t"}, ...], "version": 1}
 absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file);
 

@@ -85,7 +85,13 @@ absl::Status format_node(const Arguments& arguments, const server::NodeLayout& l
   for (const std::string& credential : arguments.values("add-scram")) {
     RETURN_IF_ERROR(add_scram_argument(credential, bootstrap.users));
   }
-  ASSIGN_OR_RETURN(const auto directories, server::inspect_directories(layout));
+  ASSIGN_OR_RETURN(auto directories, server::inspect_directories(layout));
+  for (const server::NodeDirectory& directory : directories) {
+    if (!directory.is_left_to_broker) continue;
+    streams.err << "Skipping " << directory.path << ": the broker formats an added directory, "
+                << "and a replaced one that contains the file new-disk.\n";
+  }
+  std::erase_if(directories, [](const auto& directory) { return directory.is_left_to_broker; });
   const auto formatted = std::ranges::find_if(directories, &server::NodeDirectory::is_formatted);
   if (formatted != directories.end() && !arguments.has("ignore-formatted")) {
     return absl::AlreadyExistsError(

@@ -137,8 +137,11 @@ class Authentication(Page):
 
 class Cli(Page):
     ends = {"barnabas topic create board --format json >/dev/null": 4}
+    disks = 2
+    settings = {"balance.disk.reserve.bytes": 0}
 
     def test_page(self):
+        self.filled["/mnt/disk2"] = self.cluster.log_dirs(self.cluster.node("broker", 1))[1]
         self.filled["/var/lib/barnabas/broker"] = os.path.join(self.cluster.directory, "broker-1")
         self.filled["/etc/barnabas/controller.properties"] = os.path.join(
             self.cluster.directory, "controller-1.properties")

@@ -101,6 +101,25 @@ class Service(ServerTest):
         self.start(*words).wait_for()
         self.assertEqual(self.read_back("127.0.0.1:9091"), "first\n")
 
+    def test_a_missing_disk_of_several_is_never_formatted(self):
+        file = self.write("disks.properties", combined(1, log_dirs="first,second", cluster_id="chosen",
+                                                       balance_disk_reserve_bytes=0))
+        self.run_program("config", "check", file, "--role", "server")
+        server = self.start(file).wait_for()
+        self.assert_round_trip("127.0.0.1:9091")
+        self.run_program("disk", "drain", "1", "second", "--bootstrap", "127.0.0.1:9091")
+        server.stop()
+
+        os.rename(self.path("first"), self.path("saved"))
+        self.assertIn("should hold the controller's metadata", self.run_program("start", file, code=8))
+        os.rename(self.path("saved"), self.path("first"))
+        os.rename(self.path("second"), self.path("saved"))
+        self.assertIn("Skipping second",
+                      self.run_program("kafka-storage", "format", "-t", "chosen", "-c", file, "--ignore-formatted"))
+        self.start(file).wait_for()
+        self.assertRegex(self.run_program("disk", "list", "--bootstrap", "127.0.0.1:9091"), "offline .* second")
+        self.assertEqual(self.read_back("127.0.0.1:9091"), "first\n")
+
     def test_a_directory_of_apache_kafka_is_left_untouched(self):
         os.makedirs(self.path("data-1/__cluster_metadata-0"))
         self.assertIn("data of Apache Kafka", self.run_program("start", self.file, code=8))

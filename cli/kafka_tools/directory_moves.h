@@ -1,0 +1,45 @@
+// The part of kafka-reassign-partitions that moves replicas between a broker's log directories.
+
+#pragma once
+
+#include <chrono>
+#include <ostream>
+
+#include "cli/kafka_tools/framework/json_input.h"
+#include "cli/kafka_tools/framework/setting.h"
+
+namespace barnabas::cli::kafka_tools {
+
+class DirectoryMoves {
+ public:
+  DirectoryMoves(WireCluster& cluster, std::ostream& out) : cluster_(cluster), out_(out) {}
+
+  // For a plan. "any" if the broker has one directory, or the replica's is not known.
+  std::string current_path(int32_t broker, const TopicPartition& id);
+
+  // Takes the targets from the file. Ignores those on a broker with one directory.
+  absl::Status choose(const AssignmentFile& file);
+  std::set<int32_t> brokers() const;
+
+  // Fails for a path that its broker does not have.
+  absl::Status check_paths();
+  // Waits up to `timeout` for replicas that a reassignment has yet to create.
+  absl::Status start(std::chrono::milliseconds timeout) { return request(targets_, timeout); }
+  // Prints the state of each target, or else an empty line. Returns whether none is moving.
+  bool verify();
+  absl::Status cancel(std::chrono::milliseconds timeout);
+
+ private:
+  using Targets = std::map<int32_t, client::ReplicaPaths>;
+
+  // Asks each broker once. One that is not running has no directories.
+  const client::Result<client::BrokerDisks>& disks_of(int32_t broker);
+  absl::Status request(Targets targets, std::chrono::milliseconds timeout);
+
+  WireCluster& cluster_;
+  std::ostream& out_;
+  std::map<int32_t, client::Result<client::BrokerDisks>> disks_;
+  Targets targets_;
+};
+
+}  // namespace barnabas::cli::kafka_tools
