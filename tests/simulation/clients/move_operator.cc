@@ -17,6 +17,18 @@ namespace {
 constexpr uint64_t kFewestMovedReplicas = 2;
 constexpr uint64_t kMostMovedReplicas = 4;
 
+const metadata::TopicImage& any_topic(const metadata::Image& image, Random& random) {
+  const auto& topics = image.topics_by_name();
+  const auto place = static_cast<std::ptrdiff_t>(random.below(topics.size()));
+  return *image.topic(std::next(topics.begin(), place)->second);
+}
+
+int64_t any_throttle(Random& random) {
+  return random.chance(40) ? 0 : int64_t{4000} << random.below(7);
+}
+
+}  // namespace
+
 proto::AdminRequest setting_request(metadata::ResourceType type, const std::string& name,
                                     const char* key, const std::optional<std::string>& value) {
   proto::AdminRequest request;
@@ -29,18 +41,6 @@ proto::AdminRequest setting_request(metadata::ResourceType type, const std::stri
   if (!value.has_value()) change.set_operation(proto::ConfigChange::DELETE);
   return request;
 }
-
-const metadata::TopicImage& any_topic(const metadata::Image& image, Random& random) {
-  const auto& topics = image.topics_by_name();
-  const auto place = static_cast<std::ptrdiff_t>(random.below(topics.size()));
-  return *image.topic(std::next(topics.begin(), place)->second);
-}
-
-int64_t any_throttle(Random& random) {
-  return random.chance(40) ? 0 : int64_t{4000} << random.below(7);
-}
-
-}  // namespace
 
 void MoveOperator::start() {
   if (options_.every == Duration(0)) return;
@@ -117,13 +117,17 @@ void MoveOperator::replace_retired_broker(const metadata::Image& image) {
   for (int id = 1; id <= cluster_.options().brokers; ++id) {
     const std::string name = Cluster::broker_name(id);
     if (image.broker(BrokerId(id)) != nullptr || cluster_.running(name)) continue;
-    const std::string identity =
-        storage::read_file(cluster_.disk(name), "/broker/meta.properties").value_or("");
+    std::string identity;
+    for (size_t i = 0; i < cluster_.disk_count(name); ++i) {
+      const std::string path = Cluster::directory_path(i) + "/meta.properties";
+      identity += storage::read_file(cluster_.disk(name, i), path).value_or("");
+    }
     for (const auto& [directory, unused] : metadata::configs_of(
              image.all_configs(), metadata::ResourceType::kRetiredBroker, std::to_string(id))) {
       if (identity.find(directory) == std::string::npos) continue;
       cluster_.wipe(name);
       cluster_.start(name);
+      break;
     }
   }
 }

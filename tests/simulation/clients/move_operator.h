@@ -19,6 +19,10 @@ struct MoveOptions {
   bool decommissions = false;
 };
 
+// Sets one key, or deletes it if there is no value.
+proto::AdminRequest setting_request(metadata::ResourceType type, const std::string& name,
+                                    const char* key, const std::optional<std::string>& value);
+
 class MoveOperator {
  public:
   MoveOperator(Cluster& cluster, MoveOptions options, Findings& findings)

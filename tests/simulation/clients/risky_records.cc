@@ -28,10 +28,10 @@ Lineage lineage_in(const metadata::Image& image, int32_t partition) {
 }
 
 absl::StatusOr<std::string> read_both_tiers(Cluster& cluster, const std::string& leader,
-                                            const std::string& partition,
-                                            const partition::PartitionView& view) {
-  ASSIGN_OR_RETURN(std::string local, read_batches(cluster.disk(leader), "/broker/" + partition,
-                                                   view.high_watermark, view.log_start));
+                                            const partition::Partition& replica) {
+  const partition::PartitionView view = replica.view();
+  ASSIGN_OR_RETURN(std::string local,
+                   cluster.read_log(leader, replica, view.high_watermark, view.log_start));
   if (!view.tier) return local;
   ASSIGN_OR_RETURN(const std::string tiered,
                    read_tiered_batches(cluster.objects().objects(), *view.tier, view.earliest(),
@@ -254,7 +254,7 @@ void RiskyRecords::judge() {
     if (replica == nullptr) continue;
     const Offset end = replica->view().high_watermark;
     Offset next = replica->view().earliest();
-    const auto bytes = read_both_tiers(cluster_, leader, name(i), replica->view());
+    const auto bytes = read_both_tiers(cluster_, leader, *replica);
     if (!served_.readable(name(i), bytes.status())) return;
     std::vector<std::string> values;
     kafka::BatchStream batches(*bytes);

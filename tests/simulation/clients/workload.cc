@@ -91,6 +91,7 @@ Workload::Workload(Cluster& cluster, WorkloadOptions options, Findings& findings
       groups_(cluster, options_.groups, findings),
       operators_(cluster, options_.operators, findings),
       moves_(cluster, options_.moves, findings),
+      directories_(cluster, loop_, options_.directory_moves_every, findings),
       risky_(cluster, options_.risky, findings) {}
 
 Workload::~Workload() { cluster_.simulation().kill(kWorkloadNode); }
@@ -198,6 +199,7 @@ void Workload::created(int topic, Uuid id) {
   groups_.start(topics, options_.partitions);
   operators_.start(std::move(topics), options_.partitions);
   moves_.start();
+  directories_.start();
   risky_.start();
   if (options_.trims.partitions == 0) return;
   trimmer_client_ = new_client("trimmer");
@@ -252,6 +254,7 @@ bool Workload::finished() const {
   const auto known_end = [&](const TopicPartition& of) { return ledger_.known_end(of); };
   if (!groups_.finished(known_end) || !operators_.finished()) return false;
   if (!risky_.finished() || !moves_.unfinished().empty()) return false;
+  if (!directories_.unfinished().empty()) return false;
   if (trimmer_ != nullptr && !trimmer_->finished()) return false;
   return std::all_of(readers_.begin(), readers_.end(), [&](const auto& reader) {
     return reader->at_end(ledger_.known_end(reader->partition()));
@@ -264,6 +267,7 @@ std::string Workload::unfinished() const {
       groups_.unfinished([&](const TopicPartition& of) { return ledger_.known_end(of); });
   out += operators_.unfinished();
   out += moves_.unfinished();
+  out += directories_.unfinished();
   out += risky_.unfinished();
   out += passing_.unfinished();
   if (!topics_ready()) {

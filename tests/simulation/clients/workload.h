@@ -15,6 +15,7 @@
 #include "tests/simulation/checks/log/high_watermarks.h"
 #include "tests/simulation/checks/metadata/topics_known.h"
 #include "tests/simulation/clients/consumer.h"
+#include "tests/simulation/clients/directory_operator.h"
 #include "tests/simulation/clients/groups.h"
 #include "tests/simulation/clients/move_operator.h"
 #include "tests/simulation/clients/operators.h"
@@ -42,6 +43,7 @@ struct WorkloadOptions {
   GroupOptions groups;
   OperatorOptions operators;
   MoveOptions moves;
+  Duration directory_moves_every{0};  // about; 0: none
   RiskyOptions risky;
   TrimOptions trims;
   // Faults come that may lose what was acknowledged: only that nothing false is served counts.
@@ -61,6 +63,7 @@ class Workload {
     groups_.slow_down();
     operators_.slow_down();
     moves_.slow_down();
+    directories_.slow_down();
     passing_.slow_down();
     risky_.slow_down(pause_between_batches);
     if (trimmer_ != nullptr) trimmer_->slow_down();
@@ -71,6 +74,7 @@ class Workload {
     groups_.finish();
     operators_.finish();
     moves_.finish();
+    directories_.finish();
     passing_.finish();
     risky_.finish();
     if (trimmer_ != nullptr) trimmer_->finish();
@@ -99,6 +103,7 @@ class Workload {
   const PassingTopics& passing() const { return passing_; }
   const Groups& groups() const { return groups_; }
   const Operators& operators() const { return operators_; }
+  DirectoryOperator& directories() { return directories_; }
   RiskyRecords& risky() { return risky_; }
   const DeletedRecords& deleted() const { return deleted_; }
   // Does this broker go by an older leader epoch than others, brokers or controllers?
@@ -154,6 +159,7 @@ class Workload {
   Groups groups_;
   Operators operators_;
   MoveOperator moves_;
+  DirectoryOperator directories_;
   RiskyRecords risky_;
 };
 

@@ -41,7 +41,7 @@ Cluster::Cluster(uint64_t seed, ClusterOptions options)
   for (int i = 1; i <= options_.brokers; ++i) names_.push_back(broker_name(i));
   for (const std::string& name : names_) {
     Machine& machine = machines_[name];
-    machine.disk = new_disk();
+    set_disk_count(name, is_broker(name) ? options_.directories : 1);
     if (!is_broker(name)) machine.store = std::make_unique<storage::MemoryStore>();
     network_.assign(endpoint(name), name);
     if (is_broker(name)) network_.assign(broker_endpoint(endpoint(name)), name);
@@ -83,7 +83,9 @@ std::vector<Endpoint> Cluster::bootstrap() const {
 broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
   broker::BrokerConfig config = options_.broker;
   config.node = BrokerId(number(name));
-  config.directory = "/broker";
+  config.directory = directory_path(0);
+  for (size_t i = 1; i < disk_count(name); ++i)
+    config.more_directories.push_back(directory_path(i));
   config.listeners = {{kListener, SecurityProtocol::kPlaintext, endpoint(name)}};
   config.inter_broker_listener = kListener;
   if (options_.secure) {
@@ -130,7 +132,7 @@ void Cluster::start(const std::string& name) {
   };
   absl::Status failed;
   if (is_broker(name)) {
-    auto process = BrokerProcess::start(broker_config(name), network_, loop, *machine.disk,
+    auto process = BrokerProcess::start(broker_config(name), network_, loop, mount_disks(name),
                                         options_.tier.enabled ? &objects_ : nullptr,
                                         std::move(random), std::move(over));
     if (process.ok()) {
@@ -168,7 +170,7 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   settings.authorizer = options_.secure ? secure_authorizer() : options_.broker.authorizer;
   settings.snapshot_after_bytes = options_.snapshot_after_bytes;
   machine.store->settle();
-  auto process = ControllerProcess::start(std::move(settings), network_, loop, *machine.disk,
+  auto process = ControllerProcess::start(std::move(settings), network_, loop, disk(name),
                                           *machine.store, std::move(random), std::move(over));
   if (!process.ok()) return process.status();
   machine.controller = *std::move(process);
@@ -189,10 +191,10 @@ void Cluster::end_process(const std::string& name, Simulation::Death death) {
   machine.controller.reset();
   machine.paused = false;
   if (death == Simulation::Death::kPower) {
-    machine.disk->crash(*crashes_);
+    for (const auto& one : machine.disks) one->crash(*crashes_);
     if (machine.store != nullptr) machine.store->crash(*crashes_);
   } else {
-    machine.disk->kill();
+    for (const auto& one : machine.disks) one->kill();
   }
 }
 
@@ -243,7 +245,8 @@ void Cluster::resume(const std::string& name) {
 void Cluster::wipe(const std::string& name) {
   CHECK(!running(name)) << name << " runs";
   note(absl::StrCat("wipe ", name));
-  machine(name).disk = new_disk();
+  for (auto& one : machine(name).disks) one = new_disk();
+  machine(name).unmounted.clear();
   if (!is_broker(name)) machine(name).store = std::make_unique<storage::MemoryStore>();
 }
 
@@ -252,8 +255,10 @@ std::string Cluster::copy_machine(const std::string& name) {
   Machine& machine = machines_[copy];
   CHECK(!machine.alive()) << copy << " runs";
   note(absl::StrCat("copy ", name));
-  machine.disk = new_disk();
-  machine.disk->restore(disk(name).image());
+  machine.disks.clear();
+  for (const auto& one : this->machine(name).disks) {
+    machine.disks.emplace_back(new_disk())->restore(one->image());
+  }
   network_.assign(endpoint(copy), copy);
   network_.assign(broker_endpoint(endpoint(copy)), copy);
   return copy;

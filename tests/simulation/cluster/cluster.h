@@ -1,5 +1,5 @@
 // A whole cluster in one thread: N controllers and M brokers, each a process on a machine of its
-// own with a disk of its own, on one Simulation and one network.
+// own with disks of its own, on one Simulation and one network.
 //
 // Only composition and the ends of processes: which fault comes when is decided elsewhere
 // (fault_driver.h), what is right or wrong too (checks/).
@@ -12,6 +12,8 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +49,7 @@ struct ClusterOptions {
   // added.
   int spare_controllers = 0;
   int brokers = 3;
+  size_t directories = 1;  // of each broker
   NetworkOptions network;
   Duration sync_latency = std::chrono::microseconds(200);
   // Of all brokers; node, addresses and directory are filled in. Controllers get its authorizer
@@ -79,6 +82,7 @@ class Cluster {
 
   static std::string controller_name(int id) { return "c" + std::to_string(id); }
   static std::string broker_name(int id) { return "b" + std::to_string(id); }
+  static BrokerId broker_id(const std::string& name) { return BrokerId(std::stoi(name.substr(1))); }
   const std::vector<std::string>& names() const { return names_; }
   std::vector<std::string> controller_names() const;
   std::vector<std::string> broker_names() const;
@@ -95,18 +99,43 @@ class Cluster {
   void stop(const std::string& name);       // SIGTERM; it takes its time
   void pause(const std::string& name);
   void resume(const std::string& name);
-  // A new, empty disk. The machine must be down.
+  // New, empty disks. The machine must be down.
   void wipe(const std::string& name);
   // A copy of a broker's machine, disk and files, at an address of its own (F25). It is no part of
   // names(). Gives its name.
   std::string copy_machine(const std::string& name);
-  // The segments of all partitions of a broker, or of a controller's log.
+  // The segments in a broker's first directory, or of a controller's log.
   std::vector<std::string> log_files(const std::string& name);
+
+  // ---- Log directories, by their index in log.dirs. Each has its own disk. ----
+  static std::string directory_path(size_t index);
+  size_t disk_count(const std::string& name) const { return machine(name).disks.size(); }
+  // For these two, the machine must be down.
+  void set_disk_count(const std::string& name, size_t count);
+  void replace_disk(const std::string& name, size_t index);
+  // These three last until mend_disk().
+  void fail_disk(const std::string& name, size_t index, bool reads_too);
+  void hang_disk(const std::string& name, size_t index);
+  void unmount_disk(const std::string& name, size_t index);  // from the next start
+  void mend_disk(const std::string& name, size_t index);
+  // Whether a running broker has one of several directories offline, or is about to.
+  bool lacks_a_directory(const std::string& name);
+  // The replica's committed directory, as far as its broker knows. nullopt: it is not online.
+  std::optional<size_t> directory_of(const std::string& name, const metadata::TopicPartition& id);
+  // The batches in the files of that directory.
+  absl::StatusOr<std::string> read_log(const std::string& name, const partition::Partition& replica,
+                                       Offset end, Offset from);
+  // Of a running broker.
+  const Conditions& conditions(const std::string& name) const {
+    return machine(name).broker->conditions();
+  }
 
   bool has(const std::string& name) const { return machines_.count(name) != 0; }
   bool running(const std::string& name) const { return machine(name).alive(); }
   bool paused(const std::string& name) { return machine(name).paused; }
-  storage::MemoryDisk& disk(const std::string& name) { return *machine(name).disk; }
+  storage::MemoryDisk& disk(const std::string& name, size_t index = 0) {
+    return *machine(name).disks.at(index);
+  }
   storage::MemoryStore& store(const std::string& name) { return *machine(name).store; }
   // Null when it is down.
   broker::Broker* broker(const std::string& name);
@@ -131,7 +160,9 @@ class Cluster {
 
  private:
   struct Machine {
-    std::unique_ptr<storage::MemoryDisk> disk;
+    std::vector<std::unique_ptr<storage::MemoryDisk>> disks;
+    std::set<size_t> unmounted;
+    std::unique_ptr<storage::MemoryDisk> mount_points;  // the broker finds this disk instead
     std::unique_ptr<storage::MemoryStore> store;
     std::unique_ptr<ControllerProcess> controller;
     std::unique_ptr<BrokerProcess> broker;
@@ -144,6 +175,7 @@ class Cluster {
   Machine& machine(const std::string& name) { return machines_.at(name); }
   Endpoint endpoint(const std::string& name) const;
   std::unique_ptr<storage::MemoryDisk> new_disk() const;
+  std::vector<storage::MemoryDisk*> mount_disks(const std::string& name);
   broker::BrokerConfig broker_config(const std::string& name) const;
   ClockError clock_error(const std::string& name, int start);
   absl::Status start_controller(const std::string& name, SimExecutor& loop,

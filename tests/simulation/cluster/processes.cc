@@ -110,19 +110,22 @@ BrokerProcess::BrokerProcess(SimNetwork& network, SimExecutor& loop,
     : transport_(network, loop.name()),
       random_(std::move(random)),
       exited_(std::move(exited)),
-      files_(loop, disk),
-      upkeep_(loop, disk),
       reader_(loop, disk) {}
 
 absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
-    broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop, storage::MemoryDisk& disk,
-    SharedObjects* objects, std::unique_ptr<Random> random, Exited exited) {
+    broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop,
+    const std::vector<storage::MemoryDisk*>& disks, SharedObjects* objects,
+    std::unique_ptr<Random> random, Exited exited) {
   std::unique_ptr<BrokerProcess> process(
-      new BrokerProcess(network, loop, disk, std::move(random), std::move(exited)));
+      new BrokerProcess(network, loop, *disks[0], std::move(random), std::move(exited)));
+  for (const storage::MemoryDisk* disk : disks) {
+    process->files_.emplace_back(loop, *disk);
+    process->upkeep_.emplace_back(loop, *disk);
+  }
   broker::BrokerEvents events;
   events.ended = [p = process.get()](absl::Status why) { p->exited_(std::move(why)); };
   broker::BrokerSeams seams{process->transport_,
-                            disk,
+                            *disks[0],
                             *process->random_,
                             loop,
                             {&loop},
@@ -130,9 +133,13 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
                             nullptr,
                             &loop,
                             /*io_can_write=*/false,
-                            &process->files_,
-                            &process->upkeep_,
+                            &process->files_[0],
+                            &process->upkeep_[0],
                             {&process->reader_}};
+  for (size_t i = 1; i < disks.size(); ++i) {
+    seams.more_disks.push_back({*disks[i], loop, &loop, &process->files_[i], &process->upkeep_[i]});
+  }
+  process->conditions_ = seams.conditions;
   seams.worker_loop = &loop;
   if (objects != nullptr) {
     process->objects_ = objects->connect(loop.name());

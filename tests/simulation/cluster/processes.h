@@ -22,8 +22,8 @@
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
 #include "storage/kv/metadata_store.h"
-#include "storage/testing/disk_thread.h"
 #include "tests/simulation/cluster/admin_service.h"
+#include "tests/simulation/cluster/hanging_thread.h"
 #include "tests/simulation/cluster/store_thread.h"
 
 namespace barnabas::simulation {
@@ -79,13 +79,18 @@ class ControllerProcess {
 
 class BrokerProcess {
  public:
-  // `objects` is null without tiered storage.
+  // `disks`: one for each log directory. `objects` is null without tiered storage.
   static absl::StatusOr<std::unique_ptr<BrokerProcess>> start(
       broker::BrokerConfig config, SimNetwork& network, SimExecutor& loop,
-      storage::MemoryDisk& disk, SharedObjects* objects, std::unique_ptr<Random> random,
-      Exited exited);
+      const std::vector<storage::MemoryDisk*>& disks, SharedObjects* objects,
+      std::unique_ptr<Random> random, Exited exited);
 
   broker::Broker& broker() { return *broker_; }
+  const Conditions& conditions() const { return *conditions_; }
+  void set_hung(size_t disk, bool hung) {
+    files_.at(disk).set_hung(hung);
+    upkeep_.at(disk).set_hung(hung);
+  }
   const acl::Authorizer* authorizer() const { return authorizer_.get(); }
 
  private:
@@ -95,8 +100,9 @@ class BrokerProcess {
   SimTransport transport_;
   std::unique_ptr<Random> random_;
   Exited exited_;
-  storage::DiskThread files_;
-  storage::DiskThread upkeep_;
+  std::shared_ptr<Conditions> conditions_;
+  std::deque<HangingThread> files_;  // by disk
+  std::deque<HangingThread> upkeep_;
   storage::DiskThread reader_;
   std::unique_ptr<acl::Authorizer> authorizer_;
   std::unique_ptr<sasl::Authenticator> authenticator_;

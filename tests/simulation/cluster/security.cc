@@ -30,7 +30,7 @@ void make_secure(broker::BrokerConfig& config) {
   config.authorizer = secure_authorizer();
 }
 
-std::vector<proto::AdminRequest> client_grants() {
+std::vector<proto::AdminRequest> client_grants(bool moves_replicas) {
   proto::AdminRequest quota;
   proto::EntityQuotas& entity = *quota.mutable_alter_quotas()->add_entities();
   entity.add_entity()->set_type("user");
@@ -46,10 +46,12 @@ std::vector<proto::AdminRequest> client_grants() {
                           acl::Operation::kAll},
                  *acls.mutable_create_acls()->add_acls());
   }
-  write_fields(
-      acl::Acl{acl::Resource::kCluster, std::string(acl::kClusterName), acl::Pattern::kLiteral,
-               kAnonymousPrincipal, "*", acl::Operation::kAlterConfigs},
-      *acls.mutable_create_acls()->add_acls());
+  for (const acl::Operation operation : {acl::Operation::kAlterConfigs, acl::Operation::kAlter}) {
+    if (operation == acl::Operation::kAlter && !moves_replicas) continue;
+    write_fields(acl::Acl{acl::Resource::kCluster, std::string(acl::kClusterName),
+                          acl::Pattern::kLiteral, kAnonymousPrincipal, "*", operation},
+                 *acls.mutable_create_acls()->add_acls());
+  }
   return {quota, acls};
 }
 

@@ -26,6 +26,6 @@ inline Endpoint broker_endpoint(const Endpoint& clients) {
 void make_secure(broker::BrokerConfig& config);
 
 // The requests with which an operator admits the clients.
-std::vector<proto::AdminRequest> client_grants();
+std::vector<proto::AdminRequest> client_grants(bool moves_replicas);
 
 }  // namespace barnabas::simulation

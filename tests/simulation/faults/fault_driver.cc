@@ -57,7 +57,7 @@ void FaultDriver::note(const PlannedFault& fault, const std::string& what) {
 
 bool FaultDriver::may_wipe(const std::string& name) {
   ControllerProcess* const active = cluster_.active_controller();
-  if (active == nullptr) return false;
+  if (active == nullptr || !broken_disks_.empty()) return false;
   const metadata::Image& image = active->controller().committed_image();
   // A deposed controller that has not noticed yet tells old news.
   for (const std::string& other : cluster_.controller_names()) {
@@ -166,6 +166,7 @@ bool FaultDriver::strike(const PlannedFault& fault) {
   const std::string& a_broker = brokers[fault.who % brokers.size()];
   const std::string& a_controller = controllers[fault.who % controllers.size()];
   const auto random = seeded_random(fault.more);
+  const size_t index = fault.other % cluster_.disk_count(anybody);  // of one of its disks
   SimNetwork& network = cluster_.network();
   switch (fault.kind) {
     case Fault::kKillBroker:
@@ -271,25 +272,25 @@ bool FaultDriver::strike(const PlannedFault& fault) {
     case Fault::kSlowDisk: {
       const Duration latency(static_cast<int64_t>(1000 + random->below(200'000)));
       note(fault, absl::StrCat(anybody, ": ", latency.count(), " us"));
-      cluster_.disk(anybody).set_latency(latency);
-      later(fault.length, [this, name = anybody] {
-        cluster_.disk(name).set_latency(options_.cluster.sync_latency);
+      cluster_.disk(anybody, index).set_latency(latency);
+      later(fault.length, [this, name = anybody, index] {
+        cluster_.disk(name, index).set_latency(options_.cluster.sync_latency);
       });
       return true;
     }
     case Fault::kHangDisk:
       note(fault, anybody);
-      cluster_.disk(anybody).hold_syncs(true);
-      later(fault.length, [this, name = anybody] {
+      cluster_.disk(anybody, index).hold_syncs(true);
+      later(fault.length, [this, name = anybody, index] {
         cluster_.note(absl::StrCat("let go disk ", name));
-        cluster_.disk(name).hold_syncs(false);
+        cluster_.disk(name, index).hold_syncs(false);
       });
       return true;
     case Fault::kFailSyncs:
       // With one voter lost, one more that may not vote for a while (S6) is the majority.
       if (!Cluster::is_broker(anybody) && wiped_voter_is_away()) return false;
       note(fault, absl::StrCat(anybody, ": the next one"));
-      cluster_.disk(anybody).fail_syncs(1);
+      cluster_.disk(anybody, index).fail_syncs(1);
       return true;
     case Fault::kRestartLoop:
       if (!cluster_.running(anybody)) return false;
@@ -335,22 +336,22 @@ bool FaultDriver::strike(const PlannedFault& fault) {
       return true;
     }
     case Fault::kFullDisk: {
-      storage::MemoryDisk& disk = cluster_.disk(anybody);
+      storage::MemoryDisk& disk = cluster_.disk(anybody, index);
       const auto space = disk.space("/");
       if (!space.ok()) return false;
       const uint64_t used = space->total_bytes - space->free_bytes;
       note(fault, anybody);
       disk.set_capacity(used + random->below(64 << 10));
-      later(fault.length, [this, name = anybody] {
+      later(fault.length, [this, name = anybody, index] {
         cluster_.note(absl::StrCat("room on disk ", name));
-        cluster_.disk(name).set_capacity(UINT64_MAX);
+        cluster_.disk(name, index).set_capacity(UINT64_MAX);
       });
       return true;
     }
     case Fault::kTornPower:
       if (!cluster_.running(anybody) || without_power_.count(anybody) != 0) return false;
       note(fault, anybody);
-      cluster_.disk(anybody).power_off_after(random->below(20));
+      cluster_.disk(anybody, index).power_off_after(random->below(20));
       without_power_.insert(anybody);
       later(within(*random, fault.length), [this, name = anybody] { end_of_power(name); });
       start_later(anybody, 2 * fault.length);
@@ -420,6 +421,11 @@ bool FaultDriver::strike(const PlannedFault& fault) {
     case Fault::kDamageFile:
     case Fault::kDamageAndCrashAll:
       return strike_with_damage(fault);
+    case Fault::kFailDirectory:
+    case Fault::kHangDirectory:
+    case Fault::kMissDirectory:
+    case Fault::kReplaceDirectory:
+      return strike_a_directory(fault, a_broker);
     case Fault::kLieAboutSyncs:
     case Fault::kOldImage:
     case Fault::kBitRot:

@@ -14,6 +14,8 @@
 //     stopped cleanly. Otherwise, with min ISR 1, the others could be fenced for their silence, or
 //     leave, while nobody can know that the wiped one is dead: it would be the whole in-sync set by
 //     a committed decision (decision 0004);
+//   - one of a broker's several disks may fail, hang or be missing for a while. An operator then
+//     restarts the broker. It may be replaced whenever the broker may be wiped;
 //   - any file of one broker, always the same, may get a bad bit or a zeroed block, and while the
 //     broker is down also lose its tail or go missing. Every topic then has min ISR 2 and no
 //     unclean elections, and no disk is wiped;
@@ -64,6 +66,8 @@ class FaultDriver {
   bool strike(const PlannedFault& fault);
   bool strike_beyond_the_atlas(const PlannedFault& fault);
   bool strike_with_damage(const PlannedFault& fault);
+  bool strike_a_directory(const PlannedFault& fault, const std::string& name);
+  void restart_for_directory(const std::string& name);
   std::string damaged_broker() const;
   void damage(uint64_t seed);
   void start_damaged_broker();
@@ -104,6 +108,7 @@ class FaultDriver {
   BrokerId wiped_ = kNoBroker;
   BrokerEpoch wiped_epoch_ = kNoBrokerEpoch;
   std::string wiped_controller_;
+  std::map<std::string, size_t> broken_disks_;  // by broker
   std::vector<uint64_t> damage_due_;  // seeds of the damage that the broker finds at its next start
   std::set<std::string> damaged_files_;        // without their directories
   std::set<std::string> without_power_;        // from some write on; the process may run still

@@ -60,8 +60,10 @@ std::string FaultDriver::damaged_broker() const {
 void FaultDriver::damage(uint64_t seed) {
   const std::string name = damaged_broker();
   const auto random = seeded_random(seed);
-  storage::MemoryDisk& disk = cluster_.disk(name);
-  const std::string path = pick_file(disk, "/broker", options_.damaged_suffix, *random);
+  const size_t index = seed % cluster_.disk_count(name);
+  storage::MemoryDisk& disk = cluster_.disk(name, index);
+  const std::string path =
+      pick_file(disk, Cluster::directory_path(index), options_.damaged_suffix, *random);
   if (path.empty()) return;
   // A file system does not cut or remove a file under a running process.
   const auto how = static_cast<FileDamage>(random->below(cluster_.running(name) ? 2 : 4));
@@ -73,14 +75,21 @@ void FaultDriver::damage(uint64_t seed) {
 void FaultDriver::start_damaged_broker() {
   const std::string name = damaged_broker();
   for (const uint64_t seed : std::exchange(damage_due_, {})) damage(seed);
-  const size_t exits = cluster_.exits().size();
   cluster_.start(name);
-  if (cluster_.exits().size() == exits) return;
-  // The operator replaces the disk if the broker refuses to start and names a damaged file.
-  const std::string why = cluster_.exits().back().why.ToString();
+  // The operator replaces a disk if the broker refuses to use it and names a damaged file.
+  const std::string why = cluster_.running(name)
+                              ? cluster_.conditions(name).list()[Condition::kLogDirectoryOffline]
+                              : cluster_.exits().back().why.ToString();
   const auto named = [&](const std::string& file) { return why.find(file) != std::string::npos; };
   if (!healed_ || !std::ranges::any_of(damaged_files_, named)) return;
-  cluster_.wipe(name);
+  cluster_.kill(name);
+  if (cluster_.disk_count(name) == 1) {
+    cluster_.wipe(name);
+  } else {
+    for (size_t i = 0; i < cluster_.disk_count(name); ++i) {
+      if (named(Cluster::directory_path(i) + "/")) cluster_.replace_disk(name, i);
+    }
+  }
   cluster_.start(name);
 }
 

@@ -61,10 +61,13 @@ void FaultDriver::mend_later(Duration delay, const std::string& a, const std::st
 // What ended for whatever reason is started again after a while, as service managers do; also what
 // exits again and again.
 void FaultDriver::supervise() {
+  const auto attend = [this](const std::string& name) {
+    cluster_.running(name) ? restart_for_directory(name) : bring_up(name);
+  };
   if (healed_) {
-    for (const std::string& name : cluster_.names()) bring_up(name);
+    for (const std::string& name : cluster_.names()) attend(name);
   } else if (supervision_->chance(3)) {
-    bring_up(cluster_.names()[supervision_->below(cluster_.names().size())]);
+    attend(cluster_.names()[supervision_->below(cluster_.names().size())]);
   }
   later(kSupervision, [this] { supervise(); });
 }
@@ -73,7 +76,8 @@ void FaultDriver::supervise() {
 void FaultDriver::end_of_power(std::string name) {
   if (without_power_.erase(name) == 0) return;
   if (cluster_.running(name)) return cluster_.cut_power(name);
-  cluster_.disk(name).crash(*seeded_random(cluster_.simulation().events_run()));
+  const auto random = seeded_random(cluster_.simulation().events_run());
+  for (size_t i = 0; i < cluster_.disk_count(name); ++i) cluster_.disk(name, i).crash(*random);
 }
 
 void FaultDriver::heal() {
@@ -87,14 +91,18 @@ void FaultDriver::repair() {
   cluster_.network().reachability().heal();
   while (!without_power_.empty()) end_of_power(*without_power_.begin());
   while (!copies_.empty()) end_copy(std::string(copies_.begin()->first));
+  for (const auto& [name, index] : std::exchange(broken_disks_, {}))
+    cluster_.mend_disk(name, index);
   for (const std::string& name : cluster_.names()) {
     cluster_.resume(name);
-    storage::MemoryDisk& disk = cluster_.disk(name);
-    disk.set_latency(options_.cluster.sync_latency);
-    disk.hold_syncs(false);
-    disk.fail_syncs(0);
-    disk.set_capacity(UINT64_MAX);
-    disk.lie_about_syncs(false);
+    for (size_t i = 0; i < cluster_.disk_count(name); ++i) {
+      storage::MemoryDisk& disk = cluster_.disk(name, i);
+      disk.set_latency(options_.cluster.sync_latency);
+      disk.hold_syncs(false);
+      disk.fail_syncs(0);
+      disk.set_capacity(UINT64_MAX);
+      disk.lie_about_syncs(false);
+    }
     if (Cluster::is_broker(name)) continue;
     cluster_.store(name).set_full(false);
     cluster_.store(name).fail_writes(0);

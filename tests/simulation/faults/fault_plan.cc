@@ -11,7 +11,8 @@ Duration up_to(Random& random, Duration most) {
 
 std::vector<PlannedFault> plan_faults(const SwarmOptions& options) {
   std::vector<PlannedFault> plan;
-  if (options.faults.empty()) return plan;
+  const std::vector<Fault> kinds = fault_kinds(options);
+  if (kinds.empty()) return plan;
   const auto random = seeded_random(options.seed)->fork("fault plan");
   const Duration end = options.safety_phase + options.calm_phase;
   Duration at = options.between_faults;
@@ -19,7 +20,7 @@ std::vector<PlannedFault> plan_faults(const SwarmOptions& options) {
     PlannedFault fault;
     fault.number = static_cast<int>(plan.size()) + 1;
     fault.at = at;
-    fault.kind = options.faults[random->below(options.faults.size())];
+    fault.kind = kinds[random->below(kinds.size())];
     fault.who = random->next();
     fault.other = random->next();
     fault.more = random->next();

@@ -216,6 +216,18 @@ void draw_tiering(Random& random, SwarmOptions& out) {
   if (random.chance(40)) tiering.switch_every = between(random, seconds(1), seconds(5));
 }
 
+// Everything but the count is drawn for every seed, so that `--set directories=2` brings it along.
+void draw_directories(Random& random, SwarmOptions& out) {
+  if (random.chance(33)) out.cluster.directories = 2 + random.below(2);
+  if (random.chance(85)) {
+    out.workload.directory_moves_every = between(random, milliseconds(50), milliseconds(800));
+  }
+  for (const Fault kind : {Fault::kFailDirectory, Fault::kHangDirectory, Fault::kMissDirectory,
+                           Fault::kReplaceDirectory, Fault::kFullDisk}) {
+    out.directory_faults.insert(out.directory_faults.end(), random.below(4), kind);
+  }
+}
+
 std::string describe_tiering(const ClusterOptions& cluster) {
   const TierOptions& tiering = cluster.tier;
   if (!tiering.enabled) return "";
@@ -234,19 +246,21 @@ std::string describe_tiering(const ClusterOptions& cluster) {
 
 const char* to_string(Fault fault) {
   constexpr const char* kNames[kFaultCount] = {
-      "kill-broker",     "kill-controller",  "kill-active",
-      "kill-all",        "power-broker",     "power-controller",
-      "power-all",       "stop-broker",      "wipe-broker",
-      "pause-broker",    "pause-controller", "isolate",
-      "cut-one-way",     "partition",        "break-links",
-      "slow-disk",       "hang-disk",        "fail-syncs",
-      "restart-loop",    "cut-pair",         "swizzle",
-      "thin-out",        "full-disk",        "torn-power",
-      "step-clock",      "wipe-controller",  "late-frames",
-      "bad-store",       "stop-active",      "cut-clients",
-      "cut-followers",   "damage-file",      "damage-and-crash-all",
-      "lie-about-syncs", "old-image",        "bit-rot",
-      "cut-tail",        "wipe-anything",    "copy-machine"};
+      "kill-broker",       "kill-controller",  "kill-active",
+      "kill-all",          "power-broker",     "power-controller",
+      "power-all",         "stop-broker",      "wipe-broker",
+      "pause-broker",      "pause-controller", "isolate",
+      "cut-one-way",       "partition",        "break-links",
+      "slow-disk",         "hang-disk",        "fail-syncs",
+      "restart-loop",      "cut-pair",         "swizzle",
+      "thin-out",          "full-disk",        "torn-power",
+      "step-clock",        "wipe-controller",  "late-frames",
+      "bad-store",         "stop-active",      "cut-clients",
+      "cut-followers",     "damage-file",      "damage-and-crash-all",
+      "fail-directory",    "hang-directory",   "miss-directory",
+      "replace-directory", "lie-about-syncs",  "old-image",
+      "bit-rot",           "cut-tail",         "wipe-anything",
+      "copy-machine"};
   return kNames[static_cast<int>(fault)];
 }
 
@@ -307,12 +321,21 @@ SwarmOptions draw(uint64_t seed) {
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
   draw_tiering(*seeded_random(seed)->fork("tiering"), out);
+  draw_directories(*seeded_random(seed)->fork("directories"), out);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
     std::erase(out.workload.operators.operations, Operation::kTransfer);
   }
   return out;
+}
+
+std::vector<Fault> fault_kinds(const SwarmOptions& options) {
+  std::vector<Fault> kinds = options.faults;
+  if (options.cluster.directories > 1) {
+    kinds.insert(kinds.end(), options.directory_faults.begin(), options.directory_faults.end());
+  }
+  return kinds;
 }
 
 bool survives_damage(const SwarmOptions& options) {
@@ -329,6 +352,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   out.calm_phase = Duration(0);
   out.majority_first = false;  // nothing has to get done
   out.cluster.tier.enabled = false;
+  out.cluster.directories = 1;
   WorkloadOptions& work = out.workload;
   work.beyond_the_atlas = true;
   work.topics = 0;
@@ -363,7 +387,7 @@ std::string to_string(const SwarmOptions& options) {
     absl::StrAppend(&operations, " ", to_string(operation));
   }
   std::string faults;
-  for (const Fault fault : options.faults) absl::StrAppend(&faults, " ", to_string(fault));
+  for (const Fault fault : fault_kinds(options)) absl::StrAppend(&faults, " ", to_string(fault));
   const NetworkOptions& network = options.cluster.network;
   return absl::StrCat(
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,
@@ -394,6 +418,10 @@ std::string to_string(const SwarmOptions& options) {
       in_ms(options.workload.operators.every), " ms:", operations, ", moves every ",
       in_ms(options.workload.moves.every), " ms",
       options.workload.moves.decommissions ? " with decommissions" : "",
+      options.cluster.directories > 1
+          ? absl::StrCat("; ", options.cluster.directories, " directories, moves every ",
+                         in_ms(options.workload.directory_moves_every), " ms")
+          : "",
       describe_tiering(options.cluster), "; a fault every ", in_ms(options.between_faults),
       " ms, up to ", in_ms(options.fault_length_max), " ms, for ", in_ms(options.safety_phase),
       " ms, then every ", in_ms(options.calm_between_faults), " ms for ", in_ms(options.calm_phase),

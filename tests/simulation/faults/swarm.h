@@ -50,6 +50,11 @@ enum class Fault {
   kCutFollowers,          // no other broker reaches it; clients and controllers do (F8)
   kDamageFile,            // of one broker, running or stopped in any way (F34, F38, F56)
   kDamageAndCrashAll,     // the same while all nodes are down; they start in any order
+  // One disk among a broker's several (F57).
+  kFailDirectory,
+  kHangDirectory,  // its threads too, for longer than flush.lag.max.ms
+  kMissDirectory,  // at a restart; it returns at a later one
+  kReplaceDirectory,
   // Beyond the atlas: these may lose what was acknowledged. At brokers, and some of them at one
   // controller (fault_driver_beyond.cc).
   kLieAboutSyncs,  // F31, and then the power goes
@@ -59,8 +64,8 @@ enum class Fault {
   kWipeAnything,   // F23, whatever that leaves
   kCopyMachine,    // a second process with the same identity, on a copy of the disk (F25)
 };
-inline constexpr int kFaultCount = 39;
-inline constexpr int kAtlasFaultCount = 33;
+inline constexpr int kFaultCount = 43;
+inline constexpr int kAtlasFaultCount = 37;
 inline constexpr int kFourthFaultCount = 31;
 inline constexpr int kThirdFaultCount = 28;   // drawn third, as long as there were no more
 inline constexpr int kSecondFaultCount = 26;  // drawn second, as long as there were no more
@@ -73,7 +78,8 @@ struct SwarmOptions {
   WorkloadOptions workload;
   TransactionOptions transactions;
   ShareOptions shares;
-  std::vector<Fault> faults;  // which kinds this run has
+  std::vector<Fault> faults;            // which kinds this run has
+  std::vector<Fault> directory_faults;  // more kinds, if brokers have several directories
   Duration between_faults = std::chrono::milliseconds(700);
   Duration fault_length_max = std::chrono::seconds(3);
   Duration safety_phase = std::chrono::seconds(10);
@@ -92,6 +98,7 @@ struct SwarmOptions {
 };
 
 SwarmOptions draw(uint64_t seed);
+std::vector<Fault> fault_kinds(const SwarmOptions& options);
 // True if every acknowledged record has a copy besides the one on the broker that gets damaged.
 bool survives_damage(const SwarmOptions& options);
 // With faults that the design does not promise to survive: what was acknowledged may be lost, but

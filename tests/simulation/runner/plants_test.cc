@@ -26,6 +26,7 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   // As when the plants' settings were chosen.
   trial.options.cluster.secure = trial.options.cluster.relay = false;
   trial.options.cluster.tier.enabled = false;
+  trial.options.cluster.directories = 1;
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
   trial.mistake = mistake;

@@ -135,7 +135,7 @@ bool Run::form() {
 
 bool Run::admit_clients() {
   grants_ = std::make_unique<AdminCalls>(cluster_, cluster_.fork("grants"), findings_);
-  for (proto::AdminRequest& request : client_grants()) {
+  for (proto::AdminRequest& request : client_grants(options_.cluster.directories > 1)) {
     grants_->call(std::move(request), [](const proto::AdminAnswer&, bool) {});
     if (!until([this] { return !grants_->busy(); }, kFormingLimit, "the clients are admitted"))
       return false;
@@ -342,6 +342,7 @@ std::string Run::not_whole() const {
     } else if (ControllerProcess* const controller = cluster.controller(name)) {
       state = {true, true, controller->controller().committed_image().index()};
     }
+    if (cluster.lacks_a_directory(name)) out += name + " has an offline directory; ";
     out += process_lacks(name, state, image.index());
   }
   return out;

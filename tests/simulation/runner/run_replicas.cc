@@ -108,10 +108,24 @@ class ReplicaSet {
     const Offset end = replicas_.front().second->view().high_watermark;
     ReplicaContents contents(findings_);
     for (const auto& [name, replica] : replicas_) {
-      contents.holds(name_, name,
-                     read_batches(cluster_.disk(name), "/broker/" + name_, end, start));
+      contents.holds(name_, name, cluster_.read_log(name, *replica, end, start));
     }
     contents.judge();
+  }
+
+  void find_other_copies() {
+    for (const auto& [name, replica] : replicas_) {
+      const std::optional<size_t> committed = cluster_.directory_of(name, replica->id());
+      for (size_t i = 0; i < cluster_.disk_count(name); ++i) {
+        const auto has = [&disk = cluster_.disk(name, i), i](const std::string& folder) {
+          return disk.exists(absl::StrCat(Cluster::directory_path(i), "/", folder));
+        };
+        if (has(name_) == (i == committed) && !has(directories::future_name(replica->id())))
+          continue;
+        findings_.report("S48 a replica ends up only in its committed directory",
+                         absl::StrCat(name_, " in ", name, Cluster::directory_path(i)));
+      }
+    }
   }
 
   void compare_states(bool compacted) {
@@ -146,7 +160,9 @@ void judge_all_replicas(Cluster& cluster, bool with_states, Findings& findings) 
       ReplicaSet replicas(cluster, topic, index, findings);
       if (findings.any()) return;
       if (!compacted) replicas.compare_files();
-      if (with_states) replicas.compare_states(compacted);
+      if (!with_states) continue;
+      replicas.compare_states(compacted);
+      replicas.find_other_copies();
     }
   }
 }

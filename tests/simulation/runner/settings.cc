@@ -30,6 +30,7 @@ Set number(std::function<void(int64_t, SwarmOptions&)> set, int64_t least = 0) {
 
 bool set_faults(const std::string& text, SwarmOptions& options) {
   options.faults.clear();
+  options.directory_faults.clear();
   if (text == "none") return true;
   for (const std::string& name : std::vector<std::string>(absl::StrSplit(text, '+'))) {
     std::optional<Fault> kind;
@@ -76,6 +77,12 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.cluster.controllers = static_cast<int>(v); }, 1)},
       {"brokers", "how many",
        number([](int64_t v, SwarmOptions& o) { o.cluster.brokers = static_cast<int>(v); }, 1)},
+      {"directories", "of each broker",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.directories = static_cast<size_t>(v); },
+              1)},
+      {"directory_moves_ms", "between moves among them, about; 0: none",
+       number(
+           [](int64_t v, SwarmOptions& o) { o.workload.directory_moves_every = milliseconds(v); })},
       {"level", "metadata.version; 0: the newest",
        number([](int64_t v, SwarmOptions& o) { o.cluster.level = static_cast<int32_t>(v); })},
       {"secure", "1: logins between nodes, ACLs and quotas",

@@ -46,6 +46,7 @@ TEST_F(TrialTest, ARunThatIsNotTheSameASecondTimeIsReported) {
   trial.options.calm_phase = Duration(0);
   trial.options.safety_phase = std::chrono::seconds(2);
   trial.options.faults.clear();
+  trial.options.directory_faults.clear();
   trial.twice = true;
   EXPECT_EQ(run_apart(trial).outcome, Outcome::kPassed);
   trial.impure = true;

@@ -184,6 +184,7 @@ TEST_F(LineageScenario, S13_P29_UnderFaultsElectionsAreCleanOrRecorded) {
   uint64_t lost = 0;
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     SwarmOptions options = draw(seed);
+    options.cluster.directories = 1;
     options.faults = {Fault::kThinOut, Fault::kPowerBroker, Fault::kKillBroker};
     options.between_faults = milliseconds(1500);
     options.safety_phase = seconds(15);

@@ -165,9 +165,9 @@ void TierLedger::compare(const std::string& broker, const Partition& known) {
   if (held == nullptr || files_are_damaged_()) return;
   const partition::PartitionView view = held->view();
   if (view.leader_epoch != known.epoch || !view.trouble.empty()) return;
-  const absl::StatusOr<std::string> bytes = read_batches(
-      cluster_.disk(broker), "/broker/" + name_of(known), std::min(known.state.end, view.log_end),
-      std::max(known.state.start, view.log_start));
+  const absl::StatusOr<std::string> bytes =
+      cluster_.read_log(broker, *held, std::min(known.state.end, view.log_end),
+                        std::max(known.state.start, view.log_start));
   if (!bytes.ok()) return;  // the disk has lost its power
   for (kafka::BatchStream batches(*bytes); const auto batch = batches.next();) {
     const auto stored = known.batches.find(batch->last_offset());

@@ -6,8 +6,25 @@
 
 #include "controller/decide/testing/invariants.h"
 #include "metadata/config_keys.h"
+#include "metadata/recovery.h"
 
 namespace barnabas::simulation {
+namespace {
+
+// A registration may also change a directory, but the new broker epoch tells those logs apart.
+bool replaces_log_within_epoch(const metadata::Image& earlier, const metadata::Image& image,
+                               const metadata::PartitionImage& before,
+                               const metadata::PartitionImage& after) {
+  if (after.leader == kNoBroker || after.leader_epoch != before.leader_epoch) return false;
+  return std::ranges::any_of(after.replicas, [&](BrokerId id) {
+    const metadata::BrokerImage* const then = earlier.broker(id);
+    const metadata::BrokerImage* const now = image.broker(id);
+    return then != nullptr && now != nullptr && then->epoch == now->epoch &&
+           !before.directory_of(id).is_none() && before.directory_of(id) != after.directory_of(id);
+  });
+}
+
+}  // namespace
 
 void MetadataHistory::committed(const metadata::Image& image) {
   if (image.index() <= newest_.index()) return;
@@ -16,6 +33,9 @@ void MetadataHistory::committed(const metadata::Image& image) {
     findings_.report(broken, absl::StrCat("between index ", newest_.index().value(), " and ",
                                           image.index().value()));
   }
+  // A quorum recovery starts from older metadata, and gives every partition a new lineage.
+  if (metadata::is_recovery_pending(image) || metadata::is_recovery_pending(newest_))
+    partitions_.clear();
   check_topics(image);
   newest_ = image;
 }
@@ -49,6 +69,10 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
   const std::string broken =
       controller::broken_partition(image, topic, partition, /*at_rest=*/true);
   if (!broken.empty()) report(broken, "after a decision that is complete");
+  for (const BrokerId id : partition.in_sync) {
+    if (image.broker(id) == nullptr || !image.broker(id)->is_offline(partition)) continue;
+    report("S47 an offline replica is not in the ISR", absl::StrCat("broker ", id.value()));
+  }
   const auto [found, is_new] = partitions_.emplace(place, partition);
   if (is_new) return;
   metadata::PartitionImage& before = found->second;
@@ -64,6 +88,10 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
     report("I32 the leader epoch is bumped at each leader change",
            absl::StrCat("broker ", before.leader.value(), " and ", partition.leader.value(),
                         " in epoch ", partition.leader_epoch.value()));
+  }
+  if (replaces_log_within_epoch(newest_, image, before, partition)) {
+    report("S49 a replica changes its directory only with a new leader epoch",
+           absl::StrCat("epoch ", partition.leader_epoch.value()));
   }
   if (partition != before && partition.partition_epoch == before.partition_epoch) {
     report("I31 each change of a partition has an epoch of its own",
