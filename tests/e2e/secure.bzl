@@ -4,6 +4,7 @@
 SECURED_IN_CI = [
     "admin_test",
     "compaction_test",
+    "disk_moves_test",
     "election_test",
     "exactly_once_test",
     "moves_test",

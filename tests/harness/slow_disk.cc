@@ -1,10 +1,12 @@
-// Preloaded into the daemons to make their disk slow; see slow_disk.py.
+// Preloaded into the daemons to make their disk slow or faulty; see slow_disk.py.
 //
 //   BARNABAS_SLOW_SYNC_MS    added to each fsync and fdatasync. Concurrent calls overlap
 //   BARNABAS_SLOW_READ_MS    added to each read of a file whose path contains
 //   BARNABAS_SLOW_READ_PATH  this text. Such a file is never found in the page cache
+//   BARNABAS_FAILING_DISK    a symbolic link. While it exists, syncs below its target get EIO
+//   BARNABAS_HANGING_DISK    the same, but the syncs wait until the link is removed
 //
-// Journal writes (io_uring, O_DSYNC) are not delayed.
+// Journal writes (io_uring, O_DSYNC) are not affected.
 
 // Otherwise glibc defines pread inline.
 #undef _FORTIFY_SOURCE
@@ -31,27 +33,45 @@ void delay(const char* variable) {
   }
 }
 
+bool read_path(int descriptor, char (&path)[PATH_MAX]) {
+  char link[32];
+  return std::snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor) > 0 &&
+         ::readlink(link, path, sizeof path - 1) > 0;
+}
+
 bool has_slow_reads(int descriptor) {
   const char* const part = std::getenv("BARNABAS_SLOW_READ_PATH");
   if (part == nullptr) return false;
-  char link[32];
   char path[PATH_MAX] = {};
-  return std::snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor) > 0 &&
-         ::readlink(link, path, sizeof path - 1) > 0 && std::strstr(path, part) != nullptr;
+  return read_path(descriptor, path) && std::strstr(path, part) != nullptr;
+}
+
+bool is_on_disk(int descriptor, const char* variable) {
+  const char* const link = std::getenv(variable);
+  if (link == nullptr) return false;
+  char disk[PATH_MAX] = {};
+  char path[PATH_MAX] = {};
+  if (::readlink(link, disk, sizeof disk - 1) <= 0 || !read_path(descriptor, path)) return false;
+  const size_t size = std::strlen(disk);
+  return std::strncmp(path, disk, size) == 0 && (path[size] == '/' || path[size] == '\0');
+}
+
+int sync_with_faults(long call, int descriptor) {
+  delay("BARNABAS_SLOW_SYNC_MS");
+  while (is_on_disk(descriptor, "BARNABAS_HANGING_DISK")) ::usleep(50'000);
+  if (is_on_disk(descriptor, "BARNABAS_FAILING_DISK")) {
+    errno = EIO;
+    return -1;
+  }
+  return static_cast<int>(::syscall(call, descriptor));
 }
 
 }  // namespace
 
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): glibc's names are reserved
-extern "C" int fsync(int descriptor) {
-  delay("BARNABAS_SLOW_SYNC_MS");
-  return static_cast<int>(::syscall(SYS_fsync, descriptor));
-}
+extern "C" int fsync(int descriptor) { return sync_with_faults(SYS_fsync, descriptor); }
 
-extern "C" int fdatasync(int descriptor) {
-  delay("BARNABAS_SLOW_SYNC_MS");
-  return static_cast<int>(::syscall(SYS_fdatasync, descriptor));
-}
+extern "C" int fdatasync(int descriptor) { return sync_with_faults(SYS_fdatasync, descriptor); }
 
 extern "C" ssize_t pread(int descriptor, void* into, size_t size, off_t at) {
   if (has_slow_reads(descriptor)) delay("BARNABAS_SLOW_READ_MS");

@@ -1,9 +1,10 @@
-"""Slows down the disk of the processes that a test starts, by preloading slow_disk.cc.
+"""Slows down or fails the disk of the processes that a test starts, by preloading slow_disk.cc.
 
 BARNABAS_SLOW_SYNC_MS=5 in the environment does so for any end-to-end test.
 """
 
 import os
+from pathlib import Path
 
 LIBRARY = "tests/harness/libslow_disk.so"
 
@@ -25,6 +26,27 @@ def environment(sync_ms: int = 0, read_ms: int = 0, read_path: str = "") -> dict
     if read_path:
         variables.update(BARNABAS_SLOW_READ_MS=str(read_ms), BARNABAS_SLOW_READ_PATH=read_path)
     return variables
+
+
+class SyncFaults:
+    """Makes the syncs in a directory fail or hang, in running processes that have environment()."""
+
+    def __init__(self, scratch: str) -> None:
+        self.failing, self.hanging = Path(scratch, "failing-disk"), Path(scratch, "hanging-disk")
+
+    def environment(self) -> dict[str, str]:
+        return {"LD_PRELOAD": library(), "BARNABAS_FAILING_DISK": str(self.failing),
+                "BARNABAS_HANGING_DISK": str(self.hanging)}
+
+    def fail(self, directory: str) -> None:
+        self.failing.symlink_to(os.path.realpath(directory))
+
+    def hang(self, directory: str) -> None:
+        self.hanging.symlink_to(os.path.realpath(directory))
+
+    def heal(self) -> None:
+        self.failing.unlink(missing_ok=True)
+        self.hanging.unlink(missing_ok=True)
 
 
 def apply_if_requested() -> None:
