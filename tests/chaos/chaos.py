@@ -31,6 +31,7 @@ from runner import Plan, Runner
 
 MAX_MINUTES = 24 * 60
 MAX_RATE = 100_000
+MAX_DISKS = 8
 BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
 INTERRUPTS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 Item = TypeVar("Item")
@@ -51,6 +52,7 @@ def parse_options() -> argparse.Namespace:
     add("--seed", type=int, default=random.randrange(1 << 31), metavar="S", help="fault schedule (default: random)")
     add("--faults", default="kill-leader", metavar="LIST|all", help="comma-separated (default: kill-leader)")
     add("--workloads", default="all", metavar="LIST|all", help="comma-separated (default: all)")
+    add("--disks", type=int, metavar="N", help="log directories per broker (default: 2 if a fault needs it, else 1)")
     add("--bin", type=Path, metavar="DIR", help="directory with the three binaries (default: build them)")
     add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
@@ -63,6 +65,8 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"--minutes must be above 0 and at most {MAX_MINUTES}")
     if not 1 <= options.rate <= MAX_RATE:
         parser.error(f"--rate must be from 1 to {MAX_RATE}")
+    if options.disks is not None and not 1 <= options.disks <= MAX_DISKS:
+        parser.error(f"--disks must be from 1 to {MAX_DISKS}")
     if not all("=" in config for config in options.topic_config):
         parser.error("--topic-config takes KEY=VALUE")
     if options.report and (options.report.is_dir() or not os.access(options.report.parent, os.W_OK)):
@@ -84,12 +88,14 @@ def make_plan(options: argparse.Namespace) -> Plan:
     words = ["tests/chaos/run.sh", "--minutes", f"{options.minutes:g}", "--seed", options.seed, "--faults",
              options.faults, "--workloads", options.workloads, "--rate", options.rate]
     words += [word for config in options.topic_config for word in ("--topic-config", config)]
+    words += ["--disks", options.disks] if options.disks else []
     words += ["--secure"] if options.secure else []
     words += ["--bin", options.bin] if options.bin else []
-    return Plan(options.minutes * 60, options.seed, choose("fault", options.faults, faults.load()),
+    chosen = choose("fault", options.faults, faults.load())
+    return Plan(options.minutes * 60, options.seed, chosen,
                 choose("workload", options.workloads, workloads.load()), options.rate,
                 dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)),
-                options.secure)
+                options.secure, options.disks or max(fault.min_disks for fault in chosen))
 
 
 def build_binaries(directory: Path) -> Path:

@@ -39,7 +39,7 @@ def leave_records_only_in_store(bed: Testbed) -> None:
     def local_segments() -> list[str]:
         return [str(path.relative_to(bed.path)) for node in bed.of("broker") for topic in topics
                 for partition in range(bed.topics[topic].partitions)
-                for path in (bed.path / node.name / f"{topic}-{partition}").glob("*.log") if has_records(path)]
+                for path in bed.replica_path(node.number, f"{topic}-{partition}").glob("*.log") if has_records(path)]
 
     if "error" in (response := bed.query("topic", "alter", *topics, "-clocal.retention.bytes=0", seconds=30)):
         raise Stuck("local retention could not be lowered", response["error"])
@@ -117,8 +117,9 @@ def latest_records(batches: list[DefaultRecordBatch]) -> str:
 
 def read_compacted_replicas(bed: Testbed, partition: str, brokers: list[int]) -> None:
     """Reads up to the shortest log's end, because coordinators write until their broker stops."""
-    logs = {name: [DefaultRecordBatch(batch) for *_, batch in stored_batches(bed.path / name / partition)]
-            for name in (f"broker-{number}" for number in brokers)}
+    logs = {f"broker-{number}": [DefaultRecordBatch(batch)
+                                 for *_, batch in stored_batches(bed.replica_path(number, partition))]
+            for number in brokers}
     end = min(batches[-1].next_offset if batches else 0 for batches in logs.values())
     bed.record("compacted replicas", partition=partition, replicas={
         name: latest_records([batch for batch in batches if batch.base_offset < end])
@@ -129,5 +130,5 @@ def read_replicas(bed: Testbed, topic: str) -> None:
     for node in bed.of("broker"):
         with history.Writer(bed.history, topic, f"{history.REPLICA}{node.number}") as writer:
             for partition in range(bed.topics[topic].partitions):
-                for _, _, offset, batch in stored_batches(bed.path / node.name / f"{topic}-{partition}"):
+                for _, _, offset, batch in stored_batches(bed.replica_path(node.number, f"{topic}-{partition}")):
                     writer.add(history.BATCH, partition, zlib.crc32(batch), offset)

@@ -94,6 +94,14 @@ class Moves(SuiteTest):
                     "^CLEAN: .* 0 unconfirmed")
 
 
+class SeveralDisks(SuiteTest):
+    def test_moves_between_disks_lose_nothing_while_disks_fail_and_leaders_are_killed(self):
+        output = self.expect("--seed 4 --minutes 0.3 --faults fail-one-disk,move-between-disks,kill-leader "
+                             "--workloads idempotent,compacted,group", 0, "^CLEAN")
+        self.assertIn("move-between-disks: healed", output)
+        self.assertRegex(output, "fail-one-disk: healed|skipped fail-one-disk")
+
+
 class Tiered(SuiteTest):
     def test_store_outages_kills_and_wiped_disks_lose_nothing(self):
         output = self.expect("--seed 1 --minutes 0.4 --faults store-outage,kill-leader,wipe-disk "
@@ -129,7 +137,7 @@ class Options(SuiteTest):
     def test_bad_options_exit_with_2(self):
         for options in ["--faults nothing", "--workloads ,", "--minutes 0", "--minutes nan", "--seed x", "--rate 0",
                         f"--bin {self.directory}", f"--report {self.directory}/missing/r.html", "--topic-config x",
-                        f"--check {self.directory}", "--unknown"]:
+                        f"--check {self.directory}", "--disks 0", "--unknown"]:
             with self.subTest(options):
                 self.expect(options, 2, "^COULD NOT RUN: ")
         self.assertEqual(self.files(), [])
@@ -163,6 +171,11 @@ class Interrupts(SuiteTest):
 class AllFaults(SuiteTest):
     def test_four_minutes_of_all_faults_are_clean(self):
         self.expect("--seed 1 --minutes 4 --faults all", 0, "^CLEAN")
+
+
+class AllFaultsOneDisk(SuiteTest):
+    def test_four_minutes_of_all_faults_are_clean(self):
+        self.expect("--seed 1 --minutes 4 --faults all --disks 1", 0, "^CLEAN")
 
 
 class AllFaultsSecured(SuiteTest):

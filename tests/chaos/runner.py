@@ -34,12 +34,14 @@ class Plan:
     topic_configs: dict[str, str]
     command: str
     secure: bool = False
+    disks: int = 1
 
 
 class Runner:
     def __init__(self, plan: Plan, directory: Path, binaries: Path, cleanup: contextlib.ExitStack) -> None:
         self.plan, self.stuck = plan, False
         self.bed = Testbed(directory, binaries, cleanup)
+        self.bed.disks = plan.disks
         self.bed.history.mkdir()
         self.bed.record("start")
         self.began = time.monotonic()
@@ -66,6 +68,8 @@ class Runner:
         return False
 
     def can_inject(self, fault: Fault) -> bool:
+        if fault.min_disks > self.plan.disks:
+            return self.skip(fault.name, f"it needs --disks {fault.min_disks} or more")
         if fault.needs in self.bed.unavailable:
             return self.skip(fault.name, self.bed.unavailable[fault.needs])
         try:

@@ -1,6 +1,8 @@
 """The cluster under test: the end-to-end harness's cluster, plus namespaces, loop devices and exit statuses."""
 
+import collections
 import contextlib
+import glob
 import json
 import os
 import random
@@ -10,12 +12,13 @@ import signal
 import struct
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import harness  # also puts deploy/cluster on the path
 import history
+import logfiles
 import processes
 import wire
 from cluster import DAEMONS, Cluster, Node
@@ -55,7 +58,7 @@ class Server(Node):
         self.address = "127.0.0.1"
         self.prefix: list[str] = []  # enters its network namespace
         self.environment: dict[str, str] = {}
-        self.disk: Disk | None = None
+        self.disks: list[Disk] = []  # one for each directory, if a fault needs them
         self.child: subprocess.Popen[bytes] | None = None
         self.terminating = False  # it was sent SIGTERM, so status 0 is expected
         self.may_exit = False  # a fault justifies an exit with an error status
@@ -141,7 +144,7 @@ class Testbed(harness.Barnabas):
 
     def prepare_disks(self, namespaces: Namespaces, size: int) -> None:
         for node in self.machines:
-            node.disk = Disk(namespaces, self.path / node.name, size, self.cleanup)
+            node.disks = [Disk(namespaces, path, size, self.cleanup) for path in self.directories_of(node)]
 
     def prepare_clocks(self) -> None:
         library = self.path / "clock_shift.so"
@@ -200,6 +203,49 @@ class Testbed(harness.Barnabas):
             lines["listeners"] = lines["advertised.listeners"] = f"{self.protocol}://{node.address}:{node.port}"
         return lines | (self.logins.settings(node.role) if self.logins else {})
 
+    # ---- directories
+
+    def directories_of(self, node: Server) -> list[Path]:
+        return [Path(path) for path in self.log_dirs(node)]
+
+    def replicas_in(self, directory: Path) -> list[str]:
+        """The names of the replicas' folders. A failed disk may list none."""
+        return sorted(name for name in glob.glob("*-*", root_dir=directory)
+                      if name.rpartition("-")[2].isdecimal() and os.path.isdir(directory / name))
+
+    def replica_path(self, broker: int, name: str) -> Path:
+        return Path(logfiles.partition_directory(self, broker, *name.rsplit("-", 1)))
+
+    def pick_directory(self, node: Server, rng: random.Random) -> Path:
+        """Prefers directories with many replicas."""
+        paths = self.directories_of(node)
+        if len(paths) == 1:
+            return paths[0]
+        return rng.choices(paths, [1 + len(self.replicas_in(path)) for path in paths])[0]
+
+    def pick_disk(self, node: Server, rng: random.Random) -> Disk:
+        return node.disks[self.directories_of(node).index(self.pick_directory(node, rng))]
+
+    def second_copies(self) -> list[str]:
+        """Unfinished moves between a broker's directories, and outdated copies that it has not set aside."""
+        found = []
+        for node in self.of("broker"):
+            paths = self.directories_of(node)
+            counts = collections.Counter(name for path in paths for name in self.replicas_in(path))
+            found += [f"{node.name} has {name} twice" for name, count in counts.items() if count > 1]
+            found += [f"{path.name} has {name}" for path in paths for name in glob.glob("*-future", root_dir=path)]
+        return found
+
+    def wipe_data(self, node: Server, only: Path | None = None) -> None:
+        """Replaces all disks of a stopped node, or only one of several."""
+        for entry in [entry for path in ([only] if only else self.directories_of(node)) for entry in path.iterdir()]:
+            if entry.is_dir():
+                shutil.rmtree(entry)
+            else:
+                entry.unlink()
+        if only:
+            (only / "new-disk").touch()
+
     # ---- processes
 
     def start_nodes(self, nodes: list[Server]) -> None:
@@ -234,13 +280,6 @@ class Testbed(harness.Barnabas):
             node.retiring = False
             self.nodes.remove(node)
             self.spares.append(node)
-
-    def wipe_data(self, node: Server) -> None:
-        for entry in (self.path / node.name).iterdir():
-            if entry.is_dir():
-                shutil.rmtree(entry)
-            else:
-                entry.unlink()
 
     def kill_nodes(self, nodes: list[Server]) -> list[Server]:
         """Returns those that died of the SIGKILL."""
@@ -311,7 +350,7 @@ class Testbed(harness.Barnabas):
         return list(self.query("quorum", "status").get("voters", []))
 
     def wait_healthy(self) -> None:
-        """Waits until all nodes run, all replicas are in sync, and all voters have caught up."""
+        """Waits until all nodes run, all replicas are in sync and in one directory, and all voters have caught up."""
         status: dict[str, Any] = {}
 
         def healthy() -> bool:
@@ -319,7 +358,7 @@ class Testbed(harness.Barnabas):
             status = self.query("status")
             voters = (status.get("quorum") or {}).get("voters", [])
             return (status.get("verdict") == "healthy" and len(voters) == NODES_PER_ROLE
-                    and len(status["cluster"]["brokers"]) == len(self.of("broker"))
+                    and len(status["cluster"]["brokers"]) == len(self.of("broker")) and not self.second_copies()
                     and all(int(voter["lag"]) == 0 for voter in voters) and all(map(self.serves, self.nodes)))
 
         self.start_nodes(self.nodes)
@@ -333,7 +372,7 @@ class Testbed(harness.Barnabas):
             self.start_nodes(self.nodes)
         stopped = [f"{node.name}: {self.last_words(node)}" for node in self.nodes if not self.serves(node)]
         raise Stuck("the cluster did not become healthy",
-                    "\n".join([json.dumps(status.get("reasons", status)), *stopped]))
+                    "\n".join([json.dumps(status.get("reasons", status)), *stopped, *self.second_copies()]))
 
     def metadata_is_current(self) -> bool:
         """Whether every broker has applied every metadata change."""
@@ -357,13 +396,17 @@ class Testbed(harness.Barnabas):
         self.roles = {role: [node for node in self.of("controller" if role == "controller" else "broker")
                              if node.number in found] for role, found in numbers.items()}
 
-    def coordinator(self, group: str) -> int:
-        broker = self.of("broker")[0]
-        with contextlib.suppress(OSError), wire.Connection(broker.port, broker.address) as connection:
+    @contextlib.contextmanager
+    def connect(self, broker: Server) -> Iterator[wire.Connection]:
+        with wire.Connection(broker.port, broker.address) as connection:
             if self.secure:
                 connection.socket = self.security.context().wrap_socket(connection.socket,
                                                                         server_hostname=broker.address)
                 connection.log_in("PLAIN", f"\0{ADMIN}\0{self.password}")
+            yield connection
+
+    def coordinator(self, group: str) -> int:
+        with contextlib.suppress(OSError), self.connect(self.of("broker")[0]) as connection:
             if response := connection.ask(wire.header(FIND_COORDINATOR, 0) + wire.string(group)):
                 return int(struct.unpack_from(">ihi", response)[2])
         return -1

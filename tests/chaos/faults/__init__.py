@@ -33,6 +33,7 @@ class Fault:
     # of its kind nor a disk fault: Barnabas promises to survive the loss of only one copy.
     removes_copy: bool = False
     weight: int = 1  # how often it occurs in one pass over all faults
+    min_disks: int = 1  # log directories of each broker
 
     def conflicts_with(self, other: "Fault") -> bool:
         return self.name == other.name or all(fault.removes_copy or fault.needs == "disk" for fault in (self, other))

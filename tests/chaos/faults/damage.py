@@ -1,12 +1,14 @@
 """Damages any file of one broker, alone or together with a kill of all nodes. The suite undoes nothing.
 
-The promise covers one broker, so it is always the one with the lowest id. If that broker refuses to start and
-names the file, the suite replaces its disk, as an operator would.
+The promise covers one broker, so it is always the one with the lowest id. If that broker refuses to start or takes the
+log directory offline, and names the file, the suite replaces the disk, as an operator would.
 """
 
 import collections
 import functools
+import os
 import random
+import re
 from pathlib import Path
 
 from testbed import RECOVERY_SECONDS, Server, Stuck, Testbed, log_tail
@@ -49,11 +51,19 @@ def damage_file(path: Path, rng: random.Random) -> str:
     return how
 
 
-def start_damaged(bed: Testbed, node: Server, path: Path) -> str:
+def start_damaged(bed: Testbed, node: Server, directory: Path, path: Path) -> str:
+    position = os.path.getsize(bed.output_of(node))
     node.may_exit = True
     bed.start_nodes([node])
     bed.poll_until(lambda: not node.child or bed.serves(node), RECOVERY_SECONDS, every=0.2)
     node.may_exit = False
+    if node.child and (offline := re.search(b"is offline until the next start.*", bed.log_since(node, position))):
+        if path.name not in (line := offline[0].decode(errors="replace")):
+            raise Stuck(f"{node.name} took a directory offline without naming the damaged {path.name}", line)
+        bed.kill_nodes([node])
+        bed.wipe_data(node, directory)
+        bed.start_nodes([node])
+        return "the directory went offline, and got an empty disk"
     if node.child:
         return "the broker started"
     if path.name not in (log := log_tail(bed.output_of(node))):
@@ -71,12 +81,13 @@ def damage(kill_all: bool, bed: Testbed, rng: random.Random) -> Steps:
         bed.kill_nodes([node])
     else:
         bed.stop_nodes([node])
-    path = pick_file(bed.path / node.name, rng)
+    directory = bed.pick_directory(node, rng)
+    path = pick_file(directory, rng)
     before = path.read_bytes()
     how = damage_file(path, rng)
     changed = not path.exists() or path.read_bytes() != before
     bed.start_nodes(bed.of("controller"))
-    outcome = start_damaged(bed, node, path)
+    outcome = start_damaged(bed, node, directory, path)
     # The worst order: the other brokers stay down until the fault is healed.
     yield f"{'killed all nodes and ' if kill_all else ''}{how} {path.relative_to(bed.path)}"
     bed.start_nodes(bed.nodes)

@@ -1,4 +1,4 @@
-"""A disk that fails every call with EIO under a running node. The node may exit with an error status."""
+"""All disks of a running node fail every call with EIO. The node may exit with an error status."""
 
 import errno
 import os
@@ -11,13 +11,14 @@ from faults import Effect, Fault, Steps
 
 def fail(bed: Testbed, rng: random.Random) -> Steps:
     node = bed.pick(rng, "leader", "controller")
-    assert node.disk
     node.may_exit = node.held_down = True
-    node.disk.shut_down()
-    result = node.disk.write_error()
-    yield f"failed {node.name}'s disk"
+    for disk in node.disks:
+        disk.shut_down()
+    result = node.disks[0].write_error()
+    yield f"failed every disk of {node.name}"
     outcome = "kept running" if bed.kill_nodes([node]) else "had exited"
-    node.disk.remount()
+    for disk in node.disks:
+        disk.remount()
     node.may_exit = node.held_down = False
     bed.start_nodes([node])
     yield Effect(result == errno.EIO, f"a test write returned: {os.strerror(result)}; the node {outcome}")

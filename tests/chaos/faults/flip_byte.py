@@ -6,6 +6,7 @@ there at the end, the suite undoes it. Damage would otherwise add up until no re
 
 import random
 import time
+from pathlib import Path
 
 import final_state
 from history import PROBE
@@ -26,7 +27,7 @@ def flip(bed: Testbed, rng: random.Random) -> Steps:
     topic, partition = rng.choice(led)
     bed.stop_nodes([node])
     places = [(path, position, offset, len(batch)) for path, position, offset, batch
-              in final_state.stored_batches(bed.path / node.name / f"{topic}-{partition}")]
+              in final_state.stored_batches(bed.replica_path(node.number, f"{topic}-{partition}"))]
     if not places:
         bed.start_nodes([node])
         raise NoTarget(f"{topic}-{partition} is empty")
@@ -39,13 +40,19 @@ def flip(bed: Testbed, rng: random.Random) -> Steps:
         file.seek(position)
         file.write(damaged)
 
-    def is_damaged() -> bool:
+    def has_damage(segment: Path) -> bool:
         try:
-            with open(path, "rb") as file:
+            with open(segment, "rb") as file:
                 file.seek(position)
                 return file.read(size) == damaged
         except FileNotFoundError:
             return False
+
+    # An overlapping fault may move the replica to another directory.
+    copies = [directory / f"{topic}-{partition}" / Path(path).name for directory in bed.directories_of(node)]
+
+    def is_damaged() -> bool:
+        return any(map(has_damage, copies))
 
     def leads() -> bool:
         topics = bed.query("topic", "describe", topic).get("topics")
@@ -60,8 +67,8 @@ def flip(bed: Testbed, rng: random.Random) -> Steps:
     outcome = "the broker removed the damage"
     if is_damaged():
         bed.stop_nodes([node])
-        if is_damaged():
-            with open(path, "r+b") as file:
+        for segment in filter(has_damage, copies):
+            with open(segment, "r+b") as file:
                 file.seek(position)
                 file.write(intact)
             outcome = "the suite undid the damage"

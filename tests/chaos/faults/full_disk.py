@@ -13,9 +13,9 @@ BLOCK_BYTES = 4096
 
 def fill(bed: Testbed, rng: random.Random) -> Steps:
     node = bed.pick(rng, "leader", "controller")
-    assert node.disk
-    os.close(node.disk.open())  # fails unless the loop device is mounted
-    filler = node.disk.path / "chaos-filler"
+    disk = bed.pick_disk(node, rng)
+    os.close(disk.open())  # fails unless the loop device is mounted
+    filler = disk.path / "chaos-filler"
     with open(filler, "wb") as file:
         size, step = 0, 1 << 30
         while step >= BLOCK_BYTES:
@@ -26,11 +26,11 @@ def fill(bed: Testbed, rng: random.Random) -> Steps:
                 if error.errno != errno.ENOSPC:
                     raise
                 step //= 2
-    result = node.disk.write_error()
+    result = disk.write_error()
     node.held_down = node.stop_may_fail = True
-    yield f"filled {node.name}'s disk"
+    yield f"filled the disk {disk.path.name}"
     filler.unlink()
-    directory = node.disk.open()
+    directory = disk.open()
     os.fsync(directory)  # or a power cut would bring the file back
     os.close(directory)
     node.held_down = node.stop_may_fail = False

@@ -13,7 +13,7 @@ CANARY = b"written but not synced"
 
 def cut(everywhere: bool, bed: Testbed, rng: random.Random) -> Steps:
     nodes = rng.sample(bed.nodes, len(bed.nodes)) if everywhere else [bed.pick(rng, "leader", "controller")]
-    disks = [node.disk for node in nodes if node.disk]
+    disks = [disk for node in nodes for disk in node.disks]
     canaries = [disk.path / "chaos-canary" for disk in disks]
     for canary in canaries:
         canary.write_bytes(CANARY)
@@ -33,7 +33,7 @@ def cut(everywhere: bool, bed: Testbed, rng: random.Random) -> Steps:
         canary.unlink(missing_ok=True)
     yield "cut the power of " + ("all nodes" if everywhere else nodes[0].name)
     bed.start_nodes(nodes)
-    yield Effect(lost == len(nodes), f"{lost} of {len(nodes)} disks lost an unsynced test file")
+    yield Effect(lost == len(disks), f"{lost} of {len(disks)} disks lost an unsynced test file")
 
 
 FAULTS = [Fault("power-cut", functools.partial(cut, False), "disk", weight=2),

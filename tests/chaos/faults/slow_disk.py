@@ -1,4 +1,4 @@
-"""A slow disk: the node's file system is frozen most of the time, which also delays io_uring writes."""
+"""A slow disk: one file system of the node is frozen most of the time, which also delays io_uring writes."""
 
 import os
 import random
@@ -27,13 +27,13 @@ print(stalls)
 
 def slow(bed: Testbed, rng: random.Random) -> Steps:
     node, seconds = bed.pick(rng, "leader", "controller"), rng.choice([0.1, 0.5, 3])
-    assert node.disk
-    descriptor = node.disk.open()
+    disk = bed.pick_disk(node, rng)
+    descriptor = disk.open()
     staller = subprocess.Popen([sys.executable, "-c", STALL, str(descriptor), str(seconds)], pass_fds=[descriptor],
                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
     os.close(descriptor)
     bed.cleanup.callback(lambda: staller.poll() is None and staller.communicate())
-    yield f"stalled writes to {node.name}'s disk for {seconds:g} s at a time"
+    yield f"stalled writes to the disk {disk.path.name} for {seconds:g} s at a time"
     stalls = int(staller.communicate()[0] or 0)
     yield Effect(stalls > 0, f"the file system was frozen {stalls} times")
 

@@ -1,4 +1,4 @@
-"""A node restarts with an empty disk. A controller regains its vote with `barnabas quorum replace`."""
+"""A node restarts with one or all disks empty. A controller regains its vote with `barnabas quorum replace`."""
 
 import random
 
@@ -9,14 +9,15 @@ from faults import Effect, Fault, Steps
 
 def wipe(bed: Testbed, rng: random.Random) -> Steps:
     node = bed.pick(rng, "leader", "controller")
-    directory = bed.path / node.name
+    directory = bed.pick_directory(node, rng)
+    only = directory if len(bed.directories_of(node)) > 1 and rng.random() < 0.5 else None
     identity = directory / "meta.properties"
     before = identity.read_bytes()
     old = {voter["directory"] for voter in bed.voters() if voter["id"] == node.number}
     bed.kill_nodes([node])
-    bed.wipe_data(node)
+    bed.wipe_data(node, only)
     bed.start_nodes([node])
-    yield f"restarted {node.name} with an empty disk"
+    yield f"restarted {node.name} with {f'the disk {only.name}' if only else 'every disk'} empty"
     bed.start_nodes(bed.nodes)
     response = {}
 
