@@ -13,6 +13,9 @@ from faults import Effect, Fault, Steps
 
 ALTER_REPLICA_LOG_DIRS = 34
 EFFECT_SECONDS = 10
+# Of each broker. They run one at a time, and must end within the round.
+MOVES = 20
+WORKLOAD_WEIGHT = 5  # most other replicas are empty
 
 
 def fail_one(bed: Testbed, rng: random.Random) -> Steps:
@@ -64,8 +67,10 @@ def move_replicas(bed: Testbed, rng: random.Random) -> Steps:
         paths = bed.directories_of(node)
         moves = [rng.choice([other for other in paths if other != path]) / name
                  for path in paths for name in bed.replicas_in(path)]
+        weights = [WORKLOAD_WEIGHT if path.name.rpartition("-")[0] in bed.topics else 1 for path in moves]
+        chosen = sorted(set(rng.choices(moves, weights, k=min(MOVES, len(moves))))) if moves else []
         with contextlib.suppress(OSError), bed.connect(node) as connection:
-            targets += [path for path in rng.sample(moves, (len(moves) + 1) // 2) if request_move(connection, path)]
+            targets += [path for path in chosen if request_move(connection, path)]
     if not targets:
         raise NoTarget("no broker accepted a move")
     yield f"moving {len(targets)} replicas to other log directories"
