@@ -151,11 +151,13 @@ bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant no
 }
 
 std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replica, Instant now,
-                                                  const std::string& user) {
+                                                  const std::string& user, const Uuid& directory) {
   MutexLock lock(mutex_);
-  // A follower fetches over one connection, so a new session means that it has lost its old one.
+  // Each log directory of a follower has one session, so a new one means that it has lost the old.
   if (replica.has_value()) {
-    absl::erase_if(sessions_, [&](const auto& known) { return known.second->owner_ == *replica; });
+    absl::erase_if(sessions_, [&](const auto& known) {
+      return known.second->owner_ == *replica && known.second->directory_ == directory;
+    });
   }
   if (sessions_.size() >= slots_ && !make_slot(replica.has_value(), user, now)) return nullptr;
   int32_t id = 0;
@@ -165,6 +167,7 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   auto session = std::make_shared<FetchSession>(id, quiet_rechecks_);
   session->is_replica_ = replica.has_value();
   session->owner_ = replica.value_or(kNoBroker);
+  session->directory_ = directory;
   session->used_ = now;
   session->user_ = user;
   if (!replica.has_value()) session->charge_ = {memory_.get(), MemoryUse::kSessions, user};

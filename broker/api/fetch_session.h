@@ -117,6 +117,7 @@ class FetchSession {
   int32_t next_epoch_ = 1;
   bool busy_ = true;
   bool is_replica_ = false;
+  Uuid directory_;  // the follower's log directory
   BrokerId owner_ = kNoBroker;
   Instant used_{};
 };
@@ -136,7 +137,7 @@ class FetchSessions {
 
   // A new session, held by the caller, or nullptr: no slot.
   std::shared_ptr<FetchSession> open(std::optional<BrokerId> replica, Instant now,
-                                     const std::string& user = "");
+                                     const std::string& user = "", const Uuid& directory = {});
   // For the caller that holds `session`. False: there is no memory for so many partitions.
   bool reserve(FetchSession& session, size_t partitions, Instant now);
   struct Held {

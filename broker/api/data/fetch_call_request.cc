@@ -68,7 +68,11 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
     if (message.session_id != 0) services_.fetch_sessions.close(message.session_id);
     // Sessions need topic ids (version 13). Supporting names would need a second kind of session,
     // and an older client loses only speed without one.
-    if (version_ >= 13) session_ = services_.fetch_sessions.open(owner, now, connection_->user());
+    if (version_ < 13) return ErrorCode::kNone;
+    const bool names_any = !message.topics.empty() && !message.topics[0].partitions.empty();
+    session_ = services_.fetch_sessions.open(
+        owner, now, connection_->user(),
+        names_any ? message.topics[0].partitions[0].replica_directory_id : Uuid());
     return ErrorCode::kNone;
   }
   if (version_ < 13) return ErrorCode::kFetchSessionIdNotFound;

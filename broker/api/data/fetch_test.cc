@@ -636,5 +636,14 @@ TEST_F(Fetch, WithoutAFreeSlotAConsumerGoesWithoutASessionAndAReplicaTakesOne) {
   EXPECT_EQ(port.sessions.size(), 3u);
 }
 
+TEST(FollowerSessions, EachLogDirectoryKeepsItsOwn) {
+  const std::unique_ptr<Random> random = seeded_random(1);
+  api::FetchSessions sessions(10, std::chrono::minutes(1), 10, *random, nullptr);
+  const Uuid first = Uuid::make(*random);
+  for (const Uuid& directory : {first, Uuid::make(*random), first})
+    sessions.open(BrokerId{2}, {}, "", directory);
+  EXPECT_EQ(sessions.size(), 2u);
+}
+
 }  // namespace
 }  // namespace barnabas::api
