@@ -244,8 +244,8 @@ void PartitionTier::finished(const char* doing, const absl::Status& status) {
 
 std::string PartitionTier::trouble() const {
   if (written_.has_value() && context_.clock.now() - written_at_ >= kSlowCommit) {
-    return "the controller does not commit the upload; look for tiered_store_mismatch on the "
-           "partition's other brokers";
+    return "the controller does not commit the upload; look for a stopped broker or a tiered_store "
+           "condition among the partition's other brokers";
   }
   return error_;
 }

@@ -43,12 +43,20 @@ bool is_next_manifest(const metadata::Image& image, const metadata::TopicPartiti
          (next.end >= now.end || now.is_empty() || now.awaits_import());
 }
 
+// A fenced replica cannot check its store. It is excused once an earlier upload, or a second
+// broker, has shown that the store is not private to the leader.
 bool replicas_share_the_store(const metadata::Image& image, const metadata::PartitionImage& state,
                               HasOtherStore has_other_store) {
+  const auto has_the_store = [&](const metadata::BrokerImage& broker) {
+    return !broker.fenced && metadata::has_tiered_store(broker) && !has_other_store(broker);
+  };
   return std::ranges::all_of(state.replicas, [&](BrokerId id) {
     const metadata::BrokerImage* broker = image.broker(id);
-    return broker == nullptr || broker->fenced ||
-           (metadata::has_tiered_store(*broker) && !has_other_store(*broker));
+    if (broker == nullptr) return true;
+    if (!broker->fenced) return has_the_store(*broker);
+    return !state.tier->is_empty() ||
+           std::ranges::count_if(
+               image.brokers(), [&](const auto& other) { return has_the_store(other.second); }) > 1;
   });
 }
 

@@ -125,7 +125,11 @@ TEST_F(TiersTest, NoUploadCommitsWhileAReplicaHasAnotherStore) {
   with_other_store = BrokerId{2};
   EXPECT_FALSE(send(upload(10)));
   cluster.fence(2);
+  EXPECT_FALSE(send(upload(10))) << "nothing shows that the store is shared";
+  start(3, /*has_store=*/true);
   EXPECT_TRUE(send(upload(10)));
+  cluster.fence(3);
+  EXPECT_TRUE(send(upload(20)));
 }
 
 TEST_F(TiersTest, TheStoreChangesOnlyWhileNothingRefersToIt) {
