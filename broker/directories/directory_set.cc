@@ -66,7 +66,9 @@ void DirectorySet::read_settings(const metadata::Image& image) {
   if (!enabled && !value.empty()) {
     trouble = "cordoned.log.dirs: run barnabas upgrade finalize";
   } else if (set != own.end() && !cordons.unknown.empty()) {
-    trouble = absl::StrCat("cordoned.log.dirs: ", cordons.unknown[0], " is not in log.dirs");
+    trouble = absl::StrCat(
+        "cordoned.log.dirs: ", cordons.unknown[0],
+        " is not in log.dirs; it was set at runtime, and barnabas disk uncordon removes it");
   }
   conditions_.set(Condition::kSettingNotEnforced, metadata::kCordonedLogDirs, trouble);
 }

@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/segment/file_names.h"
+#include "storage/log/segment/segment_merge.h"
 
 namespace barnabas::directories {
 
@@ -48,7 +49,8 @@ absl::StatusOr<std::set<std::string>> LogCopyReader::make_round_final() {
   ASSIGN_OR_RETURN(const std::vector<std::string> listed, disk_.list(directory_));
   std::set<std::string> names;
   for (const std::string& name : listed) {
-    if (name.ends_with(storage::kDeletedSuffix) || name.ends_with(storage::kTemporarySuffix))
+    if (name.ends_with(storage::kDeletedSuffix) || name.ends_with(storage::kTemporarySuffix) ||
+        name.ends_with(storage::kMergingSuffix))
       continue;
     if (!files_.contains(name) && disk_.list(absl::StrCat(directory_, "/", name)).ok()) {
       return absl::FailedPreconditionError(absl::StrCat("the directory ", directory_, "/", name,

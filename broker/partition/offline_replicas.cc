@@ -99,14 +99,14 @@ void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
   const auto keep = [&](const TopicPartition& id, const ReplicaDirectory& directory) {
     if (directory_.assigned(image, id) != nullptr) return false;
     const metadata::PartitionImage* state = image.partition(id);
-    if (!recovered && (state == nullptr || !state->has_replica(self_))) return false;
+    if (!recovered && (state == nullptr || !directory_.is_one_of_several())) return false;
     const Shell here = table_.find(id);
-    const bool forever = recovered || state->replicas.size() == 1 ||
+    const bool forever = recovered || state->replicas == std::vector{self_} ||
                          (here != nullptr && here->view().lineage < state->lineage);
-    LOG(WARNING) << (recovered
-                         ? directory.name +
-                               " is not assigned to this broker by the recovered metadata"
-                         : directory_.path_of(directory) + " belongs in another log directory")
+    if (!forever && !state->has_replica(self_)) return false;
+    LOG(WARNING) << (recovered ? directory.name +
+                                     " is not assigned to this broker by the recovered metadata"
+                               : directory_.path_of(directory) + " is an outdated copy")
                  << (forever ? ": it is renamed to *-kept, and stays until you remove it"
                              : ": it is set aside and kept for a time");
     lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = forever});

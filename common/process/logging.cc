@@ -75,6 +75,11 @@ class LogFile final : public google::base::Logger {
     while (fd_ >= 0 && at < line.size()) {
       const ssize_t n = ::write(fd_, line.data() + at, line.size() - at);
       if (n < 0 && errno == EINTR) continue;
+      // A broker outlives the disk of its log if it has others.
+      if (n < 0 && (errno == EIO || errno == EROFS) && !copy_to_stderr_ && !has_journal_ &&
+          !line.starts_with('I')) {
+        static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
+      }
       if (n <= 0) break;
       at += static_cast<size_t>(n);
     }

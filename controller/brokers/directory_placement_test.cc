@@ -149,6 +149,16 @@ TEST_F(SeveralDirectories, S47_AnOldImageOfOneDiskIsNotTrusted) {
   EXPECT_EQ(cluster_.partition("t", 1).in_sync, brokers({1, 2}));
 }
 
+TEST_F(SeveralDirectories, NoElectionWaitsForTheLogOfARemovedDisk) {
+  create(1, {1, 2}, {{"min.insync.replicas", "2"}});
+  fail_first();
+  cluster_.start(2);
+  EXPECT_TRUE(first().awaits_comparison());
+  start({1});
+  EXPECT_EQ(first().leader, BrokerId{2});
+  EXPECT_EQ(first().lineage, Lineage{0});
+}
+
 TEST_F(SeveralDirectories, AnOperatorGivesUpALostDisk) {
   create(1, {1});
   fail_first();

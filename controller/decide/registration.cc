@@ -175,8 +175,12 @@ class Trust {
     if (before_ == nullptr) return distrust(broker);
     if (!before_->several_directories && may_be_marker(partition, broker)) return {};
     const Uuid held = held_in(partition);
-    PartitionIntent intent =
-        is_registered(held) ? judge(partition, broker, held) : PartitionIntent();
+    // The operator has replaced or removed the disk, so no other member may wait for its log (S30).
+    const bool given_up = !is_registered(held) && command_.offline_directories() == 0 &&
+                          partition.in_sync.size() + partition.eligible.size() > 1;
+    PartitionIntent intent = given_up              ? distrust(broker)
+                             : is_registered(held) ? judge(partition, broker, held)
+                                                   : PartitionIntent();
     if (held != partition.directory_of(broker)) intent.placed = {broker, held};
     if (!is_registered(held) && planted("controller: takes a missing directory for empty")) {
       intent.placed = {broker, directories_.front()};
