@@ -12,6 +12,8 @@ using testing::HasSubstr;
 class DiskVerbsTest : public VerbTest {
  protected:
   DiskVerbsTest() {
+    given(proto::AdminRequest::kDescribeTopics, R"(describe_topics { topics { name: "t"
+      partitions { index: 1 replicas: 1 } partitions { index: 2 replicas: 2 } } })");
     fake.state = {1,
                   {{"/a", 1000, 600, {{{"t", 0}, 200}, {{"t", 1}, 200}}},
                    {"/b", 1000, 1000},
@@ -52,6 +54,13 @@ TEST_F(DiskVerbsTest, ADrainAlsoMovesALateReplica) {
   EXPECT_EQ(run({"disk", "drain", "1", "/a"}), 0);
   EXPECT_EQ(out.str(), "moved 3 replicas, 400 B\n");
   EXPECT_TRUE(at(0).cordoned);
+}
+
+TEST_F(DiskVerbsTest, ADrainReportsAReplicaThatIsNotOpen) {
+  at(0).replicas.erase({"t", 1});
+  fake.before_describe = [&] { fake.finish_moves(); };
+  EXPECT_EQ(run({"disk", "drain", "1", "/a"}), code(ExitCode::kPartial));
+  EXPECT_THAT(err.str(), HasSubstr("1 replica may still be there, such as t:1"));
 }
 
 TEST_F(DiskVerbsTest, ADrainCancelsMovesIntoItsDirectory) {

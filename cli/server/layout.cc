@@ -94,6 +94,13 @@ void read_directories(ConfigReader& reader, NodeLayout& layout) {
   };
   std::string& chosen = layout.controller_directory;
   const auto used = std::ranges::find_if(directories, has_metadata);
+  const auto second =
+      used == directories.end() ? used : std::find_if(used + 1, directories.end(), has_metadata);
+  if (metadata.empty() && second != directories.end()) {
+    reader.fail(key, absl::StrCat("both ", *used, " and ", *second,
+                                  " contain __cluster_metadata. Move the outdated one away, or "
+                                  "name the right directory in metadata.log.dir"));
+  }
   chosen = used == directories.end() ? directories[0] : *used;
   if (!metadata.empty()) chosen = metadata;
   if (has_metadata(chosen) || std::ranges::count(layout.broker_directories, chosen) > 0) {

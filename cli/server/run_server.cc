@@ -46,6 +46,27 @@ absl::Status write_directories(const ServerPlan& plan) {
   return absl::OkStatus();
 }
 
+// After the disk with its metadata has left log.dirs, a sole voter must not found a new cluster.
+std::optional<client::Problem> check_metadata_is_present(
+    const ServerPlan& plan, const std::vector<NodeDirectory>& directories) {
+  if (!plan.layout.is_controller || directories[0].is_formatted() ||
+      plan.bootstrap.voters.size() != 1 ||
+      !plan.bootstrap.voters.contains(ControllerId{plan.layout.id})) {
+    return std::nullopt;
+  }
+  for (const std::string& path : plan.layout.broker_directories) {
+    // A broker writes this file once it has run with several directories.
+    if (access((path + "/log-directories").c_str(), F_OK) != 0) continue;
+    return client::Problem{
+        client::ExitCode::kPrecondition, "find the controller's metadata",
+        absl::StrCat(path, " holds a broker's data, but ", directories[0].path, " has no metadata"),
+        "its disk was replaced or removed from log.dirs; nothing was changed",
+        "move __cluster_metadata there from the old disk, or restore a backup with barnabas quorum "
+        "recover --from"};
+  }
+  return std::nullopt;
+}
+
 // A closing terminal may send SIGHUP twice, which must not count as a second request to stop.
 void stop_on_hangup(int /*signal*/) {
   signal(SIGHUP, SIG_IGN);
@@ -210,7 +231,7 @@ std::optional<client::Problem> check_plan(const ServerPlan& plan) {
   const absl::Status status = directories.ok()
                                   ? check_same_cluster(*directories, plan.layout.cluster_id)
                                   : directories.status();
-  if (status.ok()) return std::nullopt;
+  if (status.ok()) return check_metadata_is_present(plan, *directories);
   return client::Problem{client::ExitCode::kPrecondition, "use the data directory",
                          std::string(status.message()),
                          "the directory belongs to another node or cluster, or its disk is "

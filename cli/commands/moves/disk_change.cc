@@ -1,13 +1,16 @@
 // barnabas disk move, cordon, uncordon and drain.
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 
 #include <algorithm>
 
 #include "cli/commands/moves/disk_moves.h"
 #include "cli/commands/table.h"
 #include "cli/output/duration.h"
+#include "client/operations/topics.h"
 #include "client/text/json.h"
 #include "metadata/move_settings.h"
 
@@ -59,6 +62,27 @@ std::optional<Problem> set_cordon(const Context& context, const DiskChoice& choi
                  "the setting is stored, but the broker does not show it",
                  "the broker lags behind the controllers, or another client changed the setting",
                  absl::StrCat("barnabas disk list ", choice.broker)};
+}
+
+// Also removes the cordon of a directory that is no longer in log.dirs.
+std::optional<Problem> uncordon_disk(const Context& context, const DiskChoice& choice) {
+  auto problem = set_cordon(context, choice, false);
+  if (!problem.has_value() || problem->exit != ExitCode::kNotFound) return problem;
+  const auto settings = context.brokers.node_config(choice.broker);
+  if (!settings.ok()) return problem;
+  const BrokerDisks removed{choice.broker, {{choice.path}}};
+  for (const ConfigValue& setting : settings.value()) {
+    if (setting.key != metadata::kCordonedLogDirs) continue;
+    std::vector<std::string> paths =
+        absl::StrSplit(setting.value.value_or(""), ',', absl::SkipWhitespace());
+    const auto is_removed = [&](const std::string& path) {
+      return removed.find(std::string(absl::StripAsciiWhitespace(path))) != nullptr;
+    };
+    if (std::erase_if(paths, is_removed) == 0) break;
+    return context.brokers.directories().configure(choice.broker, setting.key,
+                                                   absl::StrJoin(paths, ","));
+  }
+  return problem;
 }
 
 Result<DiskMoves> move_replicas(const Context& context, const DiskChoice& to,
@@ -128,6 +152,38 @@ Result<DrainPlan> plan_drain(const Context& context, const DiskChoice& choice, i
   return plan;
 }
 
+// DescribeLogDirs lists only open replicas, so a directory that looks empty may hold others.
+// Replicas that are just being created get until the timeout.
+std::optional<Problem> check_drained(const Context& context, const DiskChoice& choice) {
+  constexpr Milliseconds kCheckEvery{500};
+  const Milliseconds deadline = context.patience.now() + context.common.timeout;
+  for (;; context.patience.wait(kCheckEvery)) {
+    const auto disks = describe_choice(context, choice);
+    if (!disks.ok()) return disks.problem();
+    const LogDirectory* drained = disks.value().find(choice.path);
+    std::vector<TopicPartition> missing;
+    auto problem = client::for_each_topic(
+        context.client, /*partitions=*/true, [&](const proto::TopicView& topic) {
+          for (const proto::PartitionView& partition : topic.partitions()) {
+            const auto& brokers = partition.replicas();
+            if (std::find(brokers.begin(), brokers.end(), choice.broker) == brokers.end()) continue;
+            const TopicPartition replica{topic.name(), partition.index()};
+            const LogDirectory* holder = disks.value().holder_of(replica);
+            if (holder == nullptr || holder == drained) missing.push_back(replica);
+          }
+        });
+    if (problem.has_value() || missing.empty()) return problem;
+    if (context.patience.now() < deadline) continue;
+    return Problem{
+        ExitCode::kPartial, "drain " + choice.name(),
+        absl::StrCat(counted(std::ssize(missing), "replica", "replicas"),
+                     " may still be there, such as ", replica_name(missing.front())),
+        "the broker cannot move a replica that it has not opened: it is damaged, or in an offline "
+        "directory",
+        "keep the disk; read barnabas status and the broker's log, and repeat the command"};
+  }
+}
+
 Result<DiskMoves> drain_disk(const Context& context, const DiskChoice& choice,
                              const MoveOptions& options) {
   const auto reserve = disk_reserve(context, choice.broker);
@@ -145,7 +201,10 @@ Result<DiskMoves> drain_disk(const Context& context, const DiskChoice& choice,
     if (auto problem = cancel_disk_moves(context, arriving)) return *problem;
     if (auto problem = run_disk_moves(context, leaving, options)) return *problem;
     all.insert(all.end(), leaving.begin(), leaving.end());
-    if (options.no_wait || (leaving.empty() && arriving.empty())) return all;
+    if (options.no_wait) return all;
+    if (!leaving.empty() || !arriving.empty()) continue;
+    if (auto problem = check_drained(context, choice)) return *problem;
+    return all;
   }
 }
 
@@ -170,7 +229,9 @@ const DiskChoice& disk_arguments(Command& command) {
 void define_cordon_change(Command& command, bool cordoned) {
   const DiskChoice& choice = disk_arguments(command);
   command.run = [&choice, cordoned](const Context& context) {
-    if (auto problem = set_cordon(context, choice, cordoned)) return context.output.fail(*problem);
+    const auto problem =
+        cordoned ? set_cordon(context, choice, true) : uncordon_disk(context, choice);
+    if (problem.has_value()) return context.output.fail(*problem);
     return context.output.succeed(
         {{"broker", choice.broker}, {"path", choice.path}, {"cordoned", cordoned}},
         (cordoned ? "cordoned " : "uncordoned ") + escape_text(choice.name()));
@@ -216,6 +277,9 @@ void define_disk_drain(Command& command) {
     if (!moves.ok()) return context.output.fail(moves.problem());
     if (!moving.cancel && !moving.no_wait) {
       context.output.note(choice.name() + " is cordoned and holds no replica");
+      context.output.note(
+          "a drain does not move __cluster_metadata or *-kept folders: look for them before you "
+          "remove the disk");
     }
     return report_disk_moves(context.output, moves.value(), moving);
   };

@@ -120,6 +120,22 @@ class Service(ServerTest):
         self.assertRegex(self.run_program("disk", "list", "--bootstrap", "127.0.0.1:9091"), "offline .* second")
         self.assertEqual(self.read_back("127.0.0.1:9091"), "first\n")
 
+    def test_the_first_disk_is_removed_only_with_the_metadata(self):
+        file = self.write("disks.properties", combined(1, log_dirs="first,second", balance_disk_reserve_bytes=0))
+        smaller = [file, "--override", "log.dirs=second"]
+        disk = ["1", "first", "--bootstrap", "127.0.0.1:9091"]
+        server = self.start(file).wait_for()
+        self.assert_round_trip("127.0.0.1:9091")
+        self.assertIn("__cluster_metadata", self.run_program("disk", "drain", *disk))
+        server.stop()
+        self.assertIn("move __cluster_metadata", self.run_program("start", *smaller, code=8))
+        shutil.copytree(self.path("first/__cluster_metadata"), self.path("second/__cluster_metadata"))
+        self.assertIn("both first and second", self.run_program("start", file, code=2))
+        self.start(*smaller).wait_for()
+        self.assertEqual(self.read_back("127.0.0.1:9091"), "first\n")
+        self.run_program("disk", "uncordon", *disk)
+        self.run_program("disk", "uncordon", *disk, code=3)
+
     def test_a_directory_of_apache_kafka_is_left_untouched(self):
         os.makedirs(self.path("data-1/__cluster_metadata-0"))
         self.assertIn("data of Apache Kafka", self.run_program("start", self.file, code=8))
