@@ -94,6 +94,16 @@ TEST_F(DirectoryScenario, S48_ARebuildAvoidsACordonedDirectoryAndUsesTheNewDisk)
   finish();
 }
 
+// The other replica has crashed, and its election would otherwise wait for a second log (S30).
+TEST_F(DirectoryScenario, S48_NoElectionWaitsForAReplacedDisk) {
+  ASSERT_NO_FATAL_FAILURE(begin(with_replicas(2)));
+  for (const std::string& name : cluster().broker_names()) cluster().cut_power(name);
+  cluster().replace_disk(broker_, home_);
+  cluster().start_all();
+  finish();
+  EXPECT_EQ(partition(0)->lineage, Lineage(0));
+}
+
 TEST_F(DirectoryScenario, S48_ABrokerGoesFromOneDirectoryToSeveralAndBack) {
   SwarmOptions options = with_replicas(1);
   options.cluster.directories = 1;

@@ -74,6 +74,21 @@ proto::Image one_topic(char topic_id, int64_t index) {
   return image;
 }
 
+TEST_F(MetadataHistoryTest, AnOfflineReplicaInTheIsrIsReported) {
+  proto::Image image;
+  for (const int32_t broker : {1, 2}) add_broker(image, broker);
+  proto::RegisterBroker& second = *image.mutable_records(1)->mutable_register_broker();
+  second.set_several_directories(true);
+  second.add_directories(id('d'));
+  for (const char directory : {'d', 'e'}) {
+    EXPECT_EQ(findings_.text(), "");
+    state_.directories.assign(2, Uuid::from_bytes(id(directory)).value_or(Uuid()));
+    change();
+    history_.partition(metadata::Image::from_proto(image), "t", Place(), state_);
+  }
+  EXPECT_TRUE(findings_.text().starts_with("S47")) << findings_.text();
+}
+
 TEST_F(MetadataHistoryTest, AcceptsALeaderChangeInANewEpoch) {
   EXPECT_EQ(look(), "");
   state_.leader = BrokerId(2);
