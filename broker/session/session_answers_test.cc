@@ -32,9 +32,10 @@ class SessionAnswers : public SessionPort {
 
 TEST_F(SessionAnswers, S10_ARegistrationSaysWhoseDirectoriesTheseAreAndHowTheyWereLeft) {
   options_.rack = "tower";
-  options_.directories.push_back(Uuid::make(*random_));
-  options_.directories = [add_id = options_.directories](proto::Register& out) {
+  const Uuid second = Uuid::make(*random_);
+  options_.directories = [second, add_id = options_.directories](proto::Register& out) {
     add_id(out);
+    out.add_directories(second.bytes());
     out.set_last_epoch(41);
     out.set_clean_stop(true);
   };
@@ -44,7 +45,7 @@ TEST_F(SessionAnswers, S10_ARegistrationSaysWhoseDirectoriesTheseAreAndHowTheyWe
   EXPECT_EQ(said.incarnation(), options_.incarnation.bytes());
   EXPECT_EQ(said.rack(), "tower");
   ASSERT_EQ(said.directories_size(), 2);
-  EXPECT_EQ(said.directories(1), options_.directories[1].bytes());
+  EXPECT_EQ(said.directories(1), second.bytes());
   EXPECT_EQ(said.last_epoch(), 41);
   EXPECT_TRUE(said.clean_stop());
   EXPECT_EQ(said.software(), "barnabas 1");
