@@ -5,6 +5,7 @@
        '- proto '-------------------------------- client <------'
 
 security/ builds on common/. The transports in common/ (net, http and grpc) use it.
+schema/ also builds on common/ alone.
 """
 
 # Each component's folders from the bottom up. A folder is visible to the ones after it. A new
@@ -14,6 +15,7 @@ _FOLDERS = {
     "security": ["acl", "tls", "web", "audit", "sasl"],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
+    "schema": ["", "avro", "protobuf", "json", "formats"],
     "storage": [
         "disk",
         "directory",
@@ -138,12 +140,13 @@ _FOLDERS = {
 
 # The other components that may use a component, or one folder of it.
 _USERS = {
-    "common": ["security", "kafka", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "common": ["security", "kafka", "schema", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security/tls": ["common/net"],
     "security/web": ["storage/remote", "broker/tier/open"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
+    "schema": ["broker", "cli", "console"],
     "controller/recovery": ["cli"],
     # A broker parses and authorizes the admin requests that it relays.
     "controller/access": ["broker/api/cluster"],
