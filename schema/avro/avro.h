@@ -1,0 +1,24 @@
+// Avro schemas, with the stored text and the compatibility verdicts of Apache Avro for Java 1.12.
+//
+// In JSON, a union's value is plain unless another branch could have the same form. Then it is
+// wrapped as in Avro's JSON encoding: {"com.example.Refund": {...}}. Bytes are strings of U+0000 to
+// U+00FF. logical.h has the forms of decimals, dates and times.
+
+#pragma once
+
+#include <absl/status/statusor.h>
+
+#include <string_view>
+#include <vector>
+
+#include "schema/schema.h"
+
+namespace barnabas::schema {
+
+// `text` may use every named type of `references` and of their references. kStored does not check
+// defaults or the spelling of names, and takes the first of two referenced types with one name.
+absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
+                                     const std::vector<Reference>& references,
+                                     Strictness strictness);
+
+}  // namespace barnabas::schema

@@ -1,0 +1,56 @@
+// Turns JSON into Avro's binary encoding. Checking a default is a trial of the same walk.
+
+#pragma once
+
+#include <absl/container/node_hash_map.h>
+#include <absl/status/statusor.h>
+
+#include <string>
+
+#include "schema/avro/failure.h"
+#include "schema/avro/node.h"
+#include "schema/limits.h"
+
+namespace barnabas::schema::avro {
+
+class Encoder {
+ public:
+  // The sizes set one budget for all calls. The schemas count because they hold the defaults.
+  Encoder(size_t json_bytes, size_t schema_bytes)
+      : budget_(StepBudget::for_record(json_bytes + schema_bytes / 16)) {}
+
+  absl::StatusOr<std::string> encode(const Node& root, const JsonValue& json);
+  // Like Java, accepts any string for an enum, a fixed type or bytes. Schemas with such defaults
+  // are common, and encode() fails only if it needs one.
+  absl::Status check_default(const Node& record, size_t field);
+
+ private:
+  // A default has no wrapped unions and no readable logical types, and may have unknown fields.
+  enum class Source { kRecord, kDefault, kDefaultCheck };
+
+  struct Default {
+    JsonValue value;
+    bool is_open = false;
+  };
+
+  bool value(const Node& node, const JsonValue& json, int depth);
+  bool integer(const Node& node, const JsonValue& json);
+  template <class Float>
+  bool floating(const Node& node, const JsonValue& json);
+  bool bytes(const Node& node, const JsonValue& json);
+  bool collection(const Node& node, const JsonValue& json, int depth);
+  bool record(const Node& node, const JsonValue& json, int depth);
+  bool field_default(const Node& record, size_t field, int depth);
+  bool branch(const Node& node, const JsonValue& json, int depth);
+
+  bool put_sized(std::string_view data);
+  bool mismatch(const Node& node, const JsonValue& json);
+
+  Source source_ = Source::kRecord;
+  StepBudget budget_;
+  Failure failure_;
+  std::string out_;
+  absl::node_hash_map<const std::string*, Default> defaults_;
+};
+
+}  // namespace barnabas::schema::avro
