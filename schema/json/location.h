@@ -1,0 +1,19 @@
+// URIs and JSON Pointers, and how messages show them.
+
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace barnabas::schema::json {
+
+// Resolves `reference` as RFC 3986 does. Neither has a fragment, and `base` may be relative.
+std::string resolve_uri(std::string_view base, std::string_view reference);
+std::string decode_percent(std::string_view text);
+
+// The start of `text`, safe to print.
+std::string excerpt(std::string_view text);
+// A slash and `key` as a JSON Pointer spells it, for messages.
+std::string pointer_step(std::string_view key);
+
+}  // namespace barnabas::schema::json
