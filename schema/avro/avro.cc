@@ -26,9 +26,9 @@ absl::Status import_types(const Parsed& parsed, Strictness strictness, ImportedT
     if (!node->named) continue;
     const auto [first, is_new] = types.emplace(node->name(), node.get());
     if (is_new || strictness == Strictness::kStored) continue;
-    if (is_harmless_redefinition(*first->second, *node)) continue;
-    return absl::InvalidArgumentError(escape_text(
-        absl::StrFormat("two referenced schemas define the type %s", quote(node->name()))));
+    if (is_same_definition(*first->second, *node)) continue;
+    return absl::InvalidArgumentError(escape_text(absl::StrFormat(
+        "the references have two different definitions of %s", quote(node->name()))));
   }
   return absl::OkStatus();
 }

@@ -17,6 +17,7 @@ namespace barnabas::schema::avro {
 namespace {
 
 constexpr size_t kMaxListedSymbols = 10;
+constexpr size_t kStepsPerPair = 4;  // keeps the graph below about 30 MB
 constexpr uint32_t kNoPair = UINT32_MAX;
 
 bool is_promotable(Type writer, Type reader) {
@@ -74,7 +75,7 @@ class Comparison {
   void expand(uint32_t index) {
     int64_t needed = 0;
     const auto needs = [&](const Node& reader, const Node& writer, std::string_view) {
-      if (!budget_.take()) return;
+      if (!budget_.take(kStepsPerPair)) return;
       const uint32_t child = pair_index(reader, writer);
       pairs_[child].users.push_back(index);
       ++needed;

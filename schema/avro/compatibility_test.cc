@@ -130,7 +130,7 @@ TEST(AvroCompatibility, LongChainsOfSharedTypesAreCheap) {
 
 TEST(AvroCompatibility, WorkIsLimited) {
   const std::string namesakes =
-      "[" + joined(1100, [](int i) { return record_text(absl::StrFormat("n%d.R", i), ""); }) + "]";
+      "[" + joined(600, [](int i) { return record_text(absl::StrFormat("n%d.R", i), ""); }) + "]";
   EXPECT_EQ(must_parse(namesakes)->breaks_reading(*must_parse(namesakes)).status().code(),
             absl::StatusCode::kResourceExhausted);
 }

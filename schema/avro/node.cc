@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <numeric>
+#include <tuple>
 
 namespace barnabas::schema::avro {
 namespace {
@@ -86,6 +87,20 @@ std::string_view short_name(std::string_view full_name) {
 std::string_view namespace_of(std::string_view full_name) {
   const size_t dot = full_name.rfind('.');
   return full_name.substr(0, dot == std::string_view::npos ? 0 : dot);
+}
+
+bool is_same_definition(const Node& first, const Node& second) {
+  const auto scalars = [](const Node& node) {
+    return std::tuple(node.type, node.logical, node.scale, node.precision, node.size);
+  };
+  const auto is_same_child = [](const Node* a, const Node* b) {
+    if (a->named && b->named) return a->name() == b->name();
+    return !a->named && !b->named && is_same_definition(*a, *b);
+  };
+  return scalars(first) == scalars(second) &&
+         (!first.named || (first.named->members == second.named->members &&
+                           first.named->defaults == second.named->defaults)) &&
+         std::ranges::equal(first.children, second.children, is_same_child);
 }
 
 std::string describe(const Node& node) {

@@ -56,7 +56,6 @@ struct Node {
   Logical logical = Logical::kNone;
   uint8_t scale = 0;      // the digits after the point, of a decimal or a second
   uint8_t precision = 0;  // of a decimal
-  bool has_properties = false;
   bool has_default_symbol = false;
   // Of a union: the shape_bit()s that at least one branch has, and that several have.
   uint8_t shapes = 0;
@@ -88,6 +87,10 @@ const Node* find_primitive(std::string_view name);
 
 std::string_view short_name(std::string_view full_name);
 std::string_view namespace_of(std::string_view full_name);
+
+// Whether two definitions of a name agree on encoding, logical types and defaults. The named types
+// inside them are compared only by name.
+bool is_same_definition(const Node& first, const Node& second);
 
 // For messages: "long", "record com.example.Order" or "[null, string]".
 std::string describe(const Node& node);

@@ -80,7 +80,7 @@ class Parser {
     if (kind->text == "map") return container(Type::kMap, "values", json, space);
     const Node* plain = reference(kind->text, space);
     if (plain == nullptr || plain->named || !has_properties(json, plain->type)) return plain;
-    return &define(add(), plain->type, json);
+    return &add_unnamed(plain->type, json);
   }
 
   // A name may come before its definition, which then fills in the node.
@@ -93,7 +93,7 @@ class Parser {
     if (const Node* known = defined(name)) return known;
     Node& node = declare(std::move(full_name));
     if (first_use_.contains(&node)) return &node;
-    if (!take_name_bytes(open_fields_.size())) return nullptr;
+    if (!take_name_bytes(open_fields_.size() * sizeof(std::string_view))) return nullptr;
     first_use_[&node].assign(open_fields_.rbegin(), open_fields_.rend());
     return &node;
   }
@@ -117,7 +117,7 @@ class Parser {
     }
     const Node* child = type(*item, space);
     if (child == nullptr) return nullptr;
-    Node& node = define(add(), kind, json);
+    Node& node = add_unnamed(kind, json);
     node.children = {child};
     return &node;
   }
@@ -134,20 +134,22 @@ class Parser {
       Node second;
       second.named = std::make_unique<Named>();
       second.named->full_name = full_name;
-      if (!all_but_fields(second, kind, json)) return nullptr;
-      if (is_harmless_redefinition(*first, second)) return first;
-      return refuse(absl::StrFormat("the type %s is defined twice", quote(full_name)));
+      if (!body(second, kind, json)) return nullptr;
+      if (is_same_definition(*first, second)) return first;
+      return refuse(absl::StrFormat("the type %s has two different definitions", quote(full_name)));
     }
     Node& node = declare(std::move(full_name));
-    if (!all_but_fields(node, kind, json)) return nullptr;
-    define(node, kind, json);
-    return kind != Type::kRecord || fields(node, json) ? &node : nullptr;
+    definitions_.emplace(&node, &json);
+    return body(node, kind, json) ? &node : nullptr;
   }
 
-  bool all_but_fields(Node& node, Type kind, const JsonValue& json) {
+  bool body(Node& node, Type kind, JsonValue& json) {
     node.type = kind;
-    return (kind != Type::kFixed || size(node, json)) &&
-           (kind != Type::kEnum || symbols(node, json)) && type_aliases(node, json);
+    if (kind == Type::kFixed && !size(node, json)) return false;
+    if (kind == Type::kEnum && !symbols(node, json)) return false;
+    if (kind == Type::kRecord && !fields(node, json)) return false;
+    set_logical_type(node, json);
+    return type_aliases(node, json);
   }
 
   bool size(Node& node, const JsonValue& json) {
@@ -317,9 +319,9 @@ class Parser {
     return node;
   }
 
-  Node& define(Node& node, Type kind, const JsonValue& json) {
+  Node& add_unnamed(Type kind, const JsonValue& json) {
+    Node& node = add();
     node.type = kind;
-    node.has_properties = has_properties(json, kind);
     set_logical_type(node, json);
     definitions_.emplace(&node, &json);
     return node;
@@ -385,11 +387,6 @@ absl::StatusOr<Parsed> parse_types(std::string_view text, const ImportedTypes& i
   }
   return absl::InvalidArgumentError(
       "the schema's names are ambiguous: give every named type a namespace");
-}
-
-bool is_harmless_redefinition(const Node& first, const Node& second) {
-  return first.type == second.type && first.type != Type::kRecord && !first.has_properties &&
-         first.size == second.size && first.named->members == second.named->members;
 }
 
 }  // namespace barnabas::schema::avro

@@ -32,7 +32,4 @@ struct Parsed {
 absl::StatusOr<Parsed> parse_types(std::string_view text, const ImportedTypes& imported,
                                    size_t imported_bytes, Strictness strictness);
 
-// Java lets a schema repeat the definition of an enum or a fixed type that has no properties.
-bool is_harmless_redefinition(const Node& first, const Node& second);
-
 }  // namespace barnabas::schema::avro

@@ -57,6 +57,17 @@ TEST(AvroText, DefinesATypeAtItsFirstUse) {
   EXPECT_EQ(stored("[" + fixed + "," + array_text(fixed) + "]"), expected);
 }
 
+TEST(AvroText, ARepeatedDefinitionBecomesAName) {
+  const auto text = [](std::string_view type) {
+    return record_text("R", field_text("f", array_text(type)));
+  };
+  const std::vector<Reference> references = {{"R", must_parse(text(R"("int")"))}};
+  EXPECT_EQ(stored(text(R"({"type":"int"})"), references), R"("R")");
+  for (const char* other : {R"("long")", R"("R")", R"({"type":"int","logicalType":"date"})"}) {
+    EXPECT_THAT(stored(text(other), references), HasSubstr("two different definitions"));
+  }
+}
+
 TEST(AvroText, NormalizingSortsOnlyProperties) {
   const auto text = [](const std::string& properties) {
     return record_text("R",
@@ -78,7 +89,7 @@ TEST(AvroParser, AnErrorHasItsCauseAndField) {
       {R"([["int"]])", "a union cannot be a branch"},
       {R"({"type":"fixed","name":"F","size":-1})", R"(fixed F needs a "size")"},
       {R"({"type":"enum","name":"E","symbols":["A","A"]})", R"(enum E has the symbol "A" twice)"},
-      {record_text("Outer", ""), R"(the type "Outer" is defined twice)"},
+      {record_text("Outer", ""), R"(the type "Outer" has two different definitions)"},
       {record_text("int", ""), R"("int" is the name of a primitive)"},
       {record_text("R", "{}"), R"(field number 1 of record R has no "name")"},
       {record_text("R", R"({"name":"f","type":"int"},{"name":"f","type":"int"})"),
@@ -128,7 +139,7 @@ TEST(AvroReferences, TwoVersionsOfATypeConflict) {
   EXPECT_EQ(stored("\"D\"", {{"D", must_parse(first)}, {"D", must_parse(first)}}), "\"D\"");
   const std::vector<Reference> versions = {
       {"D", must_parse(first)}, {"D", must_parse(record_text("D", field_text("f", "\"int\"")))}};
-  EXPECT_THAT(stored("\"D\"", versions), HasSubstr("two referenced schemas define the type \"D\""));
+  EXPECT_THAT(stored("\"D\"", versions), HasSubstr("two different definitions of \"D\""));
   EXPECT_EQ(stored("\"D\"", versions, Strictness::kStored), "\"D\"");
 }
 

@@ -27,7 +27,7 @@ std::string any_number(Random& random) {
                            static_cast<int>(random.below(24)) - 12);
   }
   return pick(random, {"0", "-0", "-0.0", "1.10", "1e2", "1E7", "9999999.0", "0.001", "0.00099",
-                       "-2.5e-30", "17", "3.141592653589793238", "123456789012345678901234"});
+                       "-2.5e-30", "17", "3.141592653589793238"});
 }
 
 std::string any_string(Random& random) {
@@ -56,6 +56,7 @@ struct Sample {
   std::string name;   // as a branch of a union
   std::string value;  // a valid default; empty if none is known
   bool is_open = false;
+  std::string space = "";  // around a definition, which may be repeated there
 };
 
 class SchemaGenerator {
@@ -135,7 +136,10 @@ class SchemaGenerator {
   Sample reference(const std::string& space, bool may_recurse) {
     if (known_.empty()) return primitive();
     Sample sample = known_[random_.below(known_.size())];
-    if (sample.is_open && !may_recurse) return primitive();
+    // Java 1.12.1 cannot find an unfinished record without a namespace from inside a namespace.
+    const bool is_hidden = namespace_of(sample.name).empty() && !space.empty();
+    if (sample.is_open && (!may_recurse || is_hidden)) return primitive();
+    if (!sample.text.empty() && random_.chance(10) && sample.space == space) return sample;
     const bool is_short = namespace_of(sample.name) == space && random_.chance(70);
     sample.text = in_quotes(is_short ? short_name(sample.name) : std::string_view(sample.name));
     if (random_.chance(10)) sample.text = object({"\"type\":" + sample.text});
@@ -165,7 +169,7 @@ class SchemaGenerator {
     keys.push_back("\"symbols\":" +
                    pick(random_, {R"(["A"])", R"(["B","A","C"])", R"(["F","E","D","C","B","A"])"}));
     if (random_.chance(30)) keys.push_back(R"("default":"A")");
-    return known_.emplace_back(Sample{object(keys), name, "\"A\""});
+    return known_.emplace_back(Sample{object(keys), name, "\"A\"", false, space});
   }
 
   Sample fixed(const std::string& space) {
@@ -177,7 +181,8 @@ class SchemaGenerator {
       keys.push_back(pick(random_, {R"("logicalType":"uuid")",
                                     R"("logicalType":"decimal","precision":40,"scale":2)"}));
     }
-    return known_.emplace_back(Sample{object(keys), name, in_quotes(std::string(size, 'x'))});
+    return known_.emplace_back(
+        Sample{object(keys), name, in_quotes(std::string(size, 'x')), false, space});
   }
 
   Sample collection(const std::string& space, int depth) {
@@ -237,8 +242,8 @@ class SchemaGenerator {
       fields.push_back(object(own));
     }
     keys.push_back("\"fields\":[" + absl::StrJoin(fields, ",") + "]");
-    return known_[place] = {object(keys), name,
-                            has_value ? "{" + absl::StrJoin(values, ",") + "}" : ""};
+    const std::string value = has_value ? "{" + absl::StrJoin(values, ",") + "}" : "";
+    return known_[place] = {object(keys), name, value, false, space};
   }
 
   Random& random_;
