@@ -1,8 +1,10 @@
 #include "schema/json/pattern.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
+#include <absl/strings/str_split.h>
 #include <re2/re2.h>
 
 #include <algorithm>
@@ -14,9 +16,11 @@
 namespace barnabas::schema::json {
 namespace {
 
-// RE2's own limit applies only after it has parsed a pattern and expanded its Unicode classes.
+// RE2's own limit applies only after it has parsed a pattern and expanded its Unicode classes and
+// counted repetitions.
 constexpr size_t kMaxPatternBytes = 16 << 10;
 constexpr int kMaxUnicodeClasses = 16;
+constexpr size_t kMaxRepetitions = 8000;
 constexpr size_t kProgramBytes[] = {64 << 10, 1 << 20};
 
 // RE2's \s is ASCII only. Both start and end with a class, so a "-" beside them forms no range.
@@ -31,7 +35,7 @@ class Translator {
  public:
   explicit Translator(std::string_view source) : rest_(source) {}
 
-  absl::StatusOr<std::string> run() && {
+  absl::StatusOr<std::string> run() {
     if (rest_.size() > kMaxPatternBytes) return absl::UnimplementedError("it is too long");
     while (!rest_.empty()) {
       if (rest_.size() > 1 && skip("\\")) {
@@ -51,6 +55,7 @@ class Translator {
       } else if (skip("(?<")) {
         out_ += "(?P<";
       } else {
+        if (rest_[0] == '{') RETURN_IF_ERROR(count_repetition());
         in_class_ = rest_[0] == '[';
         out_ += next();
       }
@@ -58,7 +63,23 @@ class Translator {
     return std::move(out_);
   }
 
+  // At least the number of copies that counted repetitions make of any one character.
+  size_t copies() const { return copies_; }
+  size_t repetitions() const { return repetitions_; }
+
  private:
+  absl::Status count_repetition() {
+    const std::string_view counts = rest_.substr(0, rest_.find_first_not_of("0123456789,", 1));
+    size_t most = 1;
+    for (const absl::string_view text : absl::StrSplit(std::string(counts.substr(1)), ',')) {
+      if (uint32_t count = 0; absl::SimpleAtoi(text, &count)) most = std::max<size_t>(most, count);
+    }
+    copies_ = std::min(copies_ * most, kMaxRepetitions);
+    repetitions_ += most;
+    if (repetitions_ <= kMaxRepetitions) return absl::OkStatus();
+    return absl::UnimplementedError("its repetition counts are too high");
+  }
+
   char next() {
     const char c = rest_[0];
     rest_.remove_prefix(1);
@@ -116,6 +137,8 @@ class Translator {
   std::string out_;
   bool in_class_ = false;
   int unicode_classes_ = 0;
+  size_t repetitions_ = 0;
+  size_t copies_ = 1;
 };
 
 absl::Status status_of(const RE2& program) {
@@ -136,19 +159,22 @@ absl::Status status_of(const RE2& program) {
 }  // namespace
 
 Pattern::Pattern(std::string_view source, StepBudget& memory) {
-  absl::StatusOr<std::string> translated = Translator(source).run();
+  Translator translator(source);
+  absl::StatusOr<std::string> translated = translator.run();
   status_ = translated.status();
   if (!status_.ok()) return;
   translated_ = *std::move(translated);
+  // RE2 takes quadratic time to compile x{0,n}, so the same budget pays for that.
+  const size_t surcharge = translator.repetitions() * translator.repetitions() / 8;
   for (const size_t bytes : kProgramBytes) {
-    if (!memory.take(bytes)) {
+    if (!memory.take(bytes + surcharge)) {
       status_ = absl::ResourceExhaustedError("the schema has too many or too large patterns");
       return;
     }
     max_bytes_ = bytes;
     const std::unique_ptr<RE2> program = build();
     status_ = status_of(*program);
-    if (status_.ok()) instructions_ = program->ProgramSize();
+    width_ = std::min<size_t>(program->ProgramSize(), source.size() * translator.copies());
     if (program->error_code() != RE2::ErrorPatternTooLarge) return;
   }
 }
@@ -163,8 +189,7 @@ std::unique_ptr<RE2> Pattern::build() const {
 }
 
 std::optional<bool> Pattern::search(const std::string& text, StepBudget& budget) const {
-  // At worst, RE2 runs every instruction that it has reached on every byte.
-  const size_t steps = 1 + text.size() * (4 + std::min(instructions_, text.size())) / 32;
+  const size_t steps = 1 + text.size() * (4 + std::min(width_, text.size())) / 32;
   if (!status_.ok() || !budget.take(steps)) return std::nullopt;
   std::call_once(once_, [this] { program_ = build(); });
   return RE2::PartialMatch(text, *program_);

@@ -35,7 +35,7 @@ class Pattern {
 
   std::string translated_;
   size_t max_bytes_ = 0;
-  size_t instructions_ = 0;
+  size_t width_ = 0;  // the most positions in the pattern that RE2 tracks for one byte of text
   absl::Status status_;
   // Built on first use: a program takes kilobytes, and most schemas never validate a record.
   mutable std::once_flag once_;

@@ -50,6 +50,7 @@ TEST(JsonValidator, ReadsPatternsAsEcma262) {
       {R"({'pattern':'^(?<y>\\d)[^][.[]\\/$'})", R"('1\n[/')", "'11x/'"},
       {R"({'pattern':'a[]|\\p{Script=Greek}'})", "'λ'", "'a]'"},
       {R"({'pattern':'^[\\w-.]\\p{L}{1,30}$'})", "'-é'", "'-1'"},
+      {R"({'pattern':'^\\p{L}*$'})", "'" + std::string(100'000, 'a') + "'", "'1'"},
       {"{'pattern':'^(a+)+$'}", "'aa'", "'" + std::string(100'000, 'a') + "b'"},
   });
 }
@@ -130,6 +131,12 @@ TEST(JsonValidator, WorkIsBounded) {
   for (const char* link : {"{'allOf':[@,@]}", "{'not':{'oneOf':[@,@]}}"}) {
     EXPECT_TRUE(absl::IsResourceExhausted(schema_of(chain_of(30, link, "{}"))->validate("1")));
   }
+  EXPECT_TRUE(absl::IsResourceExhausted(schema_of("{'pattern':'a[ab]{999}[ab]{999}c'}")
+                                            ->validate('"' + std::string(100'000, 'a') + '"')));
+  const std::string repeats =
+      list_of(9, [](const std::string&, int) { return std::string("a{0,1000}"); });
+  EXPECT_THAT(schema_of("{'pattern':'" + repeats + "'}")->validate("\"a\"").ToString(),
+              HasSubstr("repetition counts"));
   const std::string deep = std::string(128, '[') + std::string(128, ']');
   EXPECT_TRUE(schema_of("{'items':{'anyOf':[{'$ref':'#'}]}}")->validate(deep).ok());
   EXPECT_THAT(
