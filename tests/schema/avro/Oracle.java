@@ -67,7 +67,14 @@ public class Oracle {
   static String read(Schema schema, byte[] payload) throws IOException {
     var decoder = DecoderFactory.get().binaryDecoder(payload, null);
     var data = new GenericData().setFastReaderEnabled(false);
-    Object value = new GenericDatumReader<>(schema, schema, data).read(null, decoder);
+    var reader =
+        new GenericDatumReader<Object>(schema, schema, data) {
+          @Override
+          protected Object newMap(Object old, int size) {
+            return new LinkedHashMap<>(); // keeps the payload's order
+          }
+        };
+    Object value = reader.read(null, decoder);
     if (!decoder.isEnd()) throw new IOException("more data follows");
     return json(schema, value);
   }

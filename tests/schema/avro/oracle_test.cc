@@ -99,7 +99,7 @@ std::optional<std::string> known_refusal(const Response& java, const std::string
     return "known: Java cannot check a default against a type that is not finished yet";
   }
   if (java.threw("Can't redefine")) {
-    return "known: we ignore properties and sort orders in a repeated definition";
+    return "known: Java refuses a repeated definition that is recursive or has other properties";
   }
   if (java.threw("Undefined schema") &&
       absl::StrContains(text, absl::StrFormat(R"("name":"%s")", short_name(java.words[0])))) {
@@ -217,36 +217,32 @@ TEST_F(AvroOracle, ReadsAndRewritesJavasRecords) {
   EXPECT_GT(run()["same bytes"], 3900);
 }
 
-// Java's maps have no order.
-std::string sorted_json(const Schema& schema, std::string_view payload) {
-  const absl::StatusOr<std::string> json = schema.to_json(payload);
-  if (!json.ok()) return outcome(json);
-  JsonValue value = parse_json(*json).value();
-  sort_keys(value);
-  return outcome(schema.from_json(print_json(value), ""));
+// Parsing merges the repeated keys of a damaged map, as Java does.
+std::string merged_json(const Schema& schema, std::string_view payload) {
+  return print_json(parse_json(schema.to_json(payload).value()).value());
 }
 
-std::string judge_read(const SchemaPtr& schema, const std::string& payload, const Response& java) {
-  if (!java.ok) return kDiffers + outcome(schema->to_json(payload));
+std::string judge_read(const SchemaPtr& schema, const std::string& json, const Response& java) {
+  if (!java.ok) return kDiffers + json;
   const absl::StatusOr<std::string> back = schema->from_json(java.words[0], "");
   if (is_quoted_decimal(back.status())) return "known: a decimal's bytes look like digits";
-  if (back.ok() && sorted_json(*schema, *back) == sorted_json(*schema, payload))
-    return "same value";
-  return kDiffers + outcome(schema->to_json(payload)) + " " + back.status().ToString();
+  if (back.ok() && merged_json(*schema, *back) == json) return "same value";
+  return kDiffers + json + " " + back.status().ToString();
 }
 
 TEST_F(AvroOracle, JavaReadsAllThatWeWriteOrAccept) {
   for (int round = 0; round < 6000; ++round) {
     const SchemaPtr schema = must_parse(random_schema(*random_));
     std::string payload = random_payload(*random_, root_of(*schema)).value();
-    if (round % 2 == 0) {
-      payload = schema->from_json(schema->to_json(payload).value(), "").value();
-    } else if (!payload.empty()) {
+    const bool is_damaged = round % 2 == 1 && !payload.empty();
+    if (is_damaged) {
       payload[random_->below(payload.size())] = static_cast<char>(random_->next());
       if (!schema->validate(payload).ok()) continue;
     }
+    const std::string json = merged_json(*schema, payload);
+    if (!is_damaged) payload = schema->from_json(json, "").value();
     ask({"read", schema->text(), absl::BytesToHexString(payload)},
-        std::bind_front(judge_read, schema, payload));
+        std::bind_front(judge_read, schema, json));
   }
   EXPECT_GT(run()["same value"], 4000);
 }
