@@ -37,6 +37,11 @@ const char* label_of(const Field& field) {
   return field.is_repeated ? "repeated" : field.is_required() ? "required" : "optional";
 }
 
+// A stored schema may use a number twice. Records then fill only one of those fields.
+bool is_shadowed(const Message& message, const Field& field) {
+  return message.find(field.number) != &field;
+}
+
 std::string field_text(const Field& field) {
   return absl::StrCat("field ", field.number, " (", excerpt(field.name), ")");
 }
@@ -110,8 +115,7 @@ class Comparison {
           "the reader lacks the writer's required " + field_text(written));
     }
     for (const Field& read : reader.fields) {
-      // A stored schema may use a number twice.
-      if (reader.find(read.number) != &read) continue;
+      if (is_shadowed(reader, read)) continue;
       const std::string path = qualify(reader.name, read.name);
       const Field* written = writer.find(read.number);
       if (written != nullptr && !compare_types(read, *written, path)) continue;
@@ -167,7 +171,7 @@ class Comparison {
     std::map<int, Origins> origins;
     absl::flat_hash_map<std::string_view, int> by_name;
     for (const Field& read : reader.fields) {
-      if (read.oneof < 0) continue;
+      if (read.oneof < 0 || is_shadowed(reader, read)) continue;
       by_name.emplace(reader.oneofs[read.oneof], read.oneof);
       if (const Field* written = writer.find(read.number)) {
         ++(written->oneof < 0 ? origins[read.oneof].plain : origins[read.oneof].exclusive);
@@ -181,7 +185,7 @@ class Comparison {
               ", but the writer can set several of them");
     }
     for (const Field& written : writer.fields) {
-      if (written.oneof < 0 || writer.find(written.number) != &written) continue;
+      if (written.oneof < 0 || is_shadowed(writer, written)) continue;
       const std::string& name = writer.oneofs[written.oneof];
       const Field* read = reader.find(written.number);
       if (!by_name.contains(name) ||

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include "common/utf8.h"
 #include "schema/protobuf/option_value.h"
 #include "schema/protobuf/rules.h"
 
@@ -100,7 +101,8 @@ std::string default_text(const FieldProto& field) {
   if (field.type() == FieldProto::TYPE_BYTES) absl::CUnescape(field.default_value(), &value);
   const bool is_text =
       field.type() == FieldProto::TYPE_STRING || field.type() == FieldProto::TYPE_BYTES;
-  return is_text ? quote(value) : value;
+  // For a named type, the parser keeps any token.
+  return is_text ? quote(value) : readable_utf8(value);
 }
 
 class Printer {

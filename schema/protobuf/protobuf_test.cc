@@ -91,6 +91,11 @@ TEST(ProtobufText, KeepsAMessageBeforeAMapEntry) {
   }
 }
 
+TEST(ProtobufText, IsAlwaysUtf8) {
+  const std::string text = "message A { optional E e = 1 [default = '\xFF']; }";
+  EXPECT_THAT(parsed(text, {}, Strictness::kStored)->text(), HasSubstr("[default = '?']"));
+}
+
 TEST(ProtobufText, NormalizingSortsQualifiesAndFolds) {
   const SchemaPtr schema = parsed(proto3(R"(package p; message A {
     repeated MEntry m = 2; A a = 1 [lazy = true, deprecated = true, json_name = "a"];
@@ -142,6 +147,7 @@ TEST(ProtobufParse, ErrorsHaveACauseAndAPosition) {
 TEST(ProtobufParse, OnlyAStoredSchemaMayBreakARule) {
   const std::pair<std::string, const char*> cases[] = {
       {proto3("message A { int32 a = 1; int32 b = 1; }"), "already used by \"a\""},
+      {proto3("message A { A a = 1; oneof o { A b = 1; A c = 2; } }"), "already used"},
       {proto3("message A { int32 a = 1; bool a = 2; }"), "already defined"},
       {proto3("message A { int32 a = 19000; }"), "needs a number"},
       {proto3("message A { reserved 1 to 3; int32 a = 2; }"), "2 is reserved"},
