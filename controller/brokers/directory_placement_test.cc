@@ -149,6 +149,23 @@ TEST_F(SeveralDirectories, S47_AnOldImageOfOneDiskIsNotTrusted) {
   EXPECT_EQ(cluster_.partition("t", 1).in_sync, brokers({1, 2}));
 }
 
+TEST_F(SeveralDirectories, S47_OnlyNewDisksMayReplaceAllDirectories) {
+  proto::Register command = cluster_.command(1, {.wiped = true});
+  const auto is_refused = [&] {
+    return decide_registration(cluster_.image(), command, "cluster", cluster_.limits)
+        .failure.failed();
+  };
+  EXPECT_TRUE(is_refused());
+  command.set_new_disk(true);
+  EXPECT_FALSE(is_refused());
+  // The first start was killed before it had stored its epoch.
+  command.set_new_disk(false);
+  command.set_directories(0, ids_[0].bytes());
+  EXPECT_FALSE(is_refused());
+  command = cluster_.command(2, {.wiped = true});
+  EXPECT_FALSE(is_refused());
+}
+
 TEST_F(SeveralDirectories, NoElectionWaitsForTheLogOfARemovedDisk) {
   create(1, {1, 2}, {{"min.insync.replicas", "2"}});
   fail_first();

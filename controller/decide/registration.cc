@@ -239,6 +239,23 @@ Failure check_history(const Image& image, const proto::Register& command) {
           "it. Restore the controllers' data, or give the broker an empty data directory."};
 }
 
+// S47. If all of a broker's disks are unmounted, nothing on the broker shows that it had any. Its
+// replicas would be rebuilt in the mount points.
+Failure check_mounted(const Image& image, const proto::Register& command) {
+  const BrokerImage* before = image.broker(BrokerId{command.broker()});
+  if (before == nullptr || !before->several_directories || command.last_epoch() >= 0 ||
+      command.new_disk() ||
+      std::ranges::any_of(command.directories(), [&](const std::string& bytes) {
+        return before->has_directory(*Uuid::from_bytes(bytes));
+      })) {
+    return {};
+  }
+  return {ErrorCode::kInvalidRegistration,
+          absl::StrCat("Broker ", command.broker(),
+                       " has served before, but all its log directories are empty. Mount its disks "
+                       "or, if they were replaced, create the file new-disk in each directory.")};
+}
+
 // Runs after the registration: before it, the incarnation with the other directory could be
 // elected.
 proto::Decision take_back_replicas(const Image& image, const Trust& trust, BrokerId id,
@@ -310,6 +327,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   Registration out;
   out.failure = check_registration(image, command, cluster_id);
   if (!out.failure.failed()) out.failure = check_history(image, command);
+  if (!out.failure.failed()) out.failure = check_mounted(image, command);
   if (out.failure.failed()) return out;
   const BrokerId id{command.broker()};
   const BrokerImage* before = image.broker(id);

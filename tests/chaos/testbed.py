@@ -238,13 +238,14 @@ class Testbed(harness.Barnabas):
 
     def wipe_data(self, node: Server, only: Path | None = None) -> None:
         """Replaces all disks of a stopped node, or only one of several."""
-        for entry in [entry for path in ([only] if only else self.directories_of(node)) for entry in path.iterdir()]:
+        paths = [only] if only else self.directories_of(node)
+        for entry in [entry for path in paths for entry in path.iterdir()]:
             if entry.is_dir():
                 shutil.rmtree(entry)
             else:
                 entry.unlink()
-        if only:
-            (only / "new-disk").touch()
+        for path in paths if len(self.directories_of(node)) > 1 else []:
+            (path / "new-disk").touch()
 
     # ---- processes
 

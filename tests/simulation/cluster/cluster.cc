@@ -247,6 +247,7 @@ void Cluster::wipe(const std::string& name) {
   note(absl::StrCat("wipe ", name));
   for (auto& one : machine(name).disks) one = new_disk();
   machine(name).unmounted.clear();
+  if (machine(name).disks.size() > 1) replace_disk(name, 0);
   if (!is_broker(name)) machine(name).store = std::make_unique<storage::MemoryStore>();
 }
 
