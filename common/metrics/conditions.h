@@ -52,6 +52,7 @@ enum class Condition : uint8_t {
   kLogDirectoryOffline,
   kReplicasWithoutDirectory,
   kLogDirectoryMoveFailed,
+  kOnlyReplicaOffline,
 };
 
 enum class Severity : uint8_t {
@@ -158,6 +159,10 @@ inline constexpr ConditionType kConditionTypes[] = {
      "brokers. See docs/guide/disks.md"},
     {"log_directory_move_failed", Severity::kWarning, "the replica stays in its old log directory",
      "correct what the error names, and request the move again"},
+    {"only_replica_offline", Severity::kDegraded,
+     "the partition has no other replica, so clients cannot use it",
+     "correct what the error names, and restart the broker unless it only lacked space. See "
+     "docs/guide/damage.md"},
 };
 
 inline const ConditionType& type_of(Condition condition) {
