@@ -52,7 +52,8 @@ class Recovery(TierTest):
         topic.fill_and_tier(0, 50)
         backup = f"{cluster.directory}/metadata.backup"
         self.run_cli("quorum", "backup", backup)
-        self.assertGreater(topic.fill_and_tier(50, 200), 150)
+        old_end = topic.fill_and_tier(50, 200)
+        self.assertGreater(old_end, 150)
         cluster.down()
 
         self.run_cli("quorum", "recover", "-c", f"{cluster.directory}/controller-1.properties", "--from", backup,
@@ -68,6 +69,12 @@ class Recovery(TierTest):
         self.assertGreater(topic.fill_and_tier(200, 300), 250)
         topic.assert_holds(0, 300)
         self.verify_store()
+
+        # The old owner's folder can be restored beside the topic that has imported it.
+        self.run_cli("tier", "restore", "--url", f"file://{self.store}", "--prefix", "old-")
+        copy = Topic(self, cluster, "old-orders")
+        copy.wait_served()
+        copy.assert_holds(0, old_end)
 
 
 if __name__ == "__main__":
