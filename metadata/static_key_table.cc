@@ -87,7 +87,7 @@ constexpr ConfigKey kStaticKeys[] = {
         0, int64_t{1} << 30),
     key("flush.lag.max.ms", KeyType::kLong, "10000",
         "How long a flush may wait without any sync call returning. Then the disk counts as "
-        "failed and the broker exits.",
+        "failed, and a broker without another disk exits.",
         100, kYear),
     key("group.initial.rebalance.delay.ms", KeyType::kInt, "3000",
         "How long an empty group waits for more members before its first rebalance.", 0, kYear),
@@ -120,6 +120,9 @@ constexpr ConfigKey kStaticKeys[] = {
     key("log.dirs.free.min.bytes", KeyType::kLong, "-1",
         "Free space below which produce requests are rejected; -1: 256 MiB, or 5% of a small disk.",
         -1, INT64_MAX / 2),
+    key("log.dirs.isolate.hangs", KeyType::kBool, "true",
+        "With several log directories, make file operations on separate threads, so that the "
+        "broker outlives a hung disk; false saves CPU."),
     key("log.dirs.stray.retention.ms", KeyType::kLong, "86400000",
         "How long the files of a stray partition are kept.", 0, kYear),
     key("log.retention.check.interval.ms", KeyType::kLong, "300000",

@@ -186,6 +186,7 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   reader.read_ms("log.cleaner.backoff.ms", out.compaction_pause, 1, kMillisecondsMax);
   reader.read_number("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20,
                      int64_t{1} << 40);
+  out.isolate_hangs = reader.boolean("log.dirs.isolate.hangs", true);
   reader.read_ms("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
   reader.read_number("log.scrub.bytes.per.second", out.scrub_bytes_per_second, 0, int64_t{1} << 40);
   reader.read_ms("log.scrub.interval.ms", out.scrub_interval, 100, kMillisecondsMax);

@@ -54,6 +54,7 @@ struct BrokerConfig {
     all.insert(all.begin(), directory);
     return all;
   }
+  bool isolates_hangs() const { return isolate_hangs && !more_directories.empty(); }
   std::string rack;
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;
@@ -94,6 +95,7 @@ struct BrokerConfig {
   size_t replica_fetch_bytes = 1'048'576;
   size_t replica_fetch_response_bytes = 10'485'760;
   Duration flush_lag_max{std::chrono::seconds(10)};
+  bool isolate_hangs = true;
   size_t unflushed_bytes_max = size_t{256} << 20;
   size_t journal_bytes = size_t{16} << 20;  // size of each of its two files; 0: no journal
   // No setting changes these. The simulator lowers them to reach the code paths of large brokers.

@@ -48,6 +48,7 @@ constexpr std::string_view kEffective[] = {
     "log.dir",
     "log.dirs",
     "log.dirs.free.min.bytes",
+    "log.dirs.isolate.hangs",
     "log.dirs.stray.retention.ms",
     "log.retention.check.interval.ms",
     "log.scrub.bytes.per.second",

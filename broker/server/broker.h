@@ -76,6 +76,7 @@ struct BrokerSeams {
   tier::TierSeams tier{};
   // For BrokerConfig::more_directories. The disk and its loops above serve the first directory.
   std::vector<DiskSeams> more_disks{};
+  Volumes::GiveUp give_up_disk = [](size_t, const absl::Status& why) { return why; };
 };
 
 struct BrokerEvents {
@@ -175,7 +176,7 @@ class Broker final : public SessionEvents {
   LogReporter log_reporter_{config_.node};
 
   // Before the parts that use it, so that it outlives them and their jobs.
-  Volumes volumes_{config_, seams_.metadata_loop, *seams_.conditions};
+  Volumes volumes_{config_, seams_.metadata_loop, *seams_.conditions, seams_.give_up_disk};
   std::unique_ptr<Session> session_;
   std::unique_ptr<tier::Service> tier_;
   // Owned by `volumes_`, and destroyed at this place: before the parts above, after those below.

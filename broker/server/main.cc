@@ -73,7 +73,9 @@ int run(const std::string& file) {
 
   absl::Status logging;
   for (const std::string& directory : config->directories()) {
-    logging = start_logging({.program = "barnabas-broker", .directory = directory + "/logs"});
+    logging = start_logging({.program = "barnabas-broker",
+                             .directory = directory + "/logs",
+                             .disk_may_hang = config->isolates_hangs()});
     if (logging.ok()) break;
   }
   if (!logging.ok()) return fail(logging);

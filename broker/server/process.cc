@@ -64,7 +64,8 @@ BrokerProcess::DiskThreads::DiskThreads(const std::string& suffix)
 }
 
 DiskSeams BrokerProcess::DiskThreads::seams() {
-  return {disk, syncs.loop(), &background.loop(), &files.loop(), &upkeep.loop()};
+  storage::Disk& used = guard != nullptr ? static_cast<storage::Disk&>(*guard) : disk;
+  return {used, syncs.loop(), &background.loop(), &files.loop(), &upkeep.loop()};
 }
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
@@ -78,18 +79,23 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
       transport_(tls_.add_to(tcp_options(config, *memory_, *conditions_)), tls_.grpc_options()),
       metadata_("metadata") {
   const std::vector<std::string> paths = config.directories();
-  for (size_t i = 0; i < paths.size(); ++i)
-    disks_.emplace_back(i == 0 ? "" : "-" + std::to_string(i));
+  const bool guarded = config.isolates_hangs();
+  for (size_t i = 0; i < paths.size(); ++i) {
+    DiskThreads& one = disks_.emplace_back(i == 0 ? "" : "-" + std::to_string(i));
+    if (guarded) one.guard = std::make_unique<GuardedDisk>(one.disk, config.flush_lag_max);
+  }
   for (int i = 0; i < kReadThreads; ++i) {
     readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
   }
   for (int i = 0; i < config.network_threads; ++i) {
-    io_.push_back(std::make_unique<LoopThread>("io-" + std::to_string(i), [this](EventLoop& loop) {
-      std::unique_ptr<storage::WriteRing> ring = storage::WriteRing::make(loop);
-      if (ring == nullptr) return;
-      for (DiskThreads& one : disks_) one.disk.use(loop, *ring);
-      rings_.push_back(std::move(ring));
-    }));
+    io_.push_back(
+        std::make_unique<LoopThread>("io-" + std::to_string(i), [this, guarded](EventLoop& loop) {
+          if (guarded) return;  // submitting a write to a frozen file system can block
+          std::unique_ptr<storage::WriteRing> ring = storage::WriteRing::make(loop);
+          if (ring == nullptr) return;
+          for (DiskThreads& one : disks_) one.disk.use(loop, *ring);
+          rings_.push_back(std::move(ring));
+        }));
   }
   if (tls_.overrides_logins()) {
     config.broker_login.reset();
@@ -220,11 +226,18 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.memory = memory_;
   seams.tier = tier_;
   for (size_t i = 1; i < disks_.size(); ++i) seams.more_disks.push_back(disks_[i].seams());
+  seams.give_up_disk = [this](size_t at, const absl::Status& why) {
+    return disks_[at].guard != nullptr ? disks_[at].guard->give_up(why) : why;
+  };
   // Flush rounds begin and end on the network threads.
   seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
   if (!started.ok()) return events_.ended(started.status());
   broker_ = *std::move(started);
+  // Recovery is over. Its syncs can take minutes on a sound disk.
+  for (DiskThreads& one : disks_) {
+    if (one.guard != nullptr) one.guard->arm();
+  }
   observation_->show(*broker_);
 }
 

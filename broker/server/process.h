@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "broker/config/config.h"
+#include "broker/guard/guarded_disk.h"
 #include "broker/server/broker.h"
 #include "broker/server/broker_tls.h"
 #include "broker/server/observation.h"
@@ -74,6 +75,7 @@ class BrokerProcess {
 
     LoopThread syncs;
     storage::PosixDisk disk{&syncs.loop()};
+    std::unique_ptr<GuardedDisk> guard;  // null with one directory
     LoopThread background, files, upkeep;
   };
 

@@ -60,18 +60,21 @@ absl::Status Volumes::open(const std::vector<DiskSeams>& disks, Random& random) 
 absl::Status Volumes::open_one(size_t at, const DiskSeams& seams, Random& random) {
   directories::Directory& directory = directories_[at];
   const std::string new_disk = absl::StrCat(directory.path, "/", kNewDiskName);
-  if (used_paths_.contains(normal_path(directory.path)) && !seams.disk.exists(new_disk) &&
-      absl::IsNotFound(
-          storage::read_state_file(seams.disk, directory.path + "/meta.properties").status())) {
-    return absl::NotFoundError(absl::StrCat(
-        "it has no meta.properties. Mount its disk or, if the disk was replaced, create the file ",
-        new_disk));
+  const bool is_new_disk = seams.disk.exists(new_disk);
+  has_new_disk_ |= is_new_disk;
+  // A start with all disks unmounted leaves meta.properties in the mount points, but no epoch.
+  for (const char* name : {"meta.properties", "broker-epoch"}) {
+    if (is_new_disk || !used_paths_.contains(normal_path(directory.path))) break;
+    const std::string file = absl::StrCat(directory.path, "/", name);
+    if (!absl::IsNotFound(storage::read_state_file(seams.disk, file).status())) continue;
+    return absl::NotFoundError(
+        absl::StrCat("it has no ", name,
+                     ". Mount its disk or, if the disk was replaced, create the file ", new_disk));
   }
   ASSIGN_OR_RETURN(
       auto log, partition::LogDirectory::open({directory.path, config_.node, config_.free_bytes_min,
                                                config_.flush_lag_max, has_several()},
                                               seams.disk, seams.disk_loop, random));
-  if (has_several()) RETURN_IF_ERROR(storage::unlink_if_exists(seams.disk, new_disk));
   volumes_[at] = std::make_unique<Volume>(config_, seams, loop_, conditions_, std::move(log));
   online_.push_back(volumes_[at].get());
   directory.log = &volumes_[at]->log();
@@ -118,19 +121,15 @@ absl::Status Volumes::recover(Random& random) {
 void Volumes::write_epoch(const std::string& cluster_id, BrokerEpoch epoch,
                           std::function<void(const absl::Status&)> done) {
   epoch_written_ = std::move(done);
-  const std::string used =
-      has_several() ? absl::StrCat("0\n", absl::StrJoin(used_paths_, "\n"), "\n") : "";
   for (size_t i = 0; i < volumes_.size(); ++i) {
     if (!directories_[i].online) continue;
     without_epoch_.insert(i);
-    volumes_[i]->files().run([this, i, cluster_id, epoch, used,
-                              &data = volumes_[i]->log().data()]() -> Task {
-      absl::Status status = data.join_cluster(cluster_id);
-      if (status.ok()) status = data.set_broker_epoch(epoch);
-      if (status.ok() && !used.empty() && data.read_state(kUsedPathsName).value_or("") != used) {
-        // On a full disk, the other directories' lists have to do.
-        const absl::Status listed = data.write_state(kUsedPathsName, used);
-        if (!absl::IsResourceExhausted(listed)) status = listed;
+    volumes_[i]->files().run([this, i, cluster_id, epoch, has_new_disk = has_new_disk_,
+                              &log = volumes_[i]->log()]() -> Task {
+      absl::Status status = log.data().join_cluster(cluster_id);
+      if (status.ok()) status = log.data().set_broker_epoch(epoch);
+      if (status.ok() && has_new_disk) {
+        status = storage::unlink_if_exists(log.disk(), absl::StrCat(log.path(), "/", kNewDiskName));
       }
       return [this, i, status] {
         if (status.ok()) return epoch_settled(i);
@@ -141,7 +140,23 @@ void Volumes::write_epoch(const std::string& cluster_id, BrokerEpoch epoch,
 }
 
 void Volumes::epoch_settled(size_t at) {
-  if (without_epoch_.erase(at) > 0 && without_epoch_.empty()) epoch_written_(absl::OkStatus());
+  if (without_epoch_.erase(at) == 0 || !without_epoch_.empty()) return;
+  if (has_several()) record_paths();
+  epoch_written_(absl::OkStatus());
+}
+
+// Only now does each listed path have an epoch. No replica is created before its directory's list.
+void Volumes::record_paths() {
+  const std::string used = absl::StrCat("0\n", absl::StrJoin(used_paths_, "\n"), "\n");
+  for (Volume* volume : online_) {
+    volume->files().run([used, &log = volume->log()]() -> Task {
+      if (log.data().read_state(kUsedPathsName).value_or("") == used) return [] {};
+      return [&log, status = log.data().write_state(kUsedPathsName, used)] {
+        // On a full disk, the other directories' lists have to do.
+        if (!absl::IsResourceExhausted(status)) log.fail(status);
+      };
+    });
+  }
 }
 
 // ---- Failures ----
@@ -153,7 +168,8 @@ void Volumes::report_offline(size_t at, const absl::Status& why) {
   conditions_.set(Condition::kLogDirectoryOffline, path, absl::StrCat(path, ": ", why.message()));
 }
 
-absl::Status Volumes::take_offline(size_t at, const absl::Status& why) {
+absl::Status Volumes::take_offline(size_t at, const absl::Status& seen) {
+  absl::Status why = give_up_(at, seen);
   if (online_.size() == 1) return why;
   report_offline(at, why);
   failed_.Update(
@@ -230,6 +246,7 @@ void Volumes::add_to(proto::Register& registration) const {
   registration.set_last_epoch(newest().last_stop().epoch());
   registration.set_clean_stop(newest().last_stop().clean());
   registration.set_offline_directories(static_cast<int32_t>(volumes_.size() - online_.size()));
+  registration.set_new_disk(has_new_disk_);
 }
 
 void Volumes::add_to(proto::Inventory& inventory) const {

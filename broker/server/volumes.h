@@ -14,8 +14,12 @@ namespace barnabas::broker {
 
 class Volumes {
  public:
-  Volumes(const BrokerConfig& config, Executor& loop, Conditions& conditions)
-      : config_(config), loop_(loop), conditions_(conditions) {}
+  // Releases the threads that wait for the disk of that entry, and so the locks that they hold.
+  // Returns `why`, or the cause for which the disk was given up before.
+  using GiveUp = std::function<absl::Status(size_t at, const absl::Status& why)>;
+
+  Volumes(const BrokerConfig& config, Executor& loop, Conditions& conditions, GiveUp give_up)
+      : config_(config), loop_(loop), conditions_(conditions), give_up_(std::move(give_up)) {}
 
   // `disks`: one for each entry.
   absl::Status open(const std::vector<DiskSeams>& disks, Random& random);
@@ -51,13 +55,15 @@ class Volumes {
   bool has_several() const { return several_; }
   absl::Status open_one(size_t at, const DiskSeams& seams, Random& random);
   void report_offline(size_t at, const absl::Status& why);
-  absl::Status take_offline(size_t at, const absl::Status& why);
+  absl::Status take_offline(size_t at, const absl::Status& seen);
   void epoch_settled(size_t at);
+  void record_paths();
   void combine_states();
 
   const BrokerConfig& config_;
   Executor& loop_;
   Conditions& conditions_;
+  const GiveUp give_up_;
   directories::Directories directories_;
   std::vector<std::unique_ptr<Volume>> volumes_;  // as `directories_`; nullptr: not opened
   std::vector<Volume*> online_;
@@ -66,6 +72,7 @@ class Volumes {
   // Also once log.dirs has shrunk to one entry: the replicas of a removed directory must stay
   // offline.
   bool several_ = !config_.more_directories.empty();
+  bool has_new_disk_ = false;
   std::string cluster_id_;
   std::set<size_t> without_epoch_;
   std::function<void(const absl::Status&)> epoch_written_;

@@ -101,7 +101,9 @@ class ServerRun {
   void open_log() const {
     FLAGS_alsologtostderr = hooks_.log_to_stderr;
     const absl::Status status =
-        start_logging({.program = "barnabas", .directory = log_directory(plan_.layout)});
+        start_logging({.program = "barnabas",
+                       .directory = log_directory(plan_.layout),
+                       .disk_may_hang = plan_.layout.broker_directories.size() > 1});
     if (!status.ok()) fail("open the log", status);
     LOG(INFO) << "node " << plan_.layout.id << " starts as " << plan_.layout.roles() << ", pid "
               << getpid() << ", log in " << log_directory(plan_.layout);

@@ -20,11 +20,14 @@
 
 #include "common/escape.h"
 #include "common/mutex.h"
+#include "common/process/call_thread.h"
 
 namespace barnabas {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr Duration kLongestWrite = std::chrono::seconds(1);
 
 // systemd names the journal's socket by device and inode. A process with another stderr may have
 // inherited the variable.
@@ -51,8 +54,13 @@ class LogFile final : public google::base::Logger {
   }
 
   void copy_to_stderr(bool copy) {
-    MutexLock lock(mutex_);
+    MutexLock lock(lines_mutex_);
     copy_to_stderr_ = copy;
+  }
+
+  void use_writer_thread() {
+    MutexLock lock(lines_mutex_);
+    if (writer_ == nullptr) writer_ = std::make_unique<CallThread>();
   }
 
   // A full disk must not stop the daemon: what cannot be written is dropped.
@@ -61,7 +69,7 @@ class LogFile final : public google::base::Logger {
     if (entry.empty()) return;
     if (entry.ends_with('\n')) entry.remove_suffix(1);
     const std::string line = escape_text(entry) + '\n';
-    MutexLock lock(mutex_);
+    MutexLock lock(lines_mutex_);
     // glog prints fatal entries to stderr itself.
     if (copy_to_stderr_ && !line.starts_with('F')) {
       static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
@@ -70,26 +78,15 @@ class LogFile final : public google::base::Logger {
       const std::string marked = (line.starts_with('W') ? "<4>" : "<3>") + line;
       ::send(STDERR_FILENO, marked.data(), marked.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     }
-    if (fd_ >= 0 && size_ >= options_.max_file_bytes && open_next().ok()) delete_old_logs(options_);
-    size_t at = 0;
-    while (fd_ >= 0 && at < line.size()) {
-      const ssize_t n = ::write(fd_, line.data() + at, line.size() - at);
-      if (n < 0 && errno == EINTR) continue;
-      // A broker outlives the disk of its log if it has others.
-      if (n < 0 && (errno == EIO || errno == EROFS) && !copy_to_stderr_ && !has_journal_ &&
-          !line.starts_with('I')) {
-        static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
-      }
-      if (n <= 0) break;
-      at += static_cast<size_t>(n);
+    // A broker outlives the disk of its log if it has others.
+    const bool disk_works = writer_ == nullptr ? append(line) : append_on(*writer_, line);
+    if (!disk_works && !copy_to_stderr_ && !has_journal_ && !line.starts_with('I')) {
+      static_cast<void>(std::fwrite(line.data(), 1, line.size(), stderr));
     }
-    size_ += at;
   }
   void Flush() override {}
-  google::uint32 LogSize() override {
-    MutexLock lock(mutex_);
-    return static_cast<google::uint32>(size_ >> 20);
-  }
+  // glog would only use it to rotate its own files.
+  google::uint32 LogSize() override { return 0; }
   void close() {
     MutexLock lock(mutex_);
     if (fd_ >= 0) ::close(fd_);
@@ -97,6 +94,28 @@ class LogFile final : public google::base::Logger {
   }
 
  private:
+  // Both return false if the disk has failed.
+  bool append(const std::string& line) {
+    MutexLock lock(mutex_);
+    if (fd_ >= 0 && size_ >= options_.max_file_bytes && open_next().ok()) delete_old_logs(options_);
+    for (size_t at = 0; fd_ >= 0 && at < line.size();) {
+      const ssize_t n = ::write(fd_, line.data() + at, line.size() - at);
+      if (n < 0 && errno == EINTR) continue;
+      if (n <= 0) return n == 0 || (errno != EIO && errno != EROFS);
+      at += static_cast<size_t>(n);
+      size_ += static_cast<size_t>(n);
+    }
+    return true;
+  }
+  bool append_on(CallThread& writer, const std::string& line) {
+    if (writer.is_busy()) return false;
+    const auto disk_works = std::make_shared<bool>();
+    Duration waited{0};
+    return writer.run([this, line, disk_works] { *disk_works = append(line); },
+                      [&] { return (waited += CallThread::kSlice) < kLongestWrite; }) &&
+           *disk_works;
+  }
+
   absl::Status open_next() REQUIRES(mutex_) {
     const time_t now = ::time(nullptr);
     tm parts{};
@@ -129,7 +148,9 @@ class LogFile final : public google::base::Logger {
   LoggingOptions options_ GUARDED_BY(mutex_);
   int fd_ GUARDED_BY(mutex_) = -1;
   uint64_t size_ GUARDED_BY(mutex_) = 0;
-  bool copy_to_stderr_ GUARDED_BY(mutex_) = true;
+  Mutex lines_mutex_;  // before `mutex_`, which a write that hangs keeps
+  bool copy_to_stderr_ GUARDED_BY(lines_mutex_) = true;
+  std::unique_ptr<CallThread> writer_ GUARDED_BY(lines_mutex_);
 };
 
 // One for the life of the process, as glog (0.6) forgets a logger that is replaced and deletes the
@@ -168,6 +189,7 @@ absl::Status start_logging(const LoggingOptions& options) {
   if (absl::Status status = current_file->open(options); !status.ok()) return status;
   current_file->copy_to_stderr(also_to_stderr ||
                                (options.copy_to_terminal && ::isatty(STDERR_FILENO) != 0));
+  if (options.disk_may_hang) current_file->use_writer_thread();
   delete_old_logs(options);
   return absl::OkStatus();
 }

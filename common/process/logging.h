@@ -24,6 +24,9 @@ struct LoggingOptions {
   size_t max_files = 8;
   std::chrono::hours max_age{24 * 14};
   bool copy_to_terminal = true;  // if stderr is one
+  // For a process that outlives the disk of its log: a line waits for the disk for at most a
+  // second. While that line hangs, warnings go to stderr.
+  bool disk_may_hang = false;
 };
 
 // Starts logging, or goes on where `options` say from now on. An error says why the directory

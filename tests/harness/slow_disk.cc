@@ -5,8 +5,9 @@
 //   BARNABAS_SLOW_READ_PATH  this text. Such a file is never found in the page cache
 //   BARNABAS_FAILING_DISK    a symbolic link. While it exists, syncs below its target get EIO
 //   BARNABAS_HANGING_DISK    the same, but the syncs wait until the link is removed
+//   BARNABAS_FROZEN_DISK     the same, but all reads and writes wait too
 //
-// Journal writes (io_uring, O_DSYNC) are not affected.
+// Only the last affects journal writes, and only without io_uring.
 
 // Otherwise glibc defines pread inline.
 #undef _FORTIFY_SOURCE
@@ -56,8 +57,13 @@ bool is_on_disk(int descriptor, const char* variable) {
   return std::strncmp(path, disk, size) == 0 && (path[size] == '/' || path[size] == '\0');
 }
 
+void wait_while_frozen(int descriptor) {
+  while (is_on_disk(descriptor, "BARNABAS_FROZEN_DISK")) ::usleep(50'000);
+}
+
 int sync_with_faults(long call, int descriptor) {
   delay("BARNABAS_SLOW_SYNC_MS");
+  wait_while_frozen(descriptor);
   while (is_on_disk(descriptor, "BARNABAS_HANGING_DISK")) ::usleep(50'000);
   if (is_on_disk(descriptor, "BARNABAS_FAILING_DISK")) {
     errno = EIO;
@@ -73,7 +79,23 @@ extern "C" int fsync(int descriptor) { return sync_with_faults(SYS_fsync, descri
 
 extern "C" int fdatasync(int descriptor) { return sync_with_faults(SYS_fdatasync, descriptor); }
 
+extern "C" ssize_t write(int descriptor, const void* bytes, size_t size) {
+  wait_while_frozen(descriptor);
+  return ::syscall(SYS_write, descriptor, bytes, size);
+}
+
+extern "C" ssize_t pwrite(int descriptor, const void* bytes, size_t size, off_t at) {
+  wait_while_frozen(descriptor);
+  return ::syscall(SYS_pwrite64, descriptor, bytes, size, at);
+}
+
+extern "C" ssize_t pwritev(int descriptor, const iovec* pieces, int count, off_t at) {
+  wait_while_frozen(descriptor);
+  return ::syscall(SYS_pwritev, descriptor, pieces, count, at, 0L);
+}
+
 extern "C" ssize_t pread(int descriptor, void* into, size_t size, off_t at) {
+  wait_while_frozen(descriptor);
   if (has_slow_reads(descriptor)) delay("BARNABAS_SLOW_READ_MS");
   return ::syscall(SYS_pread64, descriptor, into, size, at);
 }
@@ -84,6 +106,7 @@ extern "C" ssize_t sendfile(int to, int from, off_t* at, size_t size) {
 }
 
 extern "C" ssize_t preadv2(int descriptor, const iovec* into, int count, off_t at, int flags) {
+  wait_while_frozen(descriptor);
   if ((flags & RWF_NOWAIT) != 0 && has_slow_reads(descriptor)) {
     errno = EAGAIN;
     return -1;

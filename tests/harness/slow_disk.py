@@ -33,10 +33,11 @@ class SyncFaults:
 
     def __init__(self, scratch: str) -> None:
         self.failing, self.hanging = Path(scratch, "failing-disk"), Path(scratch, "hanging-disk")
+        self.frozen = Path(scratch, "frozen-disk")
 
     def environment(self) -> dict[str, str]:
         return {"LD_PRELOAD": library(), "BARNABAS_FAILING_DISK": str(self.failing),
-                "BARNABAS_HANGING_DISK": str(self.hanging)}
+                "BARNABAS_HANGING_DISK": str(self.hanging), "BARNABAS_FROZEN_DISK": str(self.frozen)}
 
     def fail(self, directory: str) -> None:
         self.failing.symlink_to(os.path.realpath(directory))
@@ -44,7 +45,12 @@ class SyncFaults:
     def hang(self, directory: str) -> None:
         self.hanging.symlink_to(os.path.realpath(directory))
 
+    def freeze(self, directory: str) -> None:
+        """Reads and writes hang too, as when the file system's journal does."""
+        self.frozen.symlink_to(os.path.realpath(directory))
+
     def heal(self) -> None:
+        self.frozen.unlink(missing_ok=True)
         self.failing.unlink(missing_ok=True)
         self.hanging.unlink(missing_ok=True)
 

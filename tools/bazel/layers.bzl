@@ -60,6 +60,7 @@ _FOLDERS = {
         "partition/shell",
         "partition",
         "directories",
+        "guard",
         "session",
         "quota",
         "scrub",

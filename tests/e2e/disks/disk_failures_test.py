@@ -92,6 +92,16 @@ class UnderLoad(DiskTest):
         self.assertIn("the disk hangs", self.cluster.log_of(self.broker))
         self.assert_rebuilt(bad, good)
 
+    def test_a_disk_that_hangs_in_every_call_goes_offline_although_it_has_the_brokers_log(self):
+        bad, good = self.first, self.second
+        self.cluster.settings["flush.lag.max.ms"] = 4000
+        self.start_load(bad, good)
+        self.faults.freeze(bad)
+        self.wait_status("the disk hangs")
+        self.assert_serves("sole")
+        self.assert_reported(bad, good)
+        self.assert_rebuilt(bad, good)
+
 
 class OneReplica(DiskTest):
     def start(self):
@@ -101,7 +111,7 @@ class OneReplica(DiskTest):
 
     def assert_leaderless(self, topic):
         self.wait_offline(topic, [0])
-        self.wait_status(f"{topic}-0 has no leader to copy from")
+        self.wait_status("-0 has no leader to copy from")  # it names one replica, which may be of another topic
         self.assertEqual(self.cluster.leader(topic), -1)
 
     def test_a_full_directory_refuses_only_its_own_partitions(self):
@@ -180,6 +190,38 @@ class OneReplica(DiskTest):
         self.move("one", 0, self.second)
         self.assert_serves("one")
         self.assert_leaderless("two")  # the empty disk does not stand in for the old one
+
+    def test_a_broker_with_all_disks_unmounted_does_not_serve_from_the_mount_points(self):
+        self.start()
+        self.cluster.stop([self.broker])
+        for path in (self.first, self.second):
+            self.unplug(path)
+        for _ in range(2):
+            with self.assertRaisesRegex(Exception, "all its log directories are empty"):
+                self.cluster.up()
+        self.plug_in(self.first)
+        self.cluster.up()
+        self.assertEqual(self.log_dirs()[self.second]["error_code"], STORAGE_ERROR)
+        with self.stopped():
+            self.plug_in(self.second)
+        self.assert_serves("one", "two")
+
+        with self.stopped():
+            for path in (self.first, self.second):
+                shutil.rmtree(path)
+                os.mkdir(path)
+                Path(path, "new-disk").touch()
+        self.create_in(self.second, "new")
+        self.assert_leaderless("two")
+
+    def test_status_names_an_only_replica_that_cannot_be_opened(self):
+        self.start()
+        with self.stopped():
+            Path(self.second, "two-0", "damaged").touch()
+        self.wait_status("only_replica_offline: two-0")
+        self.assertIn("only_replica_offline", self.run_cli("status", exit_code=1))
+        self.run_cli("topic", "delete", "two", "--yes")
+        self.wait_healthy()
 
     def test_the_broker_starts_beside_a_failed_directory_and_exits_when_its_last_one_fails(self):
         faults = slow_disk.SyncFaults(self.cluster.directory)
