@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/server/block_arena.h"
 #include "broker/server/tcp_limits.h"
 #include "common/limits/memory_report.h"
 #include "common/net/busy_loops.h"
@@ -158,7 +159,10 @@ absl::Status BrokerProcess::open_store(const TierSettings& settings) {
     for (int i = 0; i < count; ++i) {
       store_threads_.push_back(std::make_unique<LoopThread>(name + std::to_string(i)));
       to.push_back(&store_threads_.back()->loop());
-      to.back()->post([] { ::setpriority(PRIO_PROCESS, 0, kStoreThreadNiceness); });
+      to.back()->post([] {
+        ::setpriority(PRIO_PROCESS, 0, kStoreThreadNiceness);
+        use_block_arena();
+      });
     }
   };
   add_threads("tier-copy-", settings.copier_threads, tier_.copy_loops);
