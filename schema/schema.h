@@ -58,7 +58,8 @@ class Schema {
 
   // The name that RecordNameStrategy takes for the subject.
   virtual absl::StatusOr<std::string> record_name(std::string_view payload) const = 0;
-  // OK if `payload` is exactly one value of this schema.
+  // OK if `payload` is exactly one value of this schema. UNIMPLEMENTED: it reaches a keyword or
+  // pattern of a JSON Schema that cannot be evaluated.
   virtual absl::Status validate(std::string_view payload) const = 0;
   // One line of JSON.
   virtual absl::StatusOr<std::string> to_json(std::string_view payload) const = 0;

@@ -19,13 +19,15 @@ struct Fuzzer {
 };
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
-    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3, kTier;
+    kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3, kTier, kAvro,
+    kProtobuf, kJsonSchema, kRegistry;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
-    &kRequests,  &kHandlers,   &kBatches, &kDecompression,
-    &kJournal,   &kSegments,   &kIndexes, &kProducerSnapshots,
-    &kRaftFiles, &kProperties, &kLogins,  &kCertificates,
-    &kHttp,      &kS3,         &kTier,
+    &kRequests,  &kHandlers,   &kBatches,  &kDecompression,
+    &kJournal,   &kSegments,   &kIndexes,  &kProducerSnapshots,
+    &kRaftFiles, &kProperties, &kLogins,   &kCertificates,
+    &kHttp,      &kS3,         &kTier,     &kAvro,
+    &kProtobuf,  &kJsonSchema, &kRegistry,
 };
 
 }  // namespace barnabas::fuzz
