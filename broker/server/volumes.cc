@@ -61,7 +61,7 @@ absl::Status Volumes::open_one(size_t at, const DiskSeams& seams, Random& random
   directories::Directory& directory = directories_[at];
   const std::string new_disk = absl::StrCat(directory.path, "/", kNewDiskName);
   const bool is_new_disk = seams.disk.exists(new_disk);
-  has_new_disk_ |= is_new_disk;
+  if (is_new_disk) new_disks_.insert(at);
   // A start with all disks unmounted leaves meta.properties in the mount points, but no epoch.
   for (const char* name : {"meta.properties", "broker-epoch"}) {
     if (is_new_disk || !used_paths_.contains(normal_path(directory.path))) break;
@@ -124,11 +124,11 @@ void Volumes::write_epoch(const std::string& cluster_id, BrokerEpoch epoch,
   for (size_t i = 0; i < volumes_.size(); ++i) {
     if (!directories_[i].online) continue;
     without_epoch_.insert(i);
-    volumes_[i]->files().run([this, i, cluster_id, epoch, has_new_disk = has_new_disk_,
+    volumes_[i]->files().run([this, i, cluster_id, epoch, is_new_disk = new_disks_.contains(i),
                               &log = volumes_[i]->log()]() -> Task {
       absl::Status status = log.data().join_cluster(cluster_id);
       if (status.ok()) status = log.data().set_broker_epoch(epoch);
-      if (status.ok() && has_new_disk) {
+      if (status.ok() && is_new_disk) {
         status = storage::unlink_if_exists(log.disk(), absl::StrCat(log.path(), "/", kNewDiskName));
       }
       return [this, i, status] {
@@ -246,7 +246,7 @@ void Volumes::add_to(proto::Register& registration) const {
   registration.set_last_epoch(newest().last_stop().epoch());
   registration.set_clean_stop(newest().last_stop().clean());
   registration.set_offline_directories(static_cast<int32_t>(volumes_.size() - online_.size()));
-  registration.set_new_disk(has_new_disk_);
+  registration.set_new_disk(new_disks_.size() == volumes_.size());
 }
 
 void Volumes::add_to(proto::Inventory& inventory) const {

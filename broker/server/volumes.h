@@ -72,7 +72,7 @@ class Volumes {
   // Also once log.dirs has shrunk to one entry: the replicas of a removed directory must stay
   // offline.
   bool several_ = !config_.more_directories.empty();
-  bool has_new_disk_ = false;
+  std::set<size_t> new_disks_;  // the entries that had the file new-disk
   std::string cluster_id_;
   std::set<size_t> without_epoch_;
   std::function<void(const absl::Status&)> epoch_written_;

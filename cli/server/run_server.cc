@@ -207,7 +207,8 @@ class ServerRun {
     if (google::IsGoogleLoggingInitialized())
       LOG(ERROR) << "cannot " << tried << ": " << status.message();
     _exit(hooks_.failed({client::ExitCode::kFailed, tried, std::string(status.message()),
-                         "a port or the directory is in use, or a file is wrong or damaged",
+                         "a port or the directory is in use, a disk is missing or failing, or a "
+                         "file is wrong or damaged",
                          absl::StrCat("read the log in ", log_directory(plan_.layout))}));
   }
 

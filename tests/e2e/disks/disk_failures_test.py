@@ -199,6 +199,7 @@ class OneReplica(DiskTest):
         for _ in range(2):
             with self.assertRaisesRegex(Exception, "all its log directories are empty"):
                 self.cluster.up()
+            Path(self.first, "new-disk").touch()  # does not speak for the other mount point
         self.plug_in(self.first)
         self.cluster.up()
         self.assertEqual(self.log_dirs()[self.second]["error_code"], STORAGE_ERROR)

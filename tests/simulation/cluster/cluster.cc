@@ -247,7 +247,9 @@ void Cluster::wipe(const std::string& name) {
   note(absl::StrCat("wipe ", name));
   for (auto& one : machine(name).disks) one = new_disk();
   machine(name).unmounted.clear();
-  if (machine(name).disks.size() > 1) replace_disk(name, 0);
+  if (const size_t disks = machine(name).disks.size(); disks > 1) {
+    for (size_t i = 0; i < disks; ++i) replace_disk(name, i);
+  }
   if (!is_broker(name)) machine(name).store = std::make_unique<storage::MemoryStore>();
 }
 
