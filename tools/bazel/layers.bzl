@@ -144,7 +144,19 @@ _FOLDERS = {
 
 # The other components that may use a component, or one folder of it.
 _USERS = {
-    "common": ["security", "kafka", "schema", "storage", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
+    "common": [
+        "security",
+        "kafka",
+        "schema",
+        "storage",
+        "raft",
+        "metadata",
+        "controller",
+        "broker",
+        "client",
+        "cli",
+        "console",
+    ],
     "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security/tls": ["common/net"],
     "security/web": ["storage/remote", "broker/tier/open"],

@@ -4,7 +4,8 @@
 //   parse new|stored SCHEMA [REFERENCE]   the stored text
 //   compare READER WRITER                 the kinds of incompatibility
 //   read SCHEMA HEX                       the record in Avro's JSON encoding
-//   write SCHEMA SEED                     a random record: as hex, as hex in sized blocks, and as JSON
+//   write SCHEMA SEED                     a random record: as hex, as hex in sized blocks, and as
+//   JSON
 
 import java.io.*;
 import java.nio.ByteBuffer;
@@ -18,7 +19,7 @@ public class Oracle {
   public static void main(String[] args) throws IOException {
     var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     var out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
-    for (String line; (line = in.readLine()) != null; ) {
+    for (String line; (line = in.readLine()) != null;) {
       try {
         out.println("ok\t" + answer(line.split("\t", -1)));
       } catch (Exception | StackOverflowError e) {
@@ -45,7 +46,8 @@ public class Oracle {
   @SuppressWarnings("deprecation")
   static String parse(String[] words) {
     var parser = words[1].equals("new") ? new Schema.Parser() : lax();
-    if (words.length > 3) parser.parse(words[3]);
+    if (words.length > 3)
+      parser.parse(words[3]);
     var referenced = new ArrayList<>(parser.getTypes().values());
     return parser.parse(words[2]).toString(referenced, false);
   }
@@ -54,11 +56,11 @@ public class Oracle {
     var result = SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getResult();
     var kinds = new TreeSet<String>();
     for (var found : result.getIncompatibilities()) {
-      // Java compares a missing field with the writer's record if its type is an enum with a default.
-      boolean maybeMissing =
-          found.getReaderFragment().getType() == Schema.Type.ENUM
-              && found.getReaderFragment().getEnumDefault() != null
-              && found.getWriterFragment().getType() == Schema.Type.RECORD;
+      // Java compares a missing field with the writer's record if its type is an enum with a
+      // default.
+      boolean maybeMissing = found.getReaderFragment().getType() == Schema.Type.ENUM
+          && found.getReaderFragment().getEnumDefault() != null
+          && found.getWriterFragment().getType() == Schema.Type.RECORD;
       kinds.add(maybeMissing ? "MISMATCH_OR_MISSING" : found.getType().name());
     }
     return String.join(",", kinds);
@@ -67,15 +69,15 @@ public class Oracle {
   static String read(Schema schema, byte[] payload) throws IOException {
     var decoder = DecoderFactory.get().binaryDecoder(payload, null);
     var data = new GenericData().setFastReaderEnabled(false);
-    var reader =
-        new GenericDatumReader<Object>(schema, schema, data) {
-          @Override
-          protected Object newMap(Object old, int size) {
-            return new LinkedHashMap<>(); // keeps the payload's order
-          }
-        };
+    var reader = new GenericDatumReader<Object>(schema, schema, data) {
+      @Override
+      protected Object newMap(Object old, int size) {
+        return new LinkedHashMap<>(); // keeps the payload's order
+      }
+    };
     Object value = reader.read(null, decoder);
-    if (!decoder.isEnd()) throw new IOException("more data follows");
+    if (!decoder.isEnd())
+      throw new IOException("more data follows");
     return json(schema, value);
   }
 
@@ -84,10 +86,11 @@ public class Oracle {
     var plain = new ByteArrayOutputStream();
     var blocked = new ByteArrayOutputStream();
     encode(schema, value, EncoderFactory.get().binaryEncoder(plain, null));
-    encode(schema, value, new EncoderFactory().configureBlockSize(64).blockingBinaryEncoder(blocked, null));
+    encode(schema, value,
+        new EncoderFactory().configureBlockSize(64).blockingBinaryEncoder(blocked, null));
     var hex = HexFormat.of();
-    return String.join(
-        "\t", hex.formatHex(plain.toByteArray()), hex.formatHex(blocked.toByteArray()), json(schema, value));
+    return String.join("\t", hex.formatHex(plain.toByteArray()),
+        hex.formatHex(blocked.toByteArray()), json(schema, value));
   }
 
   static String json(Schema schema, Object value) throws IOException {
@@ -106,7 +109,8 @@ public class Oracle {
     var bytes = new byte[size];
     random.nextBytes(bytes);
     // A decimal has several encodings if its first byte only repeats the sign.
-    if (size > 0 && (bytes[0] == 0 || bytes[0] == -1)) bytes[0] = 1;
+    if (size > 0 && (bytes[0] == 0 || bytes[0] == -1))
+      bytes[0] = 1;
     return bytes;
   }
 
@@ -120,15 +124,18 @@ public class Oracle {
       case LONG:
         return random.nextLong() >> random.nextInt(64);
       case FLOAT:
-        if (random.nextInt(10) == 0) return Float.NaN;
+        if (random.nextInt(10) == 0)
+          return Float.NaN;
         return Math.scalb(random.nextFloat(), random.nextInt(270) - 150);
       case DOUBLE:
-        if (random.nextInt(10) == 0) return Double.NEGATIVE_INFINITY;
+        if (random.nextInt(10) == 0)
+          return Double.NEGATIVE_INFINITY;
         return Math.scalb(random.nextGaussian(), random.nextInt(2100) - 1080);
       case BYTES:
         return ByteBuffer.wrap(bytes(random, random.nextInt(10)));
       case STRING:
-        return List.of("", "NaN", "\"\\\n\u0000\u009b", "\u00e9\u65e5\ud83d\ude00").get(random.nextInt(4));
+        return List.of("", "NaN", "\"\\\n\u0000\u009b", "\u00e9\u65e5\ud83d\ude00")
+            .get(random.nextInt(4));
       case FIXED:
         return new GenericData.Fixed(schema, bytes(random, schema.getFixedSize()));
       case ENUM:
@@ -136,10 +143,12 @@ public class Oracle {
         return new GenericData.EnumSymbol(schema, symbols.get(random.nextInt(symbols.size())));
       case UNION:
         var branches = schema.getTypes();
-        return generate(branches.get(depth > 5 ? 0 : random.nextInt(branches.size())), random, depth + 1);
+        return generate(
+            branches.get(depth > 5 ? 0 : random.nextInt(branches.size())), random, depth + 1);
       case ARRAY:
         var items = new ArrayList<Object>();
-        while (items.size() < count) items.add(generate(schema.getElementType(), random, depth + 1));
+        while (items.size() < count)
+          items.add(generate(schema.getElementType(), random, depth + 1));
         return items;
       case MAP:
         var entries = new LinkedHashMap<String, Object>();
@@ -149,7 +158,8 @@ public class Oracle {
         return entries;
       case RECORD:
         var record = new GenericData.Record(schema);
-        for (var field : schema.getFields()) record.put(field.pos(), generate(field.schema(), random, depth + 1));
+        for (var field : schema.getFields())
+          record.put(field.pos(), generate(field.schema(), random, depth + 1));
         return record;
       default:
         return null;
