@@ -35,6 +35,7 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"controller.quota.window.num", kInt, "11"},
     {"controller.quota.window.size.seconds", kInt, "1"},
     {"controller.socket.timeout.ms", kInt, "30000"},
+    {"cordoned.log.dirs", kList, ""},
     {"create.topic.policy.class.name", kClass},
     {"delegation.token.expiry.check.interval.ms", kLong, "3600000"},
     {"delegation.token.expiry.time.ms", kLong, "86400000"},
