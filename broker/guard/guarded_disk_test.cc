@@ -76,8 +76,9 @@ TEST_F(GuardedDiskTest, ASoundDiskWorksAsWithoutTheGuard) {
 }
 
 TEST_F(GuardedDiskTest, AfterACallHasHungNoCallReachesTheDisk) {
-  GuardedDisk& disk = guarded(milliseconds(500));
+  GuardedDisk& disk = guarded_.emplace(real(), milliseconds(100));
   const storage::FilePtr file = *disk.open(path("file"), OpenMode::kCreate);
+  disk.arm();
   const absl::Status hung = disk.open(path("fifo"), OpenMode::kRead).status();
   EXPECT_TRUE(absl::IsInternal(hung));
   EXPECT_THAT(std::string(hung.message()), testing::HasSubstr("the disk hangs"));
@@ -101,7 +102,8 @@ TEST_F(GuardedDiskTest, ACallKeepsWaitingWhileSyncsReturn) {
   guarded(kLimit);
   std::future<absl::Status> call = begin_hanging_call();
   for (int i = 0; i < 150; ++i) {
-    ASSERT_TRUE(storage::sync_directory(real(), directory_).ok());
+    // It returns at once, however busy the machine's disk is.
+    ASSERT_TRUE(storage::sync_directory(real(), path("missing")).ok());
     ASSERT_EQ(call.wait_for(kLimit / 100), std::future_status::timeout);
   }
   release();

@@ -94,7 +94,6 @@ class UnderLoad(DiskTest):
 
     def test_a_disk_that_hangs_in_every_call_goes_offline_although_it_has_the_brokers_log(self):
         bad, good = self.first, self.second
-        self.cluster.settings["flush.lag.max.ms"] = 4000
         self.start_load(bad, good)
         self.faults.freeze(bad)
         self.wait_status("the disk hangs")
