@@ -100,7 +100,7 @@ _FOLDERS = {
         "server",
         "",
     ],
-    "client": ["connection", "kafka_admin", "", "share", "text", "health", "operations", "acls"],
+    "client": ["connection", "kafka_admin", "", "share", "text", "registry", "health", "operations", "acls"],
     "console": ["web", "access", "records", "api", ""],
     "cli": [
         "output",
@@ -116,6 +116,7 @@ _FOLDERS = {
         "commands/config",
         "commands/quorum",
         "commands/recovery",
+        "commands/schema",
         "commands/group",
         "commands/share",
         "commands/txn",
@@ -162,7 +163,7 @@ _USERS = {
     "security/web": ["storage/remote", "broker/tier/open"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
-    "schema": ["broker", "cli", "console"],
+    "schema": ["broker", "client/registry", "cli", "console"],
     "controller/recovery": ["cli"],
     # A broker parses and authorizes the admin requests that it relays.
     "controller/access": ["broker/api/cluster"],
