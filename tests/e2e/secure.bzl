@@ -19,6 +19,7 @@ NOT_SECURED = [
     # They set up their own security.
     "e2e/cli/one_address_test.py",
     "e2e/console/console_pages_test.py",
+    "e2e/console/console_schemas_test.py",
     "e2e/limits/",
     "e2e/security/",
     # They start no cluster, or start it as a user does and not through the harness.
@@ -35,6 +36,8 @@ NOT_SECURED = [
     "harness/",
     # They have their own listeners or sockets, or start the nodes themselves.
     "e2e/cli/doctor_test.py",
+    "e2e/cli/schema_commands_test.py",
+    "e2e/cli/schema_records_test.py",
     "e2e/clients/advertised_test.py",
     "e2e/faults/crowded_test.py",
     "e2e/faults/slow_clients_test.py",
