@@ -1,0 +1,149 @@
+#include "client/registry/comparison.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+
+#include "schema/formats/formats.h"
+#include "schema/json_value.h"
+
+namespace barnabas::client {
+namespace {
+
+// A shorter value stays on one line, so that a field of a record is one line of a diff.
+constexpr size_t kMaxInlineJsonBytes = 72;
+constexpr size_t kMaxIndentLevels = 16;
+
+void append_readable(const schema::JsonValue& value, size_t depth, bool is_inline,
+                     std::string& out) {
+  const size_t count = value.items.size() + value.members.size();
+  if (count == 0) return schema::append_json(out, value);
+  const bool is_object = value.is(schema::JsonValue::Kind::kObject);
+  const bool lists_objects = !is_object && !value.items[0].members.empty();
+  is_inline = is_inline || (depth > 0 && !lists_objects &&
+                            schema::print_json(value).size() <= kMaxInlineJsonBytes);
+  const auto new_line = [&](size_t level) {
+    if (!is_inline) out.append("\n").append(2 * std::min(level, kMaxIndentLevels), ' ');
+  };
+  out += is_object ? '{' : '[';
+  for (size_t i = 0; i < count; ++i) {
+    if (i > 0) out += is_inline ? ", " : ",";
+    new_line(depth + 1);
+    if (is_object) {
+      schema::append_json_string(out, value.members[i].key);
+      out += ": ";
+    }
+    append_readable(is_object ? value.members[i].value : value.items[i], depth + 1, is_inline, out);
+  }
+  new_line(depth);
+  out += is_object ? '}' : ']';
+}
+
+std::string readable_json(const std::string& text) {
+  const auto value = schema::parse_json(text);
+  if (!value.ok()) return text;
+  std::string out;
+  append_readable(*value, 0, false, out);
+  return out;
+}
+
+std::string compared_text(const SchemaVersion& version) {
+  std::string text = readable_text(version);
+  for (const auto& [name, subject, number] : version.references) {
+    absl::StrAppend(&text, "reference ", name, "=", subject, ":", number, "\n");
+  }
+  if (!version.metadata.is_null()) {
+    absl::StrAppend(&text, "metadata ", readable_json(json_text(version.metadata)), "\n");
+  }
+  if (!version.rule_set.is_null()) {
+    absl::StrAppend(&text, "rules ", readable_json(json_text(version.rule_set)), "\n");
+  }
+  return text;
+}
+
+std::vector<schema::Break> breaks_between(const schema::Schema& reader,
+                                          const schema::Schema& writer) {
+  if (reader.type() != writer.type()) {
+    return {{"SCHEMA_TYPE_CHANGED", "",
+             absl::StrCat("the reader is ", schema::type_name(reader.type()),
+                          ", but the writer is ", schema::type_name(writer.type()))}};
+  }
+  auto breaks = reader.breaks_reading(writer);
+  if (breaks.ok()) return *std::move(breaks);
+  return {{"NOT_COMPARED", "", std::string(breaks.status().message())}};
+}
+
+}  // namespace
+
+std::string readable_text(const SchemaVersion& version) {
+  std::string text =
+      version.type == schema::SchemaType::kProtobuf ? version.text : readable_json(version.text);
+  if (!text.ends_with('\n')) text += '\n';
+  return text;
+}
+
+std::string SchemaBreak::heading() const {
+  return absl::StrCat(reader, " cannot read all records written with ", writer);
+}
+
+std::vector<SchemaBreak> find_breaks(const NamedSchema& older, const NamedSchema& newer,
+                                     const std::string& level) {
+  std::vector<SchemaBreak> out;
+  for (const bool backward : {true, false}) {
+    if (!level.starts_with("FULL") && !level.starts_with(backward ? "BACKWARD" : "FORWARD"))
+      continue;
+    const NamedSchema& reader = backward ? newer : older;
+    const NamedSchema& writer = backward ? older : newer;
+    for (schema::Break& detail : breaks_between(*reader.parsed, *writer.parsed)) {
+      absl::StrReplaceAll({{"the reader", reader.name},
+                           {"The reader", reader.name},
+                           {"the writer", writer.name},
+                           {"The writer", writer.name}},
+                          &detail.explanation);
+      out.push_back({backward, reader.name, writer.name, std::move(detail)});
+    }
+  }
+  return out;
+}
+
+Json breaks_json(const std::vector<SchemaBreak>& breaks) {
+  Json list = Json::array();
+  for (const SchemaBreak& one : breaks) {
+    list.push_back({{"direction", one.is_backward ? "backward" : "forward"},
+                    {"reader", one.reader},
+                    {"writer", one.writer},
+                    {"kind", one.detail.kind},
+                    {"path", one.detail.path},
+                    {"explanation", one.detail.explanation}});
+  }
+  return list;
+}
+
+Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch) {
+  const bool is_stored = version.version > 0;
+  const auto loaded = load_schema(
+      version, fetch, is_stored ? schema::Strictness::kStored : schema::Strictness::kNew);
+  if (!loaded.ok()) return loaded.problem();
+  return NamedSchema{is_stored ? absl::StrCat("version ", version.version) : "the new schema",
+                     loaded.value().parsed};
+}
+
+Result<SchemaChanges> compare_versions(SchemaVersion older, SchemaVersion newer,
+                                       const FetchVersion& fetch) {
+  const auto before = load_named(older, fetch);
+  if (!before.ok()) return before.problem();
+  const auto after = load_named(newer, fetch);
+  if (!after.ok()) return after.problem();
+  // Printed alike, the two differ in no comment or spelling that a registry would drop.
+  older.text = before.value().parsed->text();
+  newer.text = after.value().parsed->text();
+  return SchemaChanges{diff_lines(compared_text(older), compared_text(newer)),
+                       find_breaks(before.value(), after.value(), "FULL")};
+}
+
+Json changes_json(const SchemaChanges& changes) {
+  Json lines = Json::array();
+  for (const auto& [mark, text] : changes.lines) lines.push_back(mark + text);
+  return {{"lines", std::move(lines)}, {"breaks", breaks_json(changes.breaks)}};
+}
+
+}  // namespace barnabas::client

@@ -1,0 +1,47 @@
+// Shows schemas to people: their text, the changes between two, and what those break.
+
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/registry/line_diff.h"
+#include "client/registry/loader.h"
+
+namespace barnabas::client {
+
+// Indents JSON, and keeps the order of keys and the spelling of numbers. Ends with a line break.
+std::string readable_text(const SchemaVersion& version);
+
+struct NamedSchema {
+  std::string name;  // for sentences: "version 2", or a file's name
+  schema::SchemaPtr parsed;
+};
+
+struct SchemaBreak {
+  bool is_backward = false;  // the newer schema cannot read the older one's records
+  std::string reader;
+  std::string writer;
+  schema::Break detail;  // its explanation names the two schemas
+
+  std::string heading() const;  // "version 2 cannot read all records written with version 1"
+};
+
+// The breaks that matter at a level such as BACKWARD or FULL_TRANSITIVE, the backward ones first.
+// A comparison that exceeds a limit is a break.
+std::vector<SchemaBreak> find_breaks(const NamedSchema& older, const NamedSchema& newer,
+                                     const std::string& level);
+Json breaks_json(const std::vector<SchemaBreak>& breaks);
+
+struct SchemaChanges {
+  std::vector<DiffLine> lines;      // of the text, the references, the metadata and the rules
+  std::vector<SchemaBreak> breaks;  // in both directions
+};
+
+// "version 2", or "the new schema" for one that is not registered.
+Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch);
+Result<SchemaChanges> compare_versions(SchemaVersion older, SchemaVersion newer,
+                                       const FetchVersion& fetch);
+Json changes_json(const SchemaChanges& changes);
+
+}  // namespace barnabas::client

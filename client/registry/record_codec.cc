@@ -1,0 +1,127 @@
+#include "client/registry/record_codec.h"
+
+#include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
+
+#include "client/registry/requests.h"
+#include "common/status.h"
+
+namespace barnabas::client {
+namespace {
+
+constexpr size_t kIdFrameBytes = 1 + 4;
+constexpr size_t kGuidFrameBytes = 1 + 16;
+
+std::string schema_label(const FramedField& field) {
+  return field.guid.empty() ? absl::StrCat("schema ", field.id) : "schema " + field.guid;
+}
+
+Problem undecodable(std::string why) {
+  return {ExitCode::kFailed, "decode a record", std::move(why),
+          "the record was not written with this registry's schemas", "--registry URL"};
+}
+
+}  // namespace
+
+std::optional<FramedField> read_frame(RecordPart part, std::string_view field,
+                                      std::optional<std::string_view> header) {
+  FramedField framed{part};
+  std::string_view frame = header.value_or(field);
+  if (header.has_value() && frame.size() >= kGuidFrameBytes && frame[0] == 1) {
+    framed.guid = absl::BytesToHexString({frame.data() + 1, kGuidFrameBytes - 1});
+    for (const size_t dash : {8U, 13U, 18U, 23U}) framed.guid.insert(dash, 1, '-');
+    frame.remove_prefix(kGuidFrameBytes);
+  } else {
+    if (frame.size() < kIdFrameBytes || frame[0] != 0) return std::nullopt;
+    uint32_t id = 0;
+    for (const char byte : frame.substr(1, 4)) id = id << 8 | static_cast<uint8_t>(byte);
+    framed.id = static_cast<int32_t>(id);
+    if (framed.id <= 0) return std::nullopt;
+    frame.remove_prefix(kIdFrameBytes);
+  }
+  if (header.has_value()) framed.indexes = frame;
+  framed.payload = header.has_value() ? field : frame;
+  return framed;
+}
+
+Result<schema::SchemaPtr> SchemaDecoder::find(std::string_view topic, const FramedField& field,
+                                              Instant deadline) {
+  const std::string subject =
+      std::string(topic) + (field.part == RecordPart::kKey ? "-key" : "-value");
+  const std::string key = field.guid.empty() ? absl::StrCat(subject, " ", field.id) : field.guid;
+  if (const auto found = schemas_.find(key); found != schemas_.end()) return found->second;
+
+  const Instant now = registry_.now();
+  if (outage_.has_value() && now < outage_->until) return outage_->problem;
+  auto& failures = failures_[field.part];
+  std::erase_if(failures, [&](const auto& entry) { return now >= entry.second.until; });
+  if (const auto found = failures.find(key); found != failures.end()) return found->second.problem;
+  if (failures.size() >= kMaxFailedLookups || now >= deadline) {
+    return undecodable(schema_label(field) + " was not looked up: " +
+                       (now >= deadline ? "the time is up" : "too many lookups have failed"));
+  }
+
+  const auto version = field.guid.empty() ? get_by_id(registry_, field.id, subject)
+                                          : get_by_guid(registry_, field.guid);
+  const auto loaded =
+      version.ok() ? load_schema(version.value(), versions_of(registry_)) : version.problem();
+  if (!loaded.ok()) {
+    const Problem& problem = loaded.problem();
+    if (problem.exit == ExitCode::kUnreachable || problem.exit == ExitCode::kTimedOut) {
+      outage_ = {problem, registry_.now() + kRegistryOutagePause};
+    } else {
+      failures[key] = {problem, registry_.now() + kFailedLookupPause};
+    }
+    return problem;
+  }
+  if (bytes_ + loaded.value().bytes > max_bytes_) {
+    schemas_.clear();
+    bytes_ = 0;
+  }
+  bytes_ += loaded.value().bytes;
+  return schemas_[key] = loaded.value().parsed;
+}
+
+Result<std::string> SchemaDecoder::decode(std::string_view topic, const FramedField& field,
+                                          Instant deadline) {
+  const auto found = find(topic, field, deadline);
+  if (!found.ok()) return found.problem();
+  std::string joined;
+  if (field.indexes.has_value() && found.value()->type() == schema::SchemaType::kProtobuf) {
+    joined = field.indexes->empty() ? std::string(1, '\0') : std::string(*field.indexes);
+    joined += field.payload;
+  }
+  auto json = found.value()->to_json(joined.empty() ? field.payload : joined);
+  if (json.ok()) return *std::move(json);
+  return undecodable(
+      absl::StrCat("it does not match ", schema_label(field), ": ", json.status().message()));
+}
+
+Result<SchemaEncoder> SchemaEncoder::create(RegistryClient& registry, const VersionName& name,
+                                            std::string message) {
+  const auto version = get_version(registry, name.subject, name.version.value_or(kLatestVersion));
+  if (!version.ok()) return version.problem();
+  SchemaEncoder encoder;
+  encoder.name_ = version.value().name();
+  if (!message.empty() && version.value().type != schema::SchemaType::kProtobuf) {
+    return Problem{ExitCode::kUsage, "select the message " + message,
+                   encoder.name_ + " is not a Protobuf schema", "only Protobuf has messages",
+                   "the same without the message"};
+  }
+  const auto loaded = load_schema(version.value(), versions_of(registry));
+  if (!loaded.ok()) return loaded.problem();
+  encoder.schema_ = loaded.value().parsed;
+  encoder.message_ = std::move(message);
+  encoder.prefix_ = '\0';
+  for (const int shift : {24, 16, 8, 0}) {
+    encoder.prefix_ += static_cast<char>(version.value().id >> shift);
+  }
+  return encoder;
+}
+
+absl::StatusOr<std::string> SchemaEncoder::encode(std::string_view json) const {
+  ASSIGN_OR_RETURN(const std::string payload, schema_->from_json(json, message_));
+  return prefix_ + payload;
+}
+
+}  // namespace barnabas::client
