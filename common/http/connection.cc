@@ -1,6 +1,7 @@
 #include "common/http/connection.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/strip.h>
 #include <errno.h>
 #include <sys/socket.h>
 
@@ -14,18 +15,20 @@ namespace {
 // quickly delays neither a health probe nor its own deadline.
 constexpr int kReadsPerTurn = 16;
 constexpr Duration kDrainLimit = std::chrono::seconds(2);
+constexpr size_t kReportedGrowthBytes = 32 << 10;
 
 }  // namespace
 
 Connection::Connection(Fd socket, std::shared_ptr<EventLoop> loop, const Options& options,
-                       Server::Handler& handler, Gone gone)
+                       Server::Handler& handler, Gone gone, Task grew)
     : socket_(std::move(socket)),
       host_(peer_address(socket_.get()).endpoint().host),
       shared_loop_(std::move(loop)),
       loop_(*shared_loop_),
       options_(options),
       handler_(handler),
-      gone_(std::move(gone)) {}
+      gone_(std::move(gone)),
+      grew_(std::move(grew)) {}
 
 Connection::~Connection() {
   loop_.cancel(timer_);
@@ -46,12 +49,24 @@ void Connection::ready(uint32_t) {
   if (state_ == State::kWriting) write();
 }
 
+size_t Connection::held_bytes() const {
+  if (state_ == State::kClosed) return 0;
+  return input_.size() + output_.size() + (parser_.has_value() ? parser_->body_bytes() : 0);
+}
+
+void Connection::report_growth() {
+  if (held_bytes() < reported_bytes_ + kReportedGrowthBytes) return;
+  reported_bytes_ = held_bytes();
+  grew_();
+}
+
 // ---- Reading ----
 
 void Connection::next() {
   state_ = State::kReading;
   active_at_ = loop_.now();
   begun_ = false;
+  reported_bytes_ = 0;
   parser_.emplace(options_);
   // A connection that has sent no request yet gets the shorter limit.
   limit(serial_ == 0 ? options_.read_limit : options_.idle_limit, [this] { close(); });
@@ -108,6 +123,7 @@ void Connection::parse() {
     output_ += "HTTP/1.1 100 Continue\r\n\r\n";
     flush();
   }
+  report_growth();
 }
 
 void Connection::dispatch() {
@@ -122,7 +138,7 @@ void Connection::dispatch() {
   const uint64_t serial = ++serial_;
   limit(options_.answer_limit, [this, serial] {
     keep_alive_ = false;
-    answer(serial, {503, "text/plain; charset=utf-8", "the process did not answer in time\n"});
+    answer(serial, as_error_page({.status = 503, .body = "the process did not answer in time\n"}));
   });
   handler_(request, Respond(shared_loop_, weak_from_this(), serial));
 }
@@ -133,7 +149,12 @@ void Connection::refuse(const Response& response) {
   keep_alive_ = false;
   head_ = false;
   has_unread_body_ = response.status == 411 || response.status == 413;
-  send(response);
+  send(as_error_page(response));
+}
+
+Response Connection::as_error_page(const Response& error) const {
+  if (options_.error_page == nullptr) return error;
+  return options_.error_page(error.status, std::string(absl::StripSuffix(error.body, "\n")));
 }
 
 void Connection::answer(uint64_t serial, Response response) {
@@ -167,6 +188,8 @@ void Connection::send(const Response& response) {
   state_ = State::kWriting;
   limit(options_.write_limit, [this] { close(); });
   write();
+  reported_bytes_ = 0;
+  report_growth();
 }
 
 bool Connection::flush() {

@@ -17,9 +17,10 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
  public:
   using Gone = absl::AnyInvocable<void(Connection*)>;
 
-  // `handler` must outlive the connection; `gone` is called once, last.
+  // `handler` must outlive the connection; `gone` is called once, last. `grew` is called when
+  // held_bytes() has grown much, and may close the connection.
   Connection(Fd socket, std::shared_ptr<EventLoop> loop, const Options& options,
-             Server::Handler& handler, Gone gone);
+             Server::Handler& handler, Gone gone, Task grew);
   ~Connection();
 
   void start();
@@ -28,6 +29,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
 
   const std::string& host() const { return host_; }
   bool is_closed() const { return state_ == State::kClosed; }
+  size_t held_bytes() const;
   // When it began to wait for its present request.
   Instant active_at() const { return active_at_; }
 
@@ -41,11 +43,13 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   void parse();
   void dispatch();
   void refuse(const Response& response);
+  Response as_error_page(const Response& error) const;
   void send(const Response& response);
   bool flush();  // true: all output is written
   void write();
   void drain();
   void next();
+  void report_growth();
   void limit(Duration time, absl::AnyInvocable<void()> then);
 
   Fd socket_;
@@ -56,6 +60,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   const Options& options_;
   Server::Handler& handler_;
   Gone gone_;
+  Task grew_;
+  size_t reported_bytes_ = 0;
   EventLoop::Watch* watch_ = nullptr;
   TimerId timer_ = 0;
   std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext

@@ -32,6 +32,7 @@ class RequestParser {
 
   // After kIncomplete: true, once, if the client waits for 100 Continue before it sends the body.
   bool take_continue() { return std::exchange(expects_continue_, false); }
+  size_t body_bytes() const { return request_.body.size(); }
   // After kComplete. Of the request's caller, only `authorization` is set.
   Request take_request() { return std::move(request_); }
   bool keep_alive() const { return keep_alive_; }

@@ -86,11 +86,30 @@ class ThreadServer final : public Server, EventLoop::Watcher {
     victim->close();
   }
 
+  void limit_held_bytes() {
+    if (options_.max_held_bytes == SIZE_MAX) return;
+    size_t held = 0;
+    Connection* largest = nullptr;
+    for (const auto& [connection, owner] : connections_) {
+      held += connection->held_bytes();
+      if (largest == nullptr || connection->held_bytes() > largest->held_bytes())
+        largest = connection;
+    }
+    if (largest == nullptr || held <= options_.max_held_bytes) return;
+    if (const auto held_back = complaints_.admit(thread_->loop().woke_at())) {
+      LOG(WARNING) << options_.name << " at " << endpoint_ << " holds more than "
+                   << options_.max_held_bytes << " bytes: closing the largest connection, from "
+                   << largest->host() << " (" << *held_back << " more not shown)";
+    }
+    largest->close();
+  }
+
   void admit(Fd socket) {
     make_room();
     auto connection = std::make_shared<Connection>(
         std::move(socket), std::shared_ptr<EventLoop>(thread_, &thread_->loop()), options_,
-        handler_, [this](Connection* gone) { connections_.erase(gone); });
+        handler_, [this](Connection* gone) { connections_.erase(gone); },
+        [this] { limit_held_bytes(); });
     connections_[connection.get()] = connection;
     connection->start();
   }

@@ -5,8 +5,8 @@
 //      \__________ over a limit, or malformed: an error is written __________/   -> closed
 //
 // Everything is bounded: connections, the bytes of a header and of a body, the time for each step.
-// A body is read in full before the handler runs, so bodies hold at most max_connections times
-// max_body_bytes. `Expect: 100-continue` gets its interim response once the header is accepted.
+// A body is read in full before the handler runs. `Expect: 100-continue` gets its interim response
+// once the header is accepted.
 
 #pragma once
 
@@ -41,6 +41,11 @@ struct Options {
   // have a body. true: every method does, and may have one.
   bool all_methods = false;
   bool chunked_bodies = false;  // false: a body without Content-Length gets 411
+  // Of the bodies being read and the responses being written. Beyond it, the connection that holds
+  // the most is closed.
+  size_t max_held_bytes = SIZE_MAX;
+  // Turns the server's own plain-text errors into those of the API.
+  Response (*error_page)(int status, std::string_view message) = nullptr;
 };
 
 class Connection;

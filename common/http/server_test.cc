@@ -229,6 +229,24 @@ TEST_F(HttpServer, AtTheLimitTheLongestIdleConnectionGivesWay) {
   EXPECT_THAT(second.receive("at last"), HasSubstr("200 OK"));
 }
 
+TEST_F(HttpServer, OverTheLimitOfHeldBytesTheLargestBodyGivesWay) {
+  start({.max_body_bytes = 1 << 20, .max_held_bytes = 100'000});
+  Client small = client(), large = client();
+  small.send("POST / HTTP/1.0\r\nContent-Length: 2\r\n\r\na");
+  large.send("POST / HTTP/1.0\r\nContent-Length: 1000000\r\n\r\n" + std::string(200'000, 'x'));
+  EXPECT_EQ(large.receive(), "");
+  EXPECT_THAT(small.ask("b"), EndsWith("<ab>"));
+}
+
+TEST_F(HttpServer, ItsOwnErrorsCanHaveTheFormatOfTheApi) {
+  start({.error_page = [](int status, std::string_view message) {
+    return Response{status, "application/json", "[" + std::string(message) + "]"};
+  }});
+  EXPECT_THAT(
+      client().ask("no http\r\n\r\n"),
+      testing::AllOf(StartsWith("HTTP/1.1 400"), HasSubstr("application/json"), EndsWith("]")));
+}
+
 TEST_F(HttpServer, AReaderThatIsSlowGetsItAll) {
   start();
   Client one = client();
