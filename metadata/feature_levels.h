@@ -31,6 +31,8 @@ enum class Level : int32_t {
   kTieredStorage = 9,
   // Brokers have several log directories.
   kLogDirectories = 9,
+  // Brokers write to _schemas, and topics validate schemas.
+  kSchemaRegistry = 9,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

@@ -11,6 +11,13 @@ constexpr int64_t kLongMax = INT64_MAX;
 constexpr std::string_view kLongMaxText = "9223372036854775807";
 constexpr std::string_view kCodecs = "uncompressed,zstd,lz4,snappy,gzip,producer";
 constexpr bool kNoEffect = false;
+constexpr std::string_view kTopicNameStrategy =
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+constexpr std::string_view kSubjectStrategies =
+    "TopicNameStrategy,RecordNameStrategy,TopicRecordNameStrategy,"
+    "io.confluent.kafka.serializers.subject.TopicNameStrategy,"
+    "io.confluent.kafka.serializers.subject.RecordNameStrategy,"
+    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy";
 
 constexpr ConfigKey kTopicKeys[] = {
     {"acks.durability", KeyType::kString, "durable",
@@ -32,6 +39,16 @@ constexpr ConfigKey kTopicKeys[] = {
      INT64_MAX, kCodecs},
     {"compression.zstd.level", KeyType::kInt, "3", "Compression level for compression.type=zstd.",
      "compression.zstd.level", -131072, 22},
+    {"confluent.key.schema.validation", KeyType::kBool, "false",
+     "Refuses records whose key lacks the id of a schema in the key's subject.", ""},
+    {"confluent.key.subject.name.strategy", KeyType::kString, kTopicNameStrategy,
+     "Names the subject of a key's schema.", "", INT64_MIN, INT64_MAX, kSubjectStrategies},
+    {"confluent.schema.validation.context.name", KeyType::kString, "default",
+     "The schema registry's context in which validation looks up ids and subjects.", ""},
+    {"confluent.value.schema.validation", KeyType::kBool, "false",
+     "Refuses records whose value lacks the id of a schema in the value's subject.", ""},
+    {"confluent.value.subject.name.strategy", KeyType::kString, kTopicNameStrategy,
+     "Names the subject of a value's schema.", "", INT64_MIN, INT64_MAX, kSubjectStrategies},
     {"delete.retention.ms", KeyType::kLong, "86400000",
      "How long a compacted topic keeps tombstones.", "log.cleaner.delete.retention.ms", 0},
     {"discard.damaged.offsets", KeyType::kList, "",
@@ -107,6 +124,14 @@ constexpr ConfigKey kTopicKeys[] = {
      -1},
     {"retention.ms", KeyType::kLong, "604800000",
      "Age at which segments are deleted; -1: no limit.", "log.retention.ms", -1},
+    {"schema.registry.owner", KeyType::kString, "auto",
+     "Who writes to _schemas: the built-in registry alone, or another one. With auto, the built-in "
+     "registry takes the topic over at its first change, unless another registry runs.",
+     "", INT64_MIN, INT64_MAX, "auto,builtin,other"},
+    {"schema.validation.level", KeyType::kString, "id",
+     "What schema validation checks: id looks up the schema id, and strict also decodes the "
+     "record.",
+     "", INT64_MIN, INT64_MAX, "id,strict"},
     {"segment.bytes", KeyType::kInt, "1073741824",
      "Size at which a segment is rolled. Deletion and compaction work on whole, closed segments.",
      "log.segment.bytes", 14},

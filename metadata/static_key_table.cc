@@ -261,6 +261,14 @@ constexpr ConfigKey kStaticKeys[] = {
         "A connection to a SASL listener is closed if it has not logged in by then.", 100, 600'000),
     key("sasl.server.max.receive.size", KeyType::kInt, "20480", "Largest request before a login.",
         1024, kStaticIntMax),
+    key("schema.registry.listener", KeyType::kString, kNone,
+        "HOST:PORT at which this broker serves the schema registry's REST API. Disabled if unset."),
+    key("schema.registry.security.protocol", KeyType::kString, kNone,
+        "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL, with the settings of the listener name "
+        "REGISTRY. If unset: SASL_SSL if a listener authenticates clients, else SSL if one uses "
+        "TLS, else PLAINTEXT."),
+    key("schema.registry.topic.replication.factor", KeyType::kInt, "3",
+        "Replicas of _schemas when it is created, at most one for each broker.", 1, INT16_MAX),
     key("security.inter.broker.protocol", KeyType::kString, "PLAINTEXT",
         "Picks the listener for replication by its protocol.", INT64_MIN, INT64_MAX,
         "PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL"),

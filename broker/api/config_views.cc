@@ -11,6 +11,7 @@
 
 #include "common/config/foreign_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/schema_settings.h"
 #include "metadata/throttle_rates.h"
 
 namespace barnabas::api {
@@ -128,8 +129,9 @@ class Defaults {
 };
 
 // MirrorMaker copies a cluster-wide default to the target topic and skips file values. Apache Kafka
-// would reject these two keys.
+// would reject these keys.
 bool is_hidden_from_mirrors(const ConfigSynonym& synonym) {
+  if (synonym.name == metadata::kSchemasOwnerKey) return true;
   return synonym.source == ConfigSource::kBrokerDefault &&
          (synonym.name == "acks.durability" || synonym.name == "produce.validation");
 }

@@ -18,6 +18,7 @@
 #include "broker/config/advertised_map.h"
 #include "broker/config/client_limits.h"
 #include "broker/config/host_facts.h"
+#include "broker/config/registry_settings.h"
 #include "broker/config/share_settings.h"
 #include "broker/config/tier_settings.h"
 #include "broker/config/transaction_settings.h"
@@ -136,6 +137,7 @@ struct BrokerConfig {
   TransactionSettings transactions;
   ShareSettings shares;
   TierSettings tier;
+  RegistrySettings registry;
 
   // By their broker-level keys. Values that were set at runtime override them.
   metadata::ConfigMap topic_defaults;

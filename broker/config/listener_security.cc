@@ -74,6 +74,8 @@ void read_listener_security(ConfigReader& reader, BrokerConfig& config) {
   if (controllers.uses_tls) tls_listeners.push_back(controllers.name);
   config.metrics_tls = tls::read_metrics_settings(reader);
   if (config.metrics_tls.has_value()) tls_listeners.emplace_back(tls::kMetricsListener);
+  read_registry_settings(reader, config);
+  if (uses_tls(config.registry.protocol)) tls_listeners.emplace_back(kRegistryListener);
   tls::check_config_keys(reader, tls_listeners);
   config.max_unauthenticated_connections = static_cast<size_t>(
       reader.number("max.unauthenticated.connections",

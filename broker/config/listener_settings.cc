@@ -226,9 +226,9 @@ void read_sasl(ConfigReader& reader, BrokerConfig& out) {
   for (const ListenerConfig& listener : out.listeners) {
     if (uses_sasl(listener.protocol)) names.push_back(listener.name);
   }
-  out.sasl =
-      sasl::read_server_settings(reader, names, out.metrics_tls.has_value(),
-                                 out.controller_login.has_value() ? out.controller_listener : "");
+  out.sasl = sasl::read_server_settings(
+      reader, names, out.metrics_tls.has_value() || out.registry.reads_logins(),
+      out.controller_login.has_value() ? out.controller_listener : "");
   for (const ListenerConfig& listener : out.listeners) {
     if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
         is_loopback_address(listener.bind.host) ||

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "broker/config/registry_settings.h"
 #include "cli/server/image_variables.h"
 #include "common/config/listener_keys.h"
 #include "common/config/providers.h"
@@ -88,6 +89,10 @@ bool any_listener_uses(const Properties& properties, const char* word) {
   };
   for (const char* key : {"listeners", "advertised.listeners", "controller.listener.names"}) {
     if (std::ranges::any_of(reader.list(key), uses)) return true;
+  }
+  if (absl::StrContains(absl::AsciiStrToUpper(reader.text(broker::kRegistryProtocolKey, "")),
+                        word)) {
+    return true;
   }
   return reader.list("controller.listener.names").empty() && uses("CONTROLLER");
 }

@@ -53,6 +53,10 @@ enum class Condition : uint8_t {
   kReplicasWithoutDirectory,
   kLogDirectoryMoveFailed,
   kOnlyReplicaOffline,
+  kSchemasUnavailable,
+  kSchemasReadOnly,
+  kSchemasAtRisk,
+  kSchemasLost,
 };
 
 enum class Severity : uint8_t {
@@ -163,6 +167,18 @@ inline constexpr ConditionType kConditionTypes[] = {
      "the partition has no other replica, so clients cannot use it",
      "correct what the error names, and restart the broker unless it only lacked space. See "
      "docs/guide/damage.md"},
+    {"schemas_unavailable", Severity::kDegraded,
+     "this broker serves only the schemas that it knows, and records with other ids must wait",
+     "bring back the leader of _schemas, or correct what the error names"},
+    {"schemas_read_only", Severity::kWarning, "the schema registry refuses changes",
+     "correct what the message names. See docs/guide/schemas.md"},
+    {"schemas_at_risk", Severity::kWarning,
+     "a failure can lose schemas, and their ids would then be given to others",
+     "correct the setting of _schemas, or add replicas with barnabas partition move"},
+    {"schemas_lost", Severity::kDegraded,
+     "records may carry ids that are unknown, or that other schemas will get",
+     "barnabas schema import restores an export; then restart this broker. See "
+     "docs/guide/schemas.md"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

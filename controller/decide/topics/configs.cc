@@ -21,6 +21,7 @@
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
+#include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
@@ -213,6 +214,8 @@ Failure check_setting_conflicts(const Image& image, const Resource& resource,
     status = metadata::check_dead_letters_of_topic(image, resource.second, values);
     status.Update(metadata::check_tier_settings(image, is_internal_topic(resource.second),
                                                 current(image, resource), values));
+    status.Update(
+        metadata::check_schema_settings(image, resource.second, current(image, resource), values));
   } else if (status.ok() && resource == Resource{ResourceType::kBroker, ""}) {
     status = check_inherited_by_dead_letters(image, defaults_after(image, {{resource, values}}));
   }

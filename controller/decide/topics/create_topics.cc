@@ -15,6 +15,7 @@
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/group_settings.h"
+#include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
@@ -99,6 +100,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
   if (status.ok()) status = metadata::check_dead_letters_of_topic(image, asked.name(), out);
   if (status.ok())
     status = metadata::check_tier_settings(image, is_internal_topic(asked.name()), {}, out);
+  if (status.ok()) status = metadata::check_schema_settings(image, asked.name(), {}, out);
   if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
   return {};
 }

@@ -1,0 +1,77 @@
+#include "metadata/schema_settings.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include "metadata/default_layers.h"
+#include "metadata/feature_levels.h"
+#include "metadata/group_settings.h"
+
+namespace barnabas::metadata {
+namespace {
+
+constexpr char kSchemaContextKey[] = "confluent.schema.validation.context.name";
+constexpr size_t kMaxSchemaContextBytes = 255;
+
+std::string own_value(const ConfigMap& own, const std::string& key) {
+  const auto found = own.find(key);
+  return found == own.end() ? "" : found->second;
+}
+
+std::optional<SubjectStrategy> subject_strategy(const ConfigMap& own, const std::string& part) {
+  if (own_value(own, "confluent." + part + ".schema.validation") != "true") return std::nullopt;
+  const std::string name = own_value(own, "confluent." + part + ".subject.name.strategy");
+  if (name.ends_with("TopicRecordNameStrategy")) return SubjectStrategy::kTopicRecordName;
+  return name.ends_with("RecordNameStrategy") ? SubjectStrategy::kRecordName
+                                              : SubjectStrategy::kTopicName;
+}
+
+}  // namespace
+
+SchemasOwner schemas_owner(const Image& image) {
+  const std::string owner = own_value(
+      configs_of(image.all_configs(), ResourceType::kTopic, kSchemasTopic), kSchemasOwnerKey);
+  if (owner == "builtin") return SchemasOwner::kBuiltIn;
+  return owner == "other" ? SchemasOwner::kOther : SchemasOwner::kAuto;
+}
+
+SchemaRules schema_rules(const ConfigMap& own) {
+  SchemaRules rules{.key = subject_strategy(own, "key"), .value = subject_strategy(own, "value")};
+  if (!rules.is_enabled()) return rules;
+  rules.is_strict = own_value(own, "schema.validation.level") == "strict";
+  const std::string context = own_value(own, kSchemaContextKey);
+  if (context != "default") rules.context = context.starts_with('.') ? context : "." + context;
+  return rules;
+}
+
+absl::Status check_schema_settings(const Image& image, std::string_view topic,
+                                   const ConfigMap& before, const ConfigMap& after) {
+  for (const auto& [key, value] : after) {
+    if (!key.starts_with("confluent.") && !key.starts_with("schema.")) continue;
+    if (!before.contains(key) && !is_finalized(image, Level::kSchemaRegistry)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(key, " needs metadata.version ", static_cast<int>(Level::kSchemaRegistry),
+                       "; run 'barnabas upgrade finalize' first."));
+    }
+  }
+  if (after.contains(kSchemasOwnerKey) && topic != kSchemasTopic) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(kSchemasOwnerKey, " is only for the topic ", kSchemasTopic, "."));
+  }
+  if (const std::string context = own_value(after, kSchemaContextKey);
+      absl::StrContains(context, ':') || context.size() > kMaxSchemaContextBytes) {
+    return absl::InvalidArgumentError(absl::StrCat(kSchemaContextKey, " takes a name of up to ",
+                                                   kMaxSchemaContextBytes,
+                                                   " bytes without a colon, such as .staging"));
+  }
+  if (!schema_rules(after).is_enabled()) return absl::OkStatus();
+  if (topic == kSchemasTopic || own_value(after, kDeadLetterEnableKey) == "true") {
+    return absl::InvalidArgumentError(
+        absl::StrCat("Neither ", kSchemasTopic,
+                     " nor a dead letter topic can validate schemas: the brokers must be able to "
+                     "write any record to them."));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace barnabas::metadata

@@ -1,0 +1,53 @@
+#include "metadata/schema_settings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "metadata/feature_levels.h"
+#include "proto/metadata.pb.h"
+
+namespace barnabas::metadata {
+namespace {
+
+constexpr char kChecksValues[] = "confluent.value.schema.validation";
+
+std::string schema_settings_error(int32_t level, const char* topic, const ConfigMap& values) {
+  proto::Decision decision;
+  auto& feature = *decision.add_records()->mutable_feature_level();
+  feature.set_name(kMetadataVersion);
+  feature.set_level(level);
+  Image image;
+  image.apply(LogIndex{1}, decision);
+  return std::string(check_schema_settings(image, topic, {}, values).message());
+}
+
+TEST(SchemaSettings, TakeConfluentsNames) {
+  EXPECT_FALSE(schema_rules({{"schema.validation.level", "strict"}}).is_enabled());
+  const SchemaRules rules =
+      schema_rules({{kChecksValues, "true"},
+                    {"confluent.value.subject.name.strategy",
+                     "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"},
+                    {"confluent.key.subject.name.strategy", "RecordNameStrategy"},
+                    {"confluent.schema.validation.context.name", "test"}});
+  EXPECT_EQ(rules.key, std::nullopt);
+  EXPECT_EQ(rules.value, SubjectStrategy::kTopicRecordName);
+  EXPECT_EQ(rules.context, ".test");
+  EXPECT_EQ(schema_rules({{kChecksValues, "true"}}).context, ".");
+}
+
+TEST(SchemaSettings, AreRefusedWhereTheyCannotWork) {
+  using testing::HasSubstr;
+  EXPECT_EQ(schema_settings_error(9, "t", {{kChecksValues, "true"}}), "");
+  EXPECT_THAT(schema_settings_error(8, "t", {{kChecksValues, "true"}}),
+              HasSubstr("upgrade finalize"));
+  EXPECT_THAT(schema_settings_error(9, "t", {{kSchemasOwnerKey, "other"}}), HasSubstr("only for"));
+  EXPECT_THAT(
+      schema_settings_error(
+          9, "t", {{kChecksValues, "true"}, {"errors.deadletterqueue.group.enable", "true"}}),
+      HasSubstr("dead letter topic"));
+  EXPECT_THAT(schema_settings_error(9, "t", {{"confluent.schema.validation.context.name", ":.a:"}}),
+              HasSubstr("without a colon"));
+}
+
+}  // namespace
+}  // namespace barnabas::metadata
