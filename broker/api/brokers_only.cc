@@ -11,6 +11,7 @@
 #include "kafka/errors.h"
 #include "kafka/messages/add_partitions_to_txn.h"
 #include "kafka/messages/durable_report.h"
+#include "kafka/messages/schema_log.h"
 #include "kafka/messages/write_txn_markers.h"
 #include "security/acl/acl_set.h"
 #include "security/acl/authorizer.h"
@@ -125,7 +126,8 @@ bool is_from_broker(const Services& services, const Request& request) {
   const ConnectionFacts& from = *request.connection;
   if (from.principal.node.has_value()) return true;
   if (request.client_id != kPeerClientId &&
-      request.api_key != kafka::DurableReportRequest::kApiKey) {
+      request.api_key != kafka::DurableReportRequest::kApiKey &&
+      request.api_key != kafka::SchemaLogRequest::kApiKey) {
     return false;
   }
   return trusts_any_broker(services, from) &&

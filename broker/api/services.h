@@ -14,6 +14,7 @@
 #include "broker/api/unreached_clients.h"
 #include "broker/config/advertised_map.h"
 #include "broker/config/host_facts.h"
+#include "broker/config/registry_settings.h"
 #include "broker/partition/log_dirs.h"
 #include "broker/partition/partitions.h"
 #include "broker/replication/lost_leaders.h"
@@ -40,6 +41,10 @@ class Coordinator;
 
 namespace barnabas::quota {
 class Quotas;
+}
+
+namespace barnabas::registry {
+class Service;
 }
 
 namespace barnabas::sasl {
@@ -79,6 +84,7 @@ struct Options {
   std::vector<broker::AdvertisedRule> advertised_map;
   broker::HostFacts host;
   std::vector<std::string> single_address_listeners;  // not bound to a wildcard address
+  broker::RegistrySettings registry;
   std::shared_ptr<GuessLog> guesses = std::make_shared<GuessLog>();
   std::shared_ptr<UnreachedClients> unreached = std::make_shared<UnreachedClients>();
   size_t fetch_max_bytes = 57671680;  // fetch.max.bytes: the broker's own cap
@@ -120,6 +126,7 @@ struct Services {
   share::StateAdmin* share_states = nullptr;     // set together with `shares`
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
   FairRunner* worker = nullptr;  // for long work; nullptr: network threads do it themselves
+  registry::Service* registry = nullptr;  // nullptr: no topic validates schemas
 };
 
 // The loops on which handlers run: `network_loops`, and the worker's.

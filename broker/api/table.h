@@ -120,5 +120,6 @@ void handle_write_share_group_state(Services&, Request, Responder);
 void handle_delete_share_group_state(Services&, Request, Responder);
 void handle_read_share_group_state_summary(Services&, Request, Responder);
 void handle_durable_report(Services&, Request, Responder);
+void handle_schema_log(Services&, Request, Responder);
 
 }  // namespace barnabas::api

@@ -10,6 +10,7 @@
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
 #include "broker/quota/quotas.h"
+#include "broker/registry/service/service.h"
 #include "broker/server/listener_conditions.h"
 #include "broker/share/service/service.h"
 #include "common/status.h"
@@ -70,6 +71,7 @@ Broker::Broker(BrokerConfig config, BrokerSeams seams, BrokerEvents events,
     options_.single_address_listeners.push_back(listener.name);
   }
   options_.advertised_map = config_.advertised_map;
+  options_.registry = config_.registry;
   options_.fetch_max_bytes = config_.fetch_max_bytes;
   options_.rack_aware_fetch = config_.rack_aware_fetch;
   options_.file = config_.file;
@@ -188,6 +190,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   for (Volume* volume : volumes_.online()) {
     if (image_is_usable_) volume->record_level(image);
   }
+  registry_->image_changed(image, delta);
   partitions_->apply(image, delta, epoch_, image_is_usable_);
   if (image_is_usable_) log_reporter_.image_changed(image, delta);
   if (image_is_usable_) tier_->image_changed(*partitions_, image, delta);
@@ -278,6 +281,7 @@ void Broker::serve() {
   if (phase_ != Phase::kCaughtUp) return;
   absl::Status status = open_listeners(/*chosen_by_kernel=*/false);
   if (!status.ok()) return end(std::move(status));
+  registry_->serve();
   server_->open();
   for (Volume* volume : volumes_.online()) volume->serve();
   session_->set_ready();
@@ -378,6 +382,7 @@ void Broker::close_connections() {
   groups_->stop();
   transactions_->stop();
   shares_->stop();
+  registry_->stop();
   tier_->stop();
   volumes_.stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
@@ -395,6 +400,7 @@ void Broker::close_logs() {
 void Broker::end(absl::Status why) {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
+  registry_->stop();
   tier_->stop();
   volumes_.stop();
   LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();

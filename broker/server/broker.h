@@ -45,6 +45,10 @@
 #include "common/transport.h"
 #include "storage/disk/disk.h"
 
+namespace barnabas::registry {
+class Service;
+}
+
 namespace barnabas::share {
 class Service;
 }
@@ -77,6 +81,8 @@ struct BrokerSeams {
   // For BrokerConfig::more_directories. The disk and its loops above serve the first directory.
   std::vector<DiskSeams> more_disks{};
   Volumes::GiveUp give_up_disk = [](size_t, const absl::Status& why) { return why; };
+  // Called once, if the schema registry is used. Empty: it runs on the metadata loop.
+  std::function<Executor&()> start_registry_loop{};
 };
 
 struct BrokerEvents {
@@ -107,6 +113,7 @@ class Broker final : public SessionEvents {
   group::Coordinator& groups() { return *groups_; }
   transaction::Coordinator& transactions() { return transactions_->coordinator(); }
   share::Service& shares() { return *shares_; }
+  registry::Service& registry() { return *registry_; }
   const tier::Service& tier() const { return *tier_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   const Volumes& volumes() const { return volumes_; }
@@ -130,6 +137,7 @@ class Broker final : public SessionEvents {
   void make_parts();
   void make_session();
   void make_replicas();
+  void make_registry();
   void epoch_written(const absl::Status& status);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
@@ -186,6 +194,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<api::ProducerIds> producer_ids_;
   std::unique_ptr<api::AutoCreation> auto_creation_;
   std::unique_ptr<group::Coordinator> groups_;
+  std::unique_ptr<registry::Service> registry_;
   std::shared_ptr<RemoteOffsets> remote_offsets_;
   std::unique_ptr<api::ReaderPool> readers_;
   std::shared_ptr<FairRunner> worker_;

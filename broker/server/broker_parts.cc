@@ -5,6 +5,7 @@
 #include "broker/partition/size_reporter.h"
 #include "broker/partition/throttles.h"
 #include "broker/quota/quotas.h"
+#include "broker/registry/service/service.h"
 #include "broker/server/broker.h"
 #include "broker/share/service/service.h"
 #include "common/version.h"
@@ -155,6 +156,26 @@ void Broker::make_replicas() {
   partitions_.reset(&volumes_.replicas());
 }
 
+void Broker::make_registry() {
+  registry_ = std::make_unique<registry::Service>(
+      registry::Service::Parts{config_.node,
+                               config_.registry,
+                               config_.inter_broker_listener,
+                               config_.skip_bad_records,
+                               *session_,
+                               *partitions_,
+                               *groups_,
+                               dialer_,
+                               seams_.conditions,
+                               {seams_.authorizer, *seams_.audit},
+                               seams_.metadata_loop.clock(),
+                               [this]() -> Executor& {
+                                 return seams_.start_registry_loop ? seams_.start_registry_loop()
+                                                                   : seams_.metadata_loop;
+                               }},
+      *random_);
+}
+
 // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
 // and the session's image updates the replicas. Only this file wires that cycle.
 void Broker::make_parts() {
@@ -175,6 +196,7 @@ void Broker::make_parts() {
   groups.runner.shard.memory = seams_.memory;
   groups_ = std::make_unique<group::Coordinator>(groups, *session_, *partitions_, seams_.io_loops,
                                                  *random_, config_.topic_defaults);
+  make_registry();
   remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
@@ -184,6 +206,7 @@ void Broker::make_parts() {
                     *partitions_, metrics_, lost_leaders_, *groups_, readers_.get()});
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
+  services_->registry = registry_.get();
   services_->audit = seams_.audit;
   services_->memory = seams_.memory;
   if (seams_.worker_loop != nullptr) {

@@ -56,6 +56,11 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
   if (config.metrics_tls.has_value()) {
     ASSIGN_OR_RETURN(metrics_, contexts_.add(*config.metrics_tls, tls::metrics_usage(self, audit)));
   }
+  if (uses_tls(config.registry.protocol)) {
+    tls::Usage usage = tls::metrics_usage(self, audit);
+    usage.name = kRegistryListener;
+    ASSIGN_OR_RETURN(registry_, contexts_.add(config.registry.tls, std::move(usage)));
+  }
   contexts_.start_reloading();
   return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// A broker's TLS contexts, for its transport and its HTTP port.
+// A broker's TLS contexts, for its transport and its HTTP ports.
 
 #pragma once
 
@@ -26,6 +26,7 @@ class BrokerTls {
   TcpOptions add_to(TcpOptions options) const;
   GrpcOptions grpc_options() const;
   const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
+  const std::shared_ptr<tls::Context>& registry() const { return registry_; }
   const tls::ContextSet& contexts() const { return contexts_; }
   // Whether the settings ask for logins between nodes, although a certificate names this node.
   bool overrides_logins() const { return overrides_logins_; }
@@ -40,6 +41,7 @@ class BrokerTls {
   std::shared_ptr<tls::Context> inter_broker_;
   std::shared_ptr<tls::Context> controllers_;
   std::shared_ptr<tls::Context> metrics_;
+  std::shared_ptr<tls::Context> registry_;
   bool overrides_logins_ = false;
   bool logs_in_at_controllers_ = false;
   const absl::Status status_;

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "broker/registry/service/service.h"
 #include "broker/server/tcp_limits.h"
 #include "broker/share/service/service.h"
 
@@ -21,6 +22,7 @@ void BrokerObservation::show(Broker& broker) {
     MutexLock lock(mutex_);
     volumes_ = &broker.volumes();
     tier_ = &broker.tier().health();
+    registry_ = &broker.registry();
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), volumes_->state(), broker.session(),
                        broker.partitions(), volumes_->replicas(), volumes_->flushes(),
@@ -67,6 +69,7 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
       damage.collect(into);
     }
     if (tier_ != nullptr) tier_->collect(into);
+    if (registry_ != nullptr) registry_->collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
 }

@@ -49,6 +49,7 @@ class BrokerObservation final : public http::Observed {
   SessionFacts facts_ GUARDED_BY(mutex_);
   const Volumes* volumes_ GUARDED_BY(mutex_) = nullptr;
   const tier::Health* tier_ GUARDED_BY(mutex_) = nullptr;
+  const registry::Service* registry_ GUARDED_BY(mutex_) = nullptr;
   std::shared_ptr<BrokerMetrics> metrics_ GUARDED_BY(mutex_);
 };
 

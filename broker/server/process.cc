@@ -110,11 +110,13 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   for (size_t i = 0; i < paths.size() && status.ok(); ++i) {
     status = storage::check_formats(disks_[i].disk, paths[i], metadata::kNewestMetadataVersion);
   }
-  if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value())) {
+  if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value() ||
+                      config.registry.reads_logins())) {
     status = logins_.start(config.sasl, *audit_);
   }
   if (status.ok() && config.tier.enabled()) status = open_store(config.tier);
   if (status.ok()) status = open_port(config);
+  if (status.ok() && config.registry.listener) status = open_registry_port(config.registry);
   if (!status.ok()) {
     metadata_.loop().post([this, status] { events_.ended(status); });
     return;
@@ -129,12 +131,14 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
 BrokerProcess::~BrokerProcess() {
   logins_.stop();
   port_.reset();
+  registry_port_.reset();
   for (auto& thread : io_) thread->stop();
   worker_.stop();
   for (auto& thread : readers_) thread->stop();
   if (store_ != nullptr) store_->cancel();
   for (auto& thread : store_threads_) thread->stop();
   metadata_.stop();
+  if (registry_thread_ != nullptr) registry_thread_->stop();
   if (broker_ != nullptr) broker_->partitions().stop_compaction();
   for (DiskThreads& one : disks_) {
     for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
@@ -200,6 +204,14 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   return absl::OkStatus();
 }
 
+absl::Status BrokerProcess::open_registry_port(RegistrySettings& settings) {
+  auto port = std::make_unique<RegistryPort>(settings, logins_.authenticator());
+  RETURN_IF_ERROR(port->listen(tls_.registry()));
+  settings.listener->port = port->endpoint().port;
+  registry_port_ = std::move(port);
+  return absl::OkStatus();
+}
+
 void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   std::vector<Executor*> io_loops;
   for (auto& thread : io_) io_loops.push_back(&thread->loop());
@@ -233,6 +245,10 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.give_up_disk = [this](size_t at, const absl::Status& why) {
     return disks_[at].guard != nullptr ? disks_[at].guard->give_up(why) : why;
   };
+  seams.start_registry_loop = [this]() -> Executor& {
+    registry_thread_ = std::make_unique<LoopThread>("registry");
+    return registry_thread_->loop();
+  };
   // Flush rounds begin and end on the network threads.
   seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };
   auto started = Broker::start(std::move(config), std::move(seams), std::move(events), host);
@@ -243,6 +259,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
     if (one.guard != nullptr) one.guard->arm();
   }
   observation_->show(*broker_);
+  if (registry_port_ != nullptr) registry_port_->attach(broker_->registry());
 }
 
 void BrokerProcess::stop() {

@@ -22,6 +22,7 @@
 #include "broker/server/broker.h"
 #include "broker/server/broker_tls.h"
 #include "broker/server/observation.h"
+#include "broker/server/registry_port.h"
 #include "broker/tier/open/opened_store.h"
 #include "common/grpc/real_transport.h"
 #include "common/http/operations_port.h"
@@ -64,6 +65,10 @@ class BrokerProcess {
   std::optional<Endpoint> operations() const {
     return port_ == nullptr ? std::nullopt : std::optional<Endpoint>(port_->endpoint());
   }
+  // Of schema.registry.listener; nullopt: disabled.
+  std::optional<Endpoint> registry() const {
+    return registry_port_ == nullptr ? std::nullopt : std::optional(registry_port_->endpoint());
+  }
   // The loops that must stay responsive, for the watchdog. The metadata loop is first.
   std::vector<Executor*> loops();
 
@@ -81,6 +86,7 @@ class BrokerProcess {
 
   void start(BrokerConfig config, const std::string& host);
   absl::Status open_port(const BrokerConfig& config);
+  absl::Status open_registry_port(RegistrySettings& settings);
   absl::Status open_store(const TierSettings& settings);
 
   Events events_;
@@ -101,9 +107,11 @@ class BrokerProcess {
   LoopThread worker_{"worker"};
   std::vector<std::unique_ptr<LoopThread>> readers_;
   std::vector<std::unique_ptr<LoopThread>> store_threads_;
+  std::unique_ptr<LoopThread> registry_thread_;  // the metadata loop starts it on first use
   LoopThread metadata_;
   std::shared_ptr<BrokerObservation> observation_;
   std::unique_ptr<http::OperationsPort> port_;
+  std::unique_ptr<RegistryPort> registry_port_;
 };
 
 }  // namespace barnabas::broker

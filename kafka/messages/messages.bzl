@@ -14,6 +14,7 @@ SCHEMAS = [
     "14-sync-group.txt",
     "15-describe-groups.txt",
     "15000-durable-report.txt",
+    "15001-schema-log.txt",
     "16-list-groups.txt",
     "17-sasl-handshake.txt",
     "18-api-versions.txt",

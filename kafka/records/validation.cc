@@ -142,7 +142,7 @@ bool Validator::check_records() {
   // A largest timestamp before the first one is none: sarama left it out until 2025.
   const bool dated = batch().max_timestamp() >= batch().base_timestamp();
   if (rules_.validation == Validation::kRelaxed && !rules_.compacted && !verdict_.recompress &&
-      dated) {
+      dated && rules_.check == nullptr) {
     return check_header_timestamps();
   }
   const size_t bound = std::min(rules_.decompression.max_output, rules_.inflate_at_most);
@@ -176,6 +176,10 @@ bool Validator::walk(std::string_view records) {
   verdict_.batch.reset();
   verdict_.error = record_error_;
   verdict_.message = "one or more records were rejected";
+  // Some clients show only this message.
+  if (const RecordError& first = verdict_.record_errors.front(); rules_.check != nullptr) {
+    absl::StrAppend(&verdict_.message, "; record ", first.index, " of the batch: ", first.message);
+  }
   return false;
 }
 
@@ -187,6 +191,8 @@ void Validator::check_record(int32_t index, const RecordView& record) {
   } else if (problem = timestamp_problem(record.timestamp); problem.has_value()) {
     // One of these gives the whole batch its code, whatever else is wrong (as in the reference).
     record_error_ = ErrorCode::kInvalidTimestamp;
+  } else if (rules_.check != nullptr && verdict_.record_errors.size() < kMaxRecordErrors) {
+    problem = rules_.check->problem(record);
   }
   if (!problem.has_value()) return;
   if (verdict_.record_errors.size() < kMaxRecordErrors) {

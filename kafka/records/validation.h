@@ -2,7 +2,7 @@
 //
 // Strict validation checks the header and every record, as Apache Kafka does, and derives the max
 // timestamp from the records. Relaxed validation trusts the header of a compressed batch, unless
-// the topic is compacted or has its own codec.
+// the topic is compacted, has its own codec or checks records.
 //
 // The bytes are never changed here. The verdict says what the leader has to do: stamp offset and
 // epoch (outside the checksum), correct the timestamps, or rebuild the batch.
@@ -25,6 +25,20 @@ namespace barnabas::kafka {
 
 enum class Validation { kRelaxed, kStrict };
 
+struct RecordView;
+
+// A further check of each record of a batch.
+class RecordCheck {
+ public:
+  // Why the record is refused.
+  virtual std::optional<std::string> problem(const RecordView& record) = 0;
+  // True if it lacked the facts for a record. The batch then has no verdict yet.
+  virtual bool is_undecided() const = 0;
+
+ protected:
+  ~RecordCheck() = default;
+};
+
 struct AppendRules {
   Validation validation = Validation::kStrict;
   TimestampType timestamp_type = TimestampType::kCreateTime;
@@ -41,6 +55,7 @@ struct AppendRules {
   DecompressionLimits decompression;
   // Below decompression.max_output, a batch that inflates to more gets no verdict.
   size_t inflate_at_most = SIZE_MAX;
+  RecordCheck* check = nullptr;
 };
 
 struct RecordError {

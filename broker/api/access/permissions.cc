@@ -132,6 +132,7 @@ constexpr ApiPermissions kRows[] = {
      guard_delete_share_group_offsets,
      {group(kDelete), topic(kRead)}},
     {WHOLE(DurableReport), {cluster(kClusterAction)}},
+    {WHOLE(SchemaLog), {cluster(kClusterAction)}},
 };
 
 #undef WHOLE

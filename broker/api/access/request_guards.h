@@ -29,6 +29,7 @@
 #include "kafka/messages/list_config_resources.h"
 #include "kafka/messages/list_partition_reassignments.h"
 #include "kafka/messages/remove_raft_voter.h"
+#include "kafka/messages/schema_log.h"
 #include "kafka/messages/sync_group.h"
 #include "kafka/messages/unregister_broker.h"
 #include "kafka/messages/update_features.h"

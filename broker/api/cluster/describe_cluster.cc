@@ -11,12 +11,26 @@
 #include "broker/api/cluster/admin_relay.h"
 #include "broker/api/table.h"
 #include "kafka/extensions/admin_relay.h"
+#include "kafka/extensions/registry_address.h"
 
 namespace barnabas::api {
 namespace {
 
 constexpr int8_t kBrokers = 1;
 constexpr int8_t kControllers = 2;
+
+std::string registry_url(const metadata::Image& image, const ConnectionFacts& connection,
+                         const Options& options) {
+  Endpoint at = *options.registry.listener;
+  const metadata::BrokerImage* self = image.broker(options.self);
+  if (at.host.empty() || at.host == "0.0.0.0" || at.host == "::" ||
+      at.host == connection.local.host) {
+    const auto told =
+        self == nullptr ? std::nullopt : address_for(image, *self, connection, options);
+    at.host = told.value_or(connection.local).host;
+  }
+  return (uses_tls(options.registry.protocol) ? "https://" : "http://") + to_string(at);
+}
 
 }  // namespace
 
@@ -47,6 +61,11 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
   }
   std::deque<std::string> texts;
   services.session.with_image([&](const metadata::Image& image) {
+    if (services.options.registry.listener && kafka::registry_address(message.unknown_tags)) {
+      response.unknown_tags.add(
+          {kafka::kRegistryAddressTag,
+           texts.emplace_back(registry_url(image, *request.connection, services.options))});
+    }
     response.controller_id = stand_in_controller(image).value();
     for (const auto& [id, broker] : image.brokers()) {
       if (broker.fenced && !message.include_fenced_brokers) continue;

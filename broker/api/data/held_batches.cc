@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/api/request_time.h"
+#include "broker/registry/service/service.h"
 #include "common/limits/fair_runner.h"
 #include "common/probe.h"
 #include "kafka/records/batch.h"
@@ -87,9 +88,9 @@ void HeldBatches::charge_memory() {
 }
 
 void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partition> replica,
-                      Buffer records, Done done) {
+                      Buffer records, std::shared_ptr<registry::BatchCheck> schemas, Done done) {
   const absl::StatusOr<kafka::BatchView> view = kafka::BatchView::parse(records.view());
-  Batch batch{std::move(replica), std::move(records), std::move(done)};
+  Batch batch{std::move(replica), std::move(records), std::move(schemas), std::move(done)};
   // The partition rejects malformed batches, and transactional ones that have no guard.
   if (view.ok() && view->transactional() && view->has_producer()) {
     if (query_.producer == kNoProducerId) {
@@ -194,7 +195,8 @@ bool HeldBatches::append_all() {
                        worker_allowance_.limit, " bytes, the limit for this request");
       refuse(batch, std::move(answer));
     } else if (!append_here(batch)) {
-      append_on_worker();
+      batch.schemas != nullptr&& batch.schemas->is_undecided() ? wait_for_schemas()
+                                                               : append_on_worker();
       return false;
     }
   }
@@ -205,9 +207,13 @@ bool HeldBatches::append_all() {
 
 bool HeldBatches::append_here(Batch& batch) {
   if (allowance_.left() == 0) return false;
+  if (batch.schemas != nullptr && (batch.schemas->is_undecided() ||
+                                   (batch.schemas->decodes() && services_.worker != nullptr))) {
+    return false;
+  }
   std::optional<ProduceAnswer> answer = batch.replica->produce_within(
-      allowance_, batch.records, batch.guard ? &*batch.guard : nullptr, acks_, deadline_,
-      *connection_->loop, batch.done);
+      allowance_, batch.records, batch.schemas.get(), batch.guard ? &*batch.guard : nullptr, acks_,
+      deadline_, *connection_->loop, batch.done);
   if (allowance_.is_exceeded) return false;
   appended(batch, std::move(answer));
   return true;
@@ -221,17 +227,33 @@ void HeldBatches::append_on_worker() {
     Executor& loop = *self->connection_->loop;
     const Instant begun = loop.now();
     partition::WorkAllowance work;
-    std::optional<ProduceAnswer> answer =
-        batch.replica->produce_within(work, batch.records, batch.guard ? &*batch.guard : nullptr,
-                                      self->acks_, self->deadline_, loop, batch.done);
-    loop.post([self = std::move(self), answer = std::move(answer), used = work.used,
+    std::optional<ProduceAnswer> answer = batch.replica->produce_within(
+        work, batch.records, batch.schemas.get(), batch.guard ? &*batch.guard : nullptr,
+        self->acks_, self->deadline_, loop, batch.done);
+    loop.post([self = std::move(self), answer = std::move(answer), work,
                took = loop.now() - begun]() mutable {
-      self->worker_allowance_.used += used;
+      self->worker_allowance_.used += work.used;
       charge_request_time(*self->connection_, took);
-      self->appended(self->batches_[self->next_batch_++], std::move(answer));
+      if (!work.is_exceeded) self->appended(self->batches_[self->next_batch_++], std::move(answer));
       self->advance();
     });
   });
+}
+
+void HeldBatches::wait_for_schemas() {
+  reached("registry: a batch waited for its schemas");
+  charge_memory();
+  services_.registry->complete(
+      batches_[next_batch_].schemas, connection_->user(), *connection_->loop,
+      [self = shared_from_this()](const absl::Status& status) {
+        if (!status.ok()) {
+          ProduceAnswer answer;
+          answer.error = ErrorCode::kNotEnoughReplicas;  // see retriable_code()
+          answer.message = absl::StrCat("the schemas cannot be checked now: ", status.message());
+          self->refuse(self->batches_[self->next_batch_++], std::move(answer));
+        }
+        self->advance();
+      });
 }
 
 void HeldBatches::refuse(Batch& batch, ProduceAnswer answer) {

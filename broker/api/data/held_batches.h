@@ -1,5 +1,6 @@
-// The batches of one Produce request that may have to wait: for a transaction coordinator, or for
-// the worker, which appends those that would take a network thread too long.
+// The batches of one Produce request that may have to wait: for a transaction coordinator, for the
+// schemas that their records name, or for the worker, which appends those that would take a network
+// thread too long.
 //
 //   add() each: take a guard --> start(): verify those that need it --> append, in request order
 //
@@ -18,6 +19,10 @@
 #include "broker/api/services.h"
 #include "broker/api/transaction_verifier.h"
 #include "kafka/messages/produce.h"
+
+namespace barnabas::registry {
+class BatchCheck;
+}
 
 namespace barnabas::api {
 
@@ -47,15 +52,16 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   HeldBatches(Services& services, const Request& request, const kafka::ProduceRequest& message,
               Instant deadline, partition::WorkAllowance allowance);
 
-  // `done` is called once, possibly before add() returns.
+  // `done` is called once, possibly before add() returns. `schemas` may be null.
   void add(std::string_view topic, std::shared_ptr<partition::Partition> replica, Buffer records,
-           Done done);
+           std::shared_ptr<registry::BatchCheck> schemas, Done done);
   void start();
 
  private:
   struct Batch {
     std::shared_ptr<partition::Partition> replica;
     Buffer records;
+    std::shared_ptr<registry::BatchCheck> schemas;
     Done done;
     std::optional<partition::TransactionGuard> guard{};  // nullopt: not transactional
     bool in_query = false;
@@ -68,11 +74,12 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   void verified(const TransactionVerifier::Result& result);
   // Appends this request if it is ready, and then the ready requests queued behind it.
   void advance();
-  // False: a batch is on the worker, and advance() follows.
+  // False: a batch waits for the worker or for schemas, and advance() follows.
   bool append_all();
-  // False: the batch exceeds the allowance and was not appended.
+  // False: the batch was not appended: it exceeds the allowance, or its check is undecided.
   bool append_here(Batch& batch);
   void append_on_worker();
+  void wait_for_schemas();
   // Charges a request that waits behind others, because it may outlive its connection.
   void charge_memory();
   void refuse(Batch& batch, partition::ProduceAnswer answer);

@@ -1,6 +1,6 @@
 // Produce (0): passes each partition's batch to its replica as a view into the frame, and responds
 // when all partitions have completed. One thread does all the work until the request is parked.
-// Transactional batches may first wait for their coordinator, and costly ones for the worker
+// Batches may first wait for their transaction coordinator, for their schemas or for the worker
 // (held_batches.h).
 
 #include "kafka/messages/produce.h"
@@ -23,6 +23,7 @@
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "broker/registry/service/service.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
@@ -163,6 +164,10 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kTopicAuthorizationFailed,
                   "with security.strict=true, only super.users may write to an internal topic");
   }
+  if (topic.name == metadata::kSchemasTopic && services_.registry != nullptr) {
+    std::string why = services_.registry->why_schemas_topic_is_closed();
+    if (!why.empty()) return refuse(ErrorCode::kInvalidTopicException, std::move(why));
+  }
   if (!data.records.has_value() || data.records->empty()) {
     return refuse(ErrorCode::kInvalidRecord, "the request carries no record batch for a partition");
   }
@@ -261,16 +266,20 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
       auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
         self->answered(t, p, std::move(late));
       };
+      std::shared_ptr<registry::BatchCheck> schemas;
+      if (services_.registry != nullptr) schemas = services_.registry->check_for(name);
+      if (held == nullptr && schemas != nullptr && schemas->decodes()) held = hold();
       if (held == nullptr) {
-        std::optional<ProduceAnswer> answer = at.replica->produce_within(
-            allowance, *data.records, nullptr, message.acks, deadline, *connection_->loop, done);
+        std::optional<ProduceAnswer> answer =
+            at.replica->produce_within(allowance, *data.records, schemas.get(), nullptr,
+                                       message.acks, deadline, *connection_->loop, done);
         if (answer.has_value()) answered(t, p, *std::move(answer));
         if (!allowance.is_exceeded) continue;
         held = hold();
       }
       // The decoded records only borrow from the frame, and these outlive the handler.
       held->add(name, at.replica, Buffer(request.frame.owner(), data.records->view()),
-                std::move(done));
+                std::move(schemas), std::move(done));
     }
   }
   if (held != nullptr) held->start();

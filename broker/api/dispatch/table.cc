@@ -80,6 +80,7 @@ constexpr Api kApis[] = {
     {91, "AlterShareGroupOffsets", 0, 0, 0, true, handle_alter_share_group_offsets},
     {92, "DeleteShareGroupOffsets", 0, 0, 0, true, handle_delete_share_group_offsets},
     {15000, "DurableReport", 0, 0, 0, false, handle_durable_report},
+    {15001, "SchemaLog", 0, 0, 0, false, handle_schema_log},
 };
 
 }  // namespace

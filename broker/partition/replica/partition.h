@@ -44,6 +44,10 @@
 #include "storage/log/log.h"
 #include "storage/log/segment/txn_index.h"
 
+namespace barnabas::kafka {
+class RecordCheck;
+}
+
 namespace barnabas::tier {
 class Loader;
 }
@@ -360,10 +364,12 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                                                              Executor& loop, ProduceDone done) {
     return produce(records, acks, deadline, loop, std::move(done));
   }
-  // As produce(), or produce_transactional() with a guard. If the batch exceeds the allowance,
-  // nothing has happened, and nullopt is returned without a call of `done`.
+  // As produce(), or produce_transactional() with a guard. If the batch exceeds the allowance, or
+  // the optional `check` is undecided, nothing has happened: `is_exceeded` is set, and nullopt is
+  // returned without a call of `done`.
   virtual std::optional<ProduceAnswer> produce_within(WorkAllowance& /*allowance*/,
                                                       const Buffer& records,
+                                                      kafka::RecordCheck* /*check*/,
                                                       const TransactionGuard* guard, int16_t acks,
                                                       Instant deadline, Executor& loop,
                                                       ProduceDone done) {

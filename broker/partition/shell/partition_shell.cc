@@ -136,17 +136,19 @@ std::optional<ProduceAnswer> PartitionShell::produce(const Buffer& records, int1
                                                      Instant deadline, Executor& loop,
                                                      ProduceDone done) {
   WorkAllowance unlimited;
-  return produce_within(unlimited, records, nullptr, acks, deadline, loop, std::move(done));
+  return produce_within(unlimited, records, nullptr, nullptr, acks, deadline, loop,
+                        std::move(done));
 }
 
 std::optional<ProduceAnswer> PartitionShell::produce_within(WorkAllowance& allowance,
                                                             const Buffer& records,
+                                                            kafka::RecordCheck* check,
                                                             const TransactionGuard* guard,
                                                             int16_t acks, Instant deadline,
                                                             Executor& loop, ProduceDone done) {
   allowance.is_exceeded = false;
   std::optional<ProduceAnswer> answer =
-      take(allowance, records, guard, acks, deadline, loop, std::move(done));
+      take(allowance, records, check, guard, acks, deadline, loop, std::move(done));
   if (!allowance.is_exceeded) traffic_.produce_requests.add(1);
   if (answer.has_value()) count_failure(*answer);
   return answer;
@@ -157,6 +159,7 @@ void PartitionShell::count_failure(const ProduceAnswer& answer) {
 }
 
 std::optional<ProduceAnswer> PartitionShell::take(WorkAllowance& allowance, const Buffer& records,
+                                                  kafka::RecordCheck* check,
                                                   const TransactionGuard* guard, int16_t acks,
                                                   Instant deadline, Executor& loop,
                                                   ProduceDone done) {
@@ -170,7 +173,7 @@ std::optional<ProduceAnswer> PartitionShell::take(WorkAllowance& allowance, cons
 
   CheckedBatch checked;
   const WallTime now = context_.environment.clock.wall();
-  if (auto error = validate_produce(records.view(), *settings, now, checked, &allowance)) {
+  if (auto error = validate_produce(records.view(), *settings, now, checked, &allowance, check)) {
     if (allowance.is_exceeded) return std::nullopt;
     const auto batch = kafka::BatchView::parse(records.view());
     MutexLock lock(mutex_);

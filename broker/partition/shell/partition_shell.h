@@ -71,6 +71,7 @@ class PartitionShell final : public Partition, public Follower {
   std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
                                        Executor& loop, ProduceDone done) override;
   std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance, const Buffer& records,
+                                              kafka::RecordCheck* check,
                                               const TransactionGuard* guard, int16_t acks,
                                               Instant deadline, Executor& loop,
                                               ProduceDone done) override;
@@ -201,8 +202,9 @@ class PartitionShell final : public Partition, public Follower {
 
   // produce() without the traffic counters.
   std::optional<ProduceAnswer> take(WorkAllowance& allowance, const Buffer& records,
-                                    const TransactionGuard* guard, int16_t acks, Instant deadline,
-                                    Executor& loop, ProduceDone done) EXCLUDES(mutex_);
+                                    kafka::RecordCheck* check, const TransactionGuard* guard,
+                                    int16_t acks, Instant deadline, Executor& loop,
+                                    ProduceDone done) EXCLUDES(mutex_);
   void count_failure(const ProduceAnswer& answer);
   // fetch() without the traffic counters. `cold`: as in Log::read.
   FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);

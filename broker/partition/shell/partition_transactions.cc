@@ -19,7 +19,7 @@ std::optional<ProduceAnswer> PartitionShell::produce_transactional(const Buffer&
                                                                    Executor& loop,
                                                                    ProduceDone done) {
   WorkAllowance unlimited;
-  return produce_within(unlimited, records, &guard, acks, deadline, loop, std::move(done));
+  return produce_within(unlimited, records, nullptr, &guard, acks, deadline, loop, std::move(done));
 }
 
 std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,

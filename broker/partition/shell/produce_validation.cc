@@ -57,8 +57,10 @@ ProduceAnswer check_size(size_t bytes, const metadata::TopicSettings& settings) 
 
 std::optional<ProduceAnswer> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
-                                              CheckedBatch& checked, WorkAllowance* allowance) {
+                                              CheckedBatch& checked, WorkAllowance* allowance,
+                                              kafka::RecordCheck* check) {
   kafka::AppendRules rules = rules_of(settings);
+  rules.check = check;
   if (allowance != nullptr) rules.inflate_at_most = allowance->left();
   kafka::AppendVerdict verdict =
       kafka::validate_append(records, rules, now.time_since_epoch().count());
@@ -67,7 +69,9 @@ std::optional<ProduceAnswer> validate_produce(std::string_view records,
     constexpr size_t kCompressionCost = 8;
     const bool is_weighted = verdict.recompress && allowance->limit != SIZE_MAX;
     const size_t work = verdict.read_bytes * (is_weighted ? kCompressionCost : 1);
-    allowance->is_exceeded = verdict.inflates_further || (verdict.ok() && work > allowance->left());
+    allowance->is_exceeded = verdict.inflates_further ||
+                             (verdict.ok() && work > allowance->left()) ||
+                             (check != nullptr && check->is_undecided());
     allowance->used += work;
     if (allowance->is_exceeded) return ProduceAnswer();
   }

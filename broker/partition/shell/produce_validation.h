@@ -31,6 +31,7 @@ struct CheckedBatch {
 std::optional<ProduceAnswer> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
                                               CheckedBatch& checked,
-                                              WorkAllowance* allowance = nullptr);
+                                              WorkAllowance* allowance = nullptr,
+                                              kafka::RecordCheck* check = nullptr);
 
 }  // namespace barnabas::partition

@@ -175,6 +175,7 @@ absl::StatusOr<Operation> parse_operation(const http::Request& request, const Li
       .writes = route->access != Access::kRead && route->access != Access::kReadSettings,
       .access = route->access,
       .scope = scope_of(*route, names_subject, subject),
+      .age = route->age,
       .subject = subject,
       .arguments = {},
       .route = route};
@@ -203,9 +204,13 @@ void follow_alias(const Store& store, Operation& operation) {
   if (!is_context(target)) operation.subject = std::move(target);
 }
 
+Outcome failure(const absl::Status& status) {
+  return {.response = error_response(status), .error = error_of(status)};
+}
+
 Outcome execute(const Environment& env, const Operation& operation) {
   Reply reply = operation.route->handler(env, operation);
-  if (!reply.ok()) return {error_response(reply.status())};
+  if (!reply.ok()) return failure(reply.status());
   const int status = reply->result.empty() ? 204 : 200;
   return {{status, kContentType, std::move(reply->result)}, std::move(reply->records)};
 }

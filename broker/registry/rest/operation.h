@@ -1,7 +1,7 @@
 // A request to the registry, parsed but not yet executed. The server that embeds the registry does:
 //
 //   1. parse_operation(), and then follow_alias()
-//   2. authorize by `scope`, `access` and `subject`; audit by `name`; forward it if it `writes`
+//   2. authorize by `scope`, `access` and `subject`; audit by `name`
 //   3. execute()
 //   4. append the records as one batch, wait until they are committed and replayed, and respond
 //
@@ -19,6 +19,7 @@
 
 #include "broker/registry/decide/candidate.h"
 #include "broker/registry/decide/environment.h"
+#include "broker/registry/decide/errors.h"
 #include "common/http/request.h"
 
 namespace barnabas::registry {
@@ -31,6 +32,13 @@ enum class Scope {
   kSubject,
   kRegistry,         // also for a whole context, which `subject` then names
   kVisibleSubjects,  // execute() checks each subject with Environment::is_visible
+};
+
+// How old the state may be from which a successful response comes.
+enum class Age {
+  kCurrent,
+  kKnown,  // serializers need it, so an older state will do while the leader is out of reach
+  kAny,    // only a permanent deletion could change it
 };
 
 struct Page {
@@ -62,6 +70,7 @@ struct Operation {
   bool writes;       // it may need records
   Access access;
   Scope scope;
+  Age age;
   std::string subject;  // qualified (names.h); with an id, it only selects the context
   Arguments arguments;
   const Route* route;
@@ -78,8 +87,10 @@ void follow_alias(const Store& store, Operation& operation);
 struct Outcome {
   http::Response response;
   Records records = {};  // none unless the operation writes and succeeds
+  std::optional<Error> error = {};
 };
 
+Outcome failure(const absl::Status& status);
 Outcome execute(const Environment& env, const Operation& operation);
 
 // For a status from errors.h. Any other gives 500.

@@ -14,29 +14,34 @@ Reply handle_list_associations(const Environment&, const Operation&) {
 
 constexpr Access kRead = Access::kRead, kWrite = Access::kWrite, kDelete = Access::kDelete,
                  kReadSettings = Access::kReadSettings, kChangeSettings = Access::kChangeSettings;
+constexpr Body kNoBody = Body::kIgnored;
 
 constexpr Route kRoutes[] = {
-    {"GET", "/schemas/ids/{id}", "GetSchema", kRead, handle_get_id},
-    {"GET", "/schemas/ids/{id}/schema", "GetSchemaText", kRead, handle_get_id_text},
+    {"GET", "/schemas/ids/{id}", "GetSchema", kRead, handle_get_id, kNoBody, Age::kAny},
+    {"GET", "/schemas/ids/{id}/schema", "GetSchemaText", kRead, handle_get_id_text, kNoBody,
+     Age::kAny},
     {"GET", "/schemas/ids/{id}/subjects", "ListSchemaSubjects", kRead, handle_list_id_subjects},
     {"GET", "/schemas/ids/{id}/versions", "ListSchemaVersions", kRead, handle_list_id_versions},
-    {"GET", "/schemas/guids/{guid}", "GetSchemaByGuid", kRead, handle_get_guid},
+    {"GET", "/schemas/guids/{guid}", "GetSchemaByGuid", kRead, handle_get_guid, kNoBody, Age::kAny},
     {"GET", "/schemas/guids/{guid}/ids", "ListGuidIds", kRead, handle_list_guid_ids},
-    {"GET", "/schemas/types", "ListSchemaTypes", kRead, handle_list_types},
+    {"GET", "/schemas/types", "ListSchemaTypes", kRead, handle_list_types, kNoBody, Age::kAny},
     {"GET", "/schemas", "ListSchemas", kRead, handle_list_schemas},
 
     {"GET", "/subjects", "ListSubjects", kRead, handle_list_subjects},
-    {"POST", "/subjects/{subject}", "LookUpSchema", kRead, handle_lookup, Body::kSchema},
+    {"POST", "/subjects/{subject}", "LookUpSchema", kRead, handle_lookup, Body::kSchema,
+     Age::kKnown},
     {"DELETE", "/subjects/{subject}", "DeleteSubject", kDelete, handle_delete_subject},
-    {"GET", "/subjects/{subject}/metadata", "GetVersionByMetadata", kRead, handle_get_by_metadata},
+    {"GET", "/subjects/{subject}/metadata", "GetVersionByMetadata", kRead, handle_get_by_metadata,
+     kNoBody, Age::kKnown},
     {"GET", "/subjects/{subject}/versions", "ListVersions", kRead, handle_list_versions},
     {"POST", "/subjects/{subject}/versions", "RegisterSchema", kWrite, handle_register,
-     Body::kSchema},
-    {"GET", "/subjects/{subject}/versions/{version}", "GetVersion", kRead, handle_get_version},
+     Body::kSchema, Age::kKnown},
+    {"GET", "/subjects/{subject}/versions/{version}", "GetVersion", kRead, handle_get_version,
+     kNoBody, Age::kKnown},
     {"DELETE", "/subjects/{subject}/versions/{version}", "DeleteVersion", kDelete,
      handle_delete_version},
     {"GET", "/subjects/{subject}/versions/{version}/schema", "GetVersionText", kRead,
-     handle_get_version_text},
+     handle_get_version_text, kNoBody, Age::kKnown},
     {"GET", "/subjects/{subject}/versions/{version}/referencedby", "ListReferrers", kRead,
      handle_list_referrers},
 
@@ -64,11 +69,11 @@ constexpr Route kRoutes[] = {
     {"DELETE", "/contexts/{context}", "DeleteContext", kDelete, handle_delete_context},
 
     {"GET", "/associations/resources/{resource}", "ListAssociations", kRead,
-     handle_list_associations},
+     handle_list_associations, kNoBody, Age::kAny},
     {"GET", "/associations/resources/{namespace}/{resource}", "ListAssociations", kRead,
-     handle_list_associations},
-    {"GET", "", "GetRoot", kRead, handle_root},
-    {"POST", "", "GetRoot", kRead, handle_root},
+     handle_list_associations, kNoBody, Age::kAny},
+    {"GET", "", "GetRoot", kRead, handle_root, kNoBody, Age::kAny},
+    {"POST", "", "GetRoot", kRead, handle_root, kNoBody, Age::kAny},
 };
 
 }  // namespace

@@ -24,6 +24,7 @@ struct Route {
   Access access;
   Handler* handler;
   Body body = Body::kIgnored;
+  Age age = Age::kCurrent;
 };
 
 std::span<const Route> routes();

@@ -1,0 +1,199 @@
+#include "broker/registry/validation/batch_check.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <limits>
+#include <utility>
+
+#include "broker/registry/state/names.h"
+#include "common/probe.h"
+#include "common/utf8.h"
+
+namespace barnabas::registry {
+namespace {
+
+using metadata::SubjectStrategy;
+
+// A batch may have a hundred problems, and a request many batches.
+constexpr size_t kMaxProblemBytes = 600;
+
+// Why the subject does not have the schema; empty if it does.
+std::string absence_from(const Store& store, const VersionSet& versions, std::string subject) {
+  if (const Config* config = store.config(subject); config != nullptr && !config->alias().empty()) {
+    subject = qualify(context_of(subject), config->alias());
+  }
+  const Version first{subject, std::numeric_limits<int32_t>::min()};
+  bool was_deleted = false;
+  for (auto at = versions.lower_bound(&first); at != versions.end() && (*at)->subject == subject;
+       ++at) {
+    if (!(*at)->is_deleted()) return "";
+    was_deleted = true;
+  }
+  return (was_deleted ? "was deleted from subject " : "is not in subject ") + quote(subject);
+}
+
+}  // namespace
+
+BatchCheck::BatchCheck(std::shared_ptr<const ValidatedTopic> topic,
+                       std::shared_ptr<Schemas> schemas, const Clock& clock)
+    : topic_(std::move(topic)),
+      schemas_(std::move(schemas)),
+      clock_(clock),
+      key_{"key", "__key_schema_id", topic_->rules.key},
+      value_{"value", "__value_schema_id", topic_->rules.value} {}
+
+BatchCheck::~BatchCheck() {
+  if (has_refused_ && !is_undecided()) schemas_->refused_batches.add(1);
+}
+
+std::optional<std::string> BatchCheck::problem(const kafka::RecordView& record) {
+  for (const auto& [part, data] :
+       {std::pair(&key_, &record.key), std::pair(&value_, &record.value)}) {
+    if (!part->strategy.has_value() || !data->has_value()) continue;
+    if (record.header_count == 0 && !part->passed.empty() && (*data)->starts_with(part->passed)) {
+      continue;
+    }
+    const std::string why = problem_of(*part, record, **data);
+    if (why.empty()) continue;
+    has_refused_ = true;
+    return readable_utf8(cut_utf8(absl::StrCat("the ", part->name, " ", why), kMaxProblemBytes));
+  }
+  return std::nullopt;
+}
+
+std::string BatchCheck::problem_of(Part& part, const kafka::RecordView& record,
+                                   std::string_view data) {
+  const absl::StatusOr<Framed> framed = unframe(record, part.header, data);
+  if (!framed.ok()) return std::string(framed.status().message());
+  const std::string_view mark = framed->mark.bytes();
+  if (mark == part.passed) return "";
+  const Verdict verdict = judge(part, *framed);
+  const bool is_by_mark = part.strategy == SubjectStrategy::kTopicName && !decodes();
+  if (is_by_mark && verdict == "" && !framed->mark.is_guid()) part.passed = mark;
+  return verdict.value_or("");
+}
+
+BatchCheck::Verdict BatchCheck::judge(const Part& part, const Framed& framed) {
+  const SchemaMark& mark = framed.mark;
+  Known* known = look_up(mark);
+  if (known == nullptr) {
+    return absl::StrCat("has one schema too many: a batch may have ", kMaxSchemas);
+  }
+  const bool is_by_topic = part.strategy == SubjectStrategy::kTopicName;
+  if (!known->exists) {
+    return unless_stale(
+        absl::StrCat("has ", mark.describe(), ", which the registry does not know"));
+  }
+  if (is_by_topic) {
+    Verdict verdict = judge_subject(mark, *known, absl::StrCat(topic_->name, "-", part.name));
+    if (verdict != "" || !decodes()) return verdict;
+  }
+  if (!known->parsed.has_value()) {
+    needs_parse_ = known->wants_parse = true;
+    return std::nullopt;
+  }
+  if (!known->parsed->ok()) {
+    return absl::StrCat("has ", mark.describe(),
+                        ", which cannot be used: ", known->parsed->status().message());
+  }
+  const schema::Schema& schema = *(*known->parsed)->schema;
+  std::string joined;
+  if (!framed.indexes.empty() && schema.type() == schema::SchemaType::kProtobuf) {
+    joined = std::string(framed.indexes).append(framed.payload);
+  }
+  const std::string_view payload = joined.empty() ? framed.payload : joined;
+  if (!is_by_topic) {
+    const absl::StatusOr<std::string> name = schema.record_name(payload);
+    if (!name.ok()) {
+      return absl::StrCat("has no record name in ", mark.describe(), ": ", name.status().message());
+    }
+    const bool has_topic = part.strategy == SubjectStrategy::kTopicRecordName;
+    Verdict verdict = judge_subject(mark, *known, has_topic ? topic_->name + "-" + *name : *name);
+    if (verdict != "" || !decodes()) return verdict;
+  }
+  return decode(schema, mark, payload);
+}
+
+BatchCheck::Verdict BatchCheck::judge_subject(const SchemaMark& mark, Known& known,
+                                              const std::string& subject) {
+  const auto [entry, is_new] = known.by_subject.try_emplace(subject);
+  if (is_new) {
+    const std::string why = schemas_->store.read([&](const Store& store) {
+      return absence_from(store, versions_of(store, mark), qualify(topic_->rules.context, subject));
+    });
+    entry->second =
+        why.empty() ? "" : unless_stale(absl::StrCat("has ", mark.describe(), ", which ", why));
+  }
+  return entry->second;
+}
+
+BatchCheck::Verdict BatchCheck::decode(const schema::Schema& schema, const SchemaMark& mark,
+                                       std::string_view payload) {
+  if (is_undecided()) return std::nullopt;  // the next walk decodes it
+  const Instant now = clock_.now();
+  is_late_ = now - decoding_since_.value_or(now) > kMaxDecodingTime;
+  decoding_since_ = decoding_since_.value_or(now);
+  if (schema.type() == schema::SchemaType::kJson && payload.size() > kMaxJsonBytes) {
+    return absl::StrCat("has ", payload.size(), " bytes, and strict validation takes ",
+                        kMaxJsonBytes, " of JSON");
+  }
+  const absl::Status status = schema.validate(payload);
+  if (status.ok()) return "";
+  return absl::StrCat(
+      absl::IsUnimplemented(status) ? "cannot be checked against " : "does not fit ",
+      mark.describe(), ": ", status.message());
+}
+
+BatchCheck::Verdict BatchCheck::unless_stale(std::string problem) {
+  if (is_synced_ || planted("registry: refuses a record without a sync")) return problem;
+  needs_sync_ = true;
+  return std::nullopt;
+}
+
+const VersionSet& BatchCheck::versions_of(const Store& store, const SchemaMark& mark) const {
+  return mark.is_guid() ? store.with_guid(mark.guid())
+                        : store.with_id(topic_->rules.context, mark.id());
+}
+
+BatchCheck::Known* BatchCheck::look_up(const SchemaMark& mark) {
+  if (const auto found = known_.find(mark.bytes()); found != known_.end()) return &found->second;
+  if (known_.size() == kMaxSchemas) return nullptr;
+  Known& known = known_[std::string(mark.bytes())];
+  const auto by_topic = [](const Part& part) {
+    return part.strategy.value_or(SubjectStrategy::kTopicName) == SubjectStrategy::kTopicName;
+  };
+  schemas_->store.read([&](const Store& store) {
+    const VersionSet& versions = versions_of(store, mark);
+    known.exists = !versions.empty();
+    if (!known.exists || (!decodes() && by_topic(key_) && by_topic(value_))) return;
+    if (auto parsed = schemas_->parsed.find(**versions.begin()))
+      keep_parsed(known, *std::move(parsed));
+  });
+  return &known;
+}
+
+void BatchCheck::keep_parsed(Known& known, absl::StatusOr<Parsed> parsed) {
+  if (parsed.ok()) parsed_bytes_ += parsed->bytes;
+  known.parsed = std::move(parsed);
+}
+
+void BatchCheck::complete() {
+  is_synced_ |= needs_sync_;
+  needs_sync_ = needs_parse_ = has_refused_ = false;
+  decoding_since_.reset();
+  const Store& store = schemas_->store.here();
+  for (auto& [bytes, known] : known_) {
+    const VersionSet& versions = versions_of(store, SchemaMark(bytes));
+    known.exists = !versions.empty();
+    known.by_subject.clear();
+    if (!known.exists || !std::exchange(known.wants_parse, false)) continue;
+    if (parsed_bytes_ <= kMaxSchemaBytes) {
+      keep_parsed(known, schemas_->parsed.parse(store, **versions.begin()));
+    } else {
+      known.parsed = absl::ResourceExhaustedError(
+          absl::StrCat("the schemas of one batch may have ", kMaxSchemaBytes, " bytes"));
+    }
+  }
+}
+
+}  // namespace barnabas::registry

@@ -1,0 +1,51 @@
+// The schema registry's HTTP listener. It has a thread of its own, and verifies who is calling.
+
+#pragma once
+
+#include <absl/status/status.h>
+
+#include <atomic>
+#include <memory>
+
+#include "broker/config/registry_settings.h"
+#include "common/http/server.h"
+
+namespace barnabas::registry {
+class Service;
+}
+
+namespace barnabas::sasl {
+class Authenticator;
+}
+
+namespace barnabas::broker {
+
+class RegistryPort {
+ public:
+  static constexpr size_t kMaxConnections = 1024;
+  static constexpr size_t kMaxHeldBytes = size_t{64} << 20;  // of requests and responses in transit
+  static constexpr size_t kMaxHeaderBytes = size_t{32} << 10;  // a token can be long
+  static constexpr Duration kTransferLimit = std::chrono::seconds(30);
+
+  // `logins` is needed unless the protocol is PLAINTEXT. Its threads must stop before this object
+  // is destroyed.
+  RegistryPort(RegistrySettings settings, sasl::Authenticator* logins)
+      : settings_(std::move(settings)), logins_(logins) {}
+
+  // Until attach(), requests get 503.
+  absl::Status listen(std::shared_ptr<tls::Context> tls);
+  // `service` must outlive this object.
+  void attach(registry::Service& service) { service_ = &service; }
+  Endpoint endpoint() const { return server_->endpoint(); }
+
+ private:
+  void identify(const http::Request& request, http::Respond respond);
+  void pass_on(const http::Request& request, http::Respond respond);
+
+  const RegistrySettings settings_;
+  sasl::Authenticator* const logins_;
+  std::atomic<registry::Service*> service_{nullptr};
+  std::unique_ptr<http::Server> server_;  // last, so that it stops first
+};
+
+}  // namespace barnabas::broker
