@@ -96,6 +96,7 @@ broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
     config.retention_check =
         std::min<Duration>(config.retention_check, options_.tier.retention_check);
   }
+  if (!serves_schemas(name)) config.registry.listener.reset();
   config.controllers.clear();
   // Those that vote only later, too: who changes the voters keeps the brokers' files in step, or a
   // broker that starts later finds nobody that it knows.

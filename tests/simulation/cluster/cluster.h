@@ -66,6 +66,8 @@ struct ClusterOptions {
   bool relay = false;   // some admin requests go through brokers (admin_calls.h)
   int32_t level = 0;    // metadata.version; 0: the newest
   TierOptions tier;
+  // With `broker.registry.listener`. Otherwise broker 3 only leads _schemas, and validates.
+  bool schemas_on_all_brokers = false;
 };
 
 class Cluster {
@@ -87,6 +89,9 @@ class Cluster {
   std::vector<std::string> controller_names() const;
   std::vector<std::string> broker_names() const;
   static bool is_broker(const std::string& name) { return name[0] == 'b'; }
+  bool serves_schemas(const std::string& broker) const {
+    return options_.broker.registry.listener && (options_.schemas_on_all_brokers || broker != "b3");
+  }
   std::vector<Endpoint> bootstrap() const;
   Endpoint admin_endpoint(const std::string& controller) const {
     return simulation::admin_endpoint(endpoint(controller));

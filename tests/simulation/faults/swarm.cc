@@ -322,6 +322,8 @@ SwarmOptions draw(uint64_t seed) {
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
   draw_tiering(*seeded_random(seed)->fork("tiering"), out);
   draw_directories(*seeded_random(seed)->fork("directories"), out);
+  if (seeded_random(seed)->fork("schemas")->chance(25))
+    cluster.broker.registry.listener = Endpoint();
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -353,6 +355,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   out.majority_first = false;  // nothing has to get done
   out.cluster.tier.enabled = false;
   out.cluster.directories = 1;
+  out.cluster.broker.registry.listener.reset();
   WorkloadOptions& work = out.workload;
   work.beyond_the_atlas = true;
   work.topics = 0;
@@ -391,7 +394,8 @@ std::string to_string(const SwarmOptions& options) {
   const NetworkOptions& network = options.cluster.network;
   return absl::StrCat(
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,
-      options.cluster.secure ? ", secure" : "", options.cluster.relay ? ", relay" : "", ", sync ",
+      options.cluster.secure ? ", secure" : "", options.cluster.relay ? ", relay" : "",
+      options.cluster.broker.registry.listener ? ", schemas" : "", ", sync ",
       options.cluster.sync_latency.count(), " us, latency to ", network.max_latency.count(),
       " us, slow ", network.slow_percent, " %, breaks ", network.breaks_per_million_frames,
       " per million, replica lag ", in_ms(options.cluster.broker.replica_lag_max),

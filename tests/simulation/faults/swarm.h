@@ -78,6 +78,7 @@ struct SwarmOptions {
   WorkloadOptions workload;
   TransactionOptions transactions;
   ShareOptions shares;
+  bool has_schema_work = true;          // if the brokers have a registry
   std::vector<Fault> faults;            // which kinds this run has
   std::vector<Fault> directory_faults;  // more kinds, if brokers have several directories
   Duration between_faults = std::chrono::milliseconds(700);

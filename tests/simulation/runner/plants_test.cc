@@ -27,6 +27,7 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   trial.options.cluster.secure = trial.options.cluster.relay = false;
   trial.options.cluster.tier.enabled = false;
   trial.options.cluster.directories = 1;
+  trial.options.cluster.broker.registry.listener.reset();
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
   trial.mistake = mistake;

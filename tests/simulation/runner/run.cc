@@ -9,6 +9,7 @@
 #include <set>
 #include <utility>
 
+#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 #include "tests/simulation/checks/log/replica_contents.h"
 #include "tests/simulation/checks/log/sound_batches.h"
@@ -44,6 +45,7 @@ void Happenings::operator+=(const Happenings& other) {
   share_acks += other.share_acks;
   tier_commits += other.tier_commits;
   tier_reads += other.tier_reads;
+  schemas += other.schemas;
   simulated += other.simulated;
 }
 
@@ -56,10 +58,12 @@ std::string to_string(const Happenings& h) {
       "%d runs, %.0f simulated seconds, %d events, %d faults, %d exits, %d records acknowledged, "
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
       "records deleted, %d majorities at work, %d transactions committed, "
-      "%d share acknowledgements, %d manifests committed, %d reads of tiered records",
+      "%d share acknowledgements, %d manifests committed, %d reads of tiered records, "
+      "%d schemas registered",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
-      h.records_deleted, h.majorities, h.transactions, h.share_acks, h.tier_commits, h.tier_reads);
+      h.records_deleted, h.majorities, h.transactions, h.share_acks, h.tier_commits, h.tier_reads,
+      h.schemas);
 }
 
 Run::Run(SwarmOptions options)
@@ -78,6 +82,7 @@ Run::Run(SwarmOptions options)
       faults_(cluster_, options_),
       tiering_(cluster_, findings_, std::bind_front(&Workload::is_behind, &workload_),
                [this] { return faults_.has_damaged(); }),
+      schemas_(cluster_, findings_),
       leaderships_(findings_),
       images_(findings_),
       history_(findings_),
@@ -96,6 +101,7 @@ std::string Run::execute() {
       risky_writer_.slow_down(options_.calm_pause_between_batches);
       shares_.slow_down(options_.calm_pause_between_batches);
       tiering_.slow_down();
+      schemas_.slow_down(options_.calm_pause_between_batches);
     }
     if (!findings_.any()) until([] { return false; }, options_.calm_phase, "");
     tiering_.heal();
@@ -129,6 +135,10 @@ bool Run::form() {
   risky_writer_.start();
   shares_.start();
   tiering_.start();
+  const auto level = static_cast<metadata::Level>(options_.cluster.level);
+  if (options_.has_schema_work &&
+      (options_.cluster.level == 0 || level >= metadata::Level::kSchemaRegistry))
+    schemas_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
 }
@@ -162,7 +172,7 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
         "I25 after healing everything works again within a bound",
         absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
                      transactions_.unfinished(), risky_writer_.unfinished(), shares_.unfinished(),
-                     tiering_.unfinished(), not_whole(), describe_quorum()));
+                     tiering_.unfinished(), schemas_.unfinished(), not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
@@ -173,11 +183,13 @@ bool Run::finish() {
   risky_writer_.finish();
   shares_.finish();
   tiering_.finish();
+  schemas_.finish();
   const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
   if (!until(
           [&] {
             return workload_.finished() && whole() && transactions_done() &&
-                   risky_writer_.unfinished().empty() && shares_.unfinished().empty();
+                   risky_writer_.unfinished().empty() && shares_.unfinished().empty() &&
+                   schemas_.unfinished().empty();
           },
           options_.liveness_limit, "everything is acknowledged, read and replicated")) {
     return false;
@@ -421,6 +433,7 @@ void Run::count() {
   happened_.share_acks = shares_.ledger().confirmations();
   happened_.tier_commits = tiering_.ledger().commits();
   happened_.tier_reads = tiering_.reads().records + tiering_.reads().lookups;
+  happened_.schemas = schemas_.acknowledged();
   happened_.leaderships = leaderships_.count();
   happened_.images = images_.count();
   happened_.exits = cluster_.exits().size();

@@ -89,6 +89,10 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.cluster.secure = v != 0; })},
       {"relay", "1: operators also send their requests through brokers",
        number([](int64_t v, SwarmOptions& o) { o.cluster.relay = v != 0; })},
+      {"schemas", "1: a schema registry, and a topic that validates",
+       number([](int64_t v, SwarmOptions& o) {
+         o.cluster.broker.registry.listener = v != 0 ? std::optional(Endpoint()) : std::nullopt;
+       })},
       {"tier", "1: topics are tiered, unless they are compacted",
        number([](int64_t v, SwarmOptions& o) { o.cluster.tier.enabled = v != 0; })},
       {"tier_switch_ms", "between switches of one topic's tiering, about; 0: none",
