@@ -381,3 +381,11 @@ groups:
         annotations:
           summary: "partition moves make no progress"
           description: The throttle must exceed the rate of the producers. Raise it with --throttle.
+
+      - alert: SchemaRequestsFailing
+        expr: rate(barnabas_schema_requests_total{result="failed"}[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "requests to the schema registry keep failing at {{ $labels.instance }}"
+          description: Clients cannot register or look up new schemas. Check the leader and the ISR of _schemas with barnabas status.

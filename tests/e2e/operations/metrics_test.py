@@ -217,8 +217,8 @@ class Metrics(Watched):
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
             "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
-            "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable", "TierUploadsBehind",
-            "TransactionHanging",
+            "SchemaRequestsFailing", "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable",
+            "TierUploadsBehind", "TransactionHanging",
             "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
             "UpgradeNotFinalized"])
         for rule in rules:

@@ -724,3 +724,22 @@ tests:
             exp_annotations:
               summary: "b reports setting_not_enforced"
               description: barnabas status names the cause and the fix.
+
+  - name: schema requests fail for long, fail during one election, or are refused
+    interval: 1m
+    input_series:
+      - series: barnabas_schema_requests_total{instance="bad",result="failed"}
+        values: 0+2x30
+      - series: barnabas_schema_requests_total{instance="good",result="failed"}
+        values: 0x7 500x22
+      - series: barnabas_schema_requests_total{instance="good",result="refused"}
+        values: 0+100x30
+    alert_rule_test:
+      - { eval_time: 8m, alertname: SchemaRequestsFailing, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: SchemaRequestsFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad, result: failed }
+            exp_annotations:
+              summary: "requests to the schema registry keep failing at bad"
+              description: Clients cannot register or look up new schemas. Check the leader and the ISR of _schemas with barnabas status.
