@@ -10,6 +10,7 @@
 #include "common/escape.h"
 #include "common/version.h"
 #include "console/access/credentials.h"
+#include "console/access/registry_link.h"
 #include "console/access/site.h"
 #include "security/sasl/messages.h"
 #include "security/sasl/scram.h"
@@ -238,7 +239,22 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   Call call{params.value(),   controllers, brokers,           settings,
             options_.timeout, now_ms,      options_.read_only};
   call.outage = outage;
+  std::shared_ptr<RegistryLink> registry;
+  call.registry = [&]() -> RegistryLink& {
+    if (registry != nullptr) return *registry;
+    registry = session.take_registry();
+    if (registry == nullptr || registry->has_expired(system_clock().now())) {
+      // Its own time limit: a broker that hangs must not use up that of the call.
+      client::WireCluster asked = connect_brokers(session, controllers, outage);
+      registry = std::make_shared<RegistryLink>(
+          client::connect_registry(options_.registry, settings, asked.pool(),
+                                   {.timeout = options_.timeout, .retries = false}),
+          system_clock().now());
+    }
+    return *registry;
+  };
   client::Result<std::string> result = handler(call);
+  if (registry != nullptr) session.keep_registry(std::move(registry));
   quorum_.remember_brokers(brokers.pool().nodes());
   LOG_IF(INFO, !call.change.empty())
       << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "

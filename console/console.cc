@@ -153,6 +153,7 @@ client::Result<std::unique_ptr<Console>> Console::start(Options options) {
   if (!cluster.ok()) return cluster.problem();
   if (auto problem = check_exposure(options, console::needs_login(cluster.value())))
     return *problem;
+  options.registry.prefers_cluster_login = console::needs_login(cluster.value());
   cluster.value().client_id = "barnabas-console";
   auto started = std::make_unique<HttpConsole>(std::move(options), std::move(cluster.value()));
   if (auto problem = started->listen()) return *problem;

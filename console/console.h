@@ -12,6 +12,7 @@
 
 #include "client/connection/connection_settings.h"
 #include "client/connection/problem.h"
+#include "client/registry/settings.h"
 #include "common/transport.h"
 
 namespace barnabas::console {
@@ -31,6 +32,8 @@ struct Options {
   // Client properties. The console ignores the credentials among them.
   std::vector<std::pair<std::string, std::string>> properties = {};
   std::chrono::milliseconds timeout{5000};  // of one request to the cluster
+  // All users share its credentials, except at the cluster's own registry if they log in.
+  client::RegistrySettings registry = {};
 };
 
 class Console {

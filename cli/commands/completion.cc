@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/commands/quorum/quorum_verbs.h"
+#include "cli/commands/schema/registry_options.h"
 #include "cli/commands/table.h"
 #include "client/connection/error_advice.h"
 #include "client/health/health.h"
@@ -95,6 +96,17 @@ std::vector<std::string> groups(ClusterPort& brokers) {
   if (!listed.ok()) return out;
   for (const GroupListing& group : listed.value()) out.push_back(group.id);
   return out;
+}
+
+std::vector<std::string> subjects(const Context& context, const std::string& begun) {
+  auto registry = open_registry(context, "");
+  if (!registry.ok()) return {};
+  auto listed = client::list_subjects(registry.value(), client::Deleted::kHide);
+  if (!listed.ok()) return {};
+  std::erase_if(listed.value(), [&](const std::string& name) {
+    return !name.starts_with(begun) || name.starts_with('-');
+  });
+  return std::move(listed.value());
 }
 
 std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Completion::Names kind) {
@@ -194,6 +206,9 @@ void define_complete(Command& command) {
     return std::nullopt;
   });
   command.run = [&](const Context& context) {
+    if (request.wanted.names == Completion::Names::kSubjects) {
+      request.wanted.words = subjects(context, request.wanted.begun);
+    }
     return complete(context.client, context.brokers, context.output, request);
   };
 }

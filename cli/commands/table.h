@@ -37,6 +37,15 @@ void define_share_consume(Command& command);
 void define_share_reset(Command& command);
 void define_share_redrive(Command& command);
 void define_share_delete(Command& command);
+void define_schema_list(Command& command);
+void define_schema_get(Command& command);
+void define_schema_register(Command& command);
+void define_schema_check(Command& command);
+void define_schema_diff(Command& command);
+void define_schema_delete(Command& command);
+void define_schema_config(Command& command);
+void define_schema_export(Command& command);
+void define_schema_import(Command& command);
 void define_txn_list(Command& command);
 void define_txn_describe(Command& command);
 void define_txn_abort(Command& command);
@@ -145,6 +154,19 @@ inline constexpr CommandEntry kCommands[] = {
     {"share reset", "Reset a share group's start offsets", define_share_reset},
     {"share redrive", "Send dead letters to their original topics again", define_share_redrive},
     {"share delete", "Delete a share group, or its state in some topics", define_share_delete},
+    {"schema", "Manage the schemas of a schema registry"},
+    {"schema list", "List subjects, or the versions of one", define_schema_list},
+    {"schema get", "Print a schema", define_schema_get},
+    {"schema register", "Register a schema file as a subject's next version",
+     define_schema_register},
+    {"schema check", "Tell by exit code whether a schema file is compatible", define_schema_check},
+    {"schema diff", "Show the changes between two versions, and what they break",
+     define_schema_diff},
+    {"schema delete", "Delete a subject or one of its versions", define_schema_delete},
+    {"schema config", "Show or set a compatibility level and a mode", define_schema_config},
+    {"schema export", "Print all schemas and settings as a file for schema import",
+     define_schema_export},
+    {"schema import", "Restore an export with its ids and versions", define_schema_import},
     {"txn", "Inspect and abort transactions"},
     {"txn list", "List transactional IDs", define_txn_list},
     {"txn describe", "Show a transaction's state, age, producer and partitions",

@@ -22,6 +22,10 @@ const std::map<std::string, std::vector<std::string>>& fixed_values() {
       {"--state",
        {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling",
         "Dead"}},
+      {"--compatibility",
+       {"BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL",
+        "FULL_TRANSITIVE", "NONE"}},
+      {"--mode", {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"}},
       {"shell", {"bash", "zsh", "fish"}},
   };
   return *values;
@@ -53,6 +57,8 @@ void value_of(const CLI::Option& option, const std::vector<std::string>& words, 
     out.names = Names::kTopics;
   } else if (name == "group" || name == "groups" || name == "--group") {
     out.names = Names::kGroups;
+  } else if (name == "subject" || name == "--schema" || name == "--key-schema") {
+    out.names = Names::kSubjects;
   } else if (name == "node" || name == "broker" || name == "--node") {
     out.names = Names::kNodes;
   } else if (name == "controller") {

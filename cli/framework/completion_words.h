@@ -15,6 +15,7 @@ struct Completion {
     kNone,
     kTopics,
     kGroups,
+    kSubjects,
     kNodes,
     kControllers,
     kTopicKeys,

@@ -7,6 +7,7 @@
 #include "cli/framework/profiles.h"
 #include "client/connection/addresses.h"
 #include "client/connection/security_settings.h"
+#include "client/registry/keys.h"
 #include "common/version.h"
 
 namespace barnabas::cli {
@@ -15,7 +16,7 @@ namespace {
 constexpr const char* kExitCodes =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 exists, 5 unauthorized, 6 unreachable,\n"
     "            7 timed out, 8 precondition, 9 partial (status: 0 healthy, 1 degraded, 2 down,\n"
-    "            5 unauthorized, 64 usage)";
+    "            5 unauthorized, 64 usage), 10 incompatible schema";
 
 Format format_of(const std::string& word) {
   if (word == "wide") return Format::kWide;
@@ -232,7 +233,7 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
     return refusal(status);
   }
   std::erase_if(common.properties, [&](const auto& typed) {
-    return std::ranges::find(others, typed) == others.end();
+    return client::is_registry_key(typed.first) || std::ranges::find(others, typed) == others.end();
   });
   return std::nullopt;
 }

@@ -192,6 +192,7 @@ std::string record_json(const RecordView& record) {
   object["timestamp_ms"] = record.timestamp_ms;
   add_contents(object, record);
   if (record.delivery_count.has_value()) object["delivery_count"] = *record.delivery_count;
+  if (record.more_fields != nullptr) object.update(*record.more_fields);
   return client::json_text(object);
 }
 

@@ -30,6 +30,7 @@ struct RecordView {
   std::vector<std::pair<std::string_view, std::optional<std::string_view>>> headers = {};
   bool log_append_time = false;
   std::optional<int16_t> delivery_count = {};  // in a share group
+  const Json* more_fields = nullptr;           // for record_json()
 };
 
 // The views borrow from the arguments.

@@ -38,6 +38,16 @@ void Sessions::expire(Instant now) {
   });
 }
 
+std::shared_ptr<RegistryLink> Session::take_registry() {
+  const MutexLock lock(mutex_);
+  return std::move(registry_);
+}
+
+void Session::keep_registry(std::shared_ptr<RegistryLink> link) {
+  const MutexLock lock(mutex_);
+  registry_ = std::move(link);
+}
+
 std::string Sessions::add(std::shared_ptr<Session> session, Instant now) {
   const MutexLock lock(mutex_);
   expire(now);

@@ -21,6 +21,8 @@ inline constexpr size_t kMaxSessionsPerUser = 8;
 inline constexpr std::chrono::minutes kSessionIdleLimit{30};
 inline constexpr std::chrono::hours kSessionLifetime{12};
 
+class RegistryLink;
+
 class Session {
  public:
   explicit Session(client::ConnectionSettings settings) : settings_(std::move(settings)) {}
@@ -42,10 +44,16 @@ class Session {
   // Saves its connections for the next request.
   void keep_controllers(Lease lease) EXCLUDES(mutex_);
 
+  // The link that an earlier request has kept, or null. Each user has their own, because it caches
+  // schemas that ACLs protect.
+  std::shared_ptr<RegistryLink> take_registry() EXCLUDES(mutex_);
+  void keep_registry(std::shared_ptr<RegistryLink> link) EXCLUDES(mutex_);
+
  private:
   const client::ConnectionSettings settings_;
   Mutex mutex_;
   std::vector<Lease> idle_ GUARDED_BY(mutex_);
+  std::shared_ptr<RegistryLink> registry_ GUARDED_BY(mutex_);
 };
 
 class Sessions {

@@ -9,6 +9,7 @@
 #include "client/text/json.h"
 #include "client/text/words.h"
 #include "console/api/routes.h"
+#include "console/api/schema_records.h"
 #include "console/records/cursor.h"
 #include "console/records/partition_list.h"
 #include "console/records/scan.h"
@@ -122,6 +123,11 @@ Json shown_json(const std::optional<ShownBytes>& bytes) {
   return {{"base64", absl::Base64Escape(bytes->prefix)}, {"size", bytes->size}};
 }
 
+Json schema_use_json(const std::optional<SchemaUse>& use) {
+  if (!use.has_value()) return nullptr;
+  return {{"name", use->name}, {"error", use->error}};
+}
+
 Json record_json(const ScannedRecord& record) {
   std::vector<Json> headers;
   for (const auto& [key, value] : record.headers) {
@@ -138,7 +144,9 @@ Json record_json(const ScannedRecord& record) {
           {"producer_id", record.producer_id},
           {"transactional", record.transactional},
           {"decoded_key", shown_json(record.decoded_key)},
-          {"decoded_value", shown_json(record.decoded_value)}};
+          {"decoded_value", shown_json(record.decoded_value)},
+          {"key_schema", schema_use_json(record.key_schema)},
+          {"value_schema", schema_use_json(record.value_schema)}};
 }
 
 }  // namespace
@@ -171,6 +179,8 @@ client::Result<std::string> read_messages(Call& call) {
   const int32_t first = query.cursor ? query.cursor->first_partition : 0;
   std::ranges::rotate(ranges, std::ranges::lower_bound(ranges, first, {}, &ScanRange::partition));
 
+  SchemaRecords schemas(call, query.topic);
+  query.options.decoder.by_schema = std::bind_front(&SchemaRecords::decode, &schemas);
   const auto until = std::chrono::steady_clock::now() + kMaxScanTime;
   query.options.out_of_time = [until] { return std::chrono::steady_clock::now() >= until; };
   const std::string tried = "read records of topic " + query.topic;
@@ -202,6 +212,7 @@ client::Result<std::string> read_messages(Call& call) {
     result.notes.push_back(absl::StrCat(client::counted(count, "partition", "partitions"),
                                         " could not be read: ", client::code_text(code)));
   }
+  if (!schemas.note().empty()) result.notes.push_back(schemas.note());
   std::vector<Json> rows;
   for (const ScannedRecord& record : result.records)
     rows.push_back(client::packed(record_json(record)));

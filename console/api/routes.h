@@ -15,6 +15,8 @@
 
 namespace barnabas::console {
 
+class RegistryLink;
+
 // The clients have the credentials of the user who makes the call.
 struct Call {
   Params& params;
@@ -28,6 +30,8 @@ struct Call {
   // Why no controller is active, if so. A view then asks the brokers.
   std::function<std::optional<client::Problem>()> outage = [] { return std::nullopt; };
   ReachableBrokers reachable{brokers, connection};  // for views
+  // Looks for the schema registry at the first use, so that other calls do not pay for it.
+  std::function<RegistryLink&()> registry = nullptr;
 
   // Every handler calls this before it changes the cluster. A problem in read-only mode.
   std::optional<client::Problem> begin_change(const std::string& what) {
@@ -51,6 +55,9 @@ Handler describe_topic;
 Handler list_partitions;
 Handler read_messages;
 Handler produce_message;
+Handler list_subjects;
+Handler describe_subject;
+Handler compare_schemas;
 Handler list_groups;
 Handler describe_group;
 Handler list_share_groups;
@@ -76,6 +83,9 @@ inline constexpr Route kRoutes[] = {
     {"partitions", list_partitions},
     {"messages", read_messages},
     {"produce", produce_message},
+    {"subjects", list_subjects},
+    {"subject", describe_subject},
+    {"schema-diff", compare_schemas},
     {"groups", list_groups},
     {"group", describe_group},
     {"share-groups", list_share_groups},

@@ -41,6 +41,10 @@ DecodedRecord RecordDecoder::decode(const kafka::RecordView& record) const {
   DecodedRecord decoded = decode_internal_record(topic, record);
   if (key != Format::kAuto) decoded.key = decode_as(key, record.key.value_or(""));
   if (value != Format::kAuto) decoded.value = decode_as(value, record.value.value_or(""));
+  // The binary records of internal topics start with a zero byte too.
+  if (by_schema == nullptr || is_internal_topic(topic)) return decoded;
+  if (key == Format::kAuto && record.key.has_value()) by_schema(record, true, decoded);
+  if (value == Format::kAuto && record.value.has_value()) by_schema(record, false, decoded);
   return decoded;
 }
 

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -9,10 +10,18 @@
 
 namespace barnabas::console {
 
+// The schema that a key or value names.
+struct SchemaUse {
+  std::string name;   // its id or GUID
+  std::string error;  // why it did not decode the bytes
+};
+
 // nullopt: the bytes do not have the format.
 struct DecodedRecord {
   std::optional<std::string> key;
   std::optional<std::string> value;
+  std::optional<SchemaUse> key_schema = {};
+  std::optional<SchemaUse> value_schema = {};
 };
 
 struct RecordDecoder {
@@ -22,6 +31,8 @@ struct RecordDecoder {
   std::string topic = {};  // the records of an internal topic become JSON
   Format key = Format::kAuto;
   Format value = Format::kAuto;
+  // Decodes the key or the value by its schema. Called for each part that is kAuto and not null.
+  std::function<void(const kafka::RecordView&, bool is_key, DecodedRecord&)> by_schema = nullptr;
 
   DecodedRecord decode(const kafka::RecordView& record) const;
 };

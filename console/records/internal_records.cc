@@ -140,6 +140,8 @@ std::span<const RecordType> record_types(std::string_view topic) {
 
 }  // namespace
 
+bool is_internal_topic(std::string_view topic) { return !record_types(topic).empty(); }
+
 DecodedRecord decode_internal_record(std::string_view topic, const kafka::RecordView& record) {
   const std::span<const RecordType> types = record_types(topic);
   ByteReader key(record.key.value_or(""));

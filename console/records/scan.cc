@@ -63,6 +63,8 @@ std::optional<ScannedRecord> select_record(int32_t partition, const kafka::Batch
   ScannedRecord out = copy_record(partition, batch, record, options.value_bytes);
   out.decoded_key = shorten(decoded.key, options.value_bytes / 4);
   out.decoded_value = shorten(decoded.value, options.value_bytes);
+  out.key_schema = decoded.key_schema;
+  out.value_schema = decoded.value_schema;
   return out;
 }
 

@@ -49,6 +49,8 @@ struct ScannedRecord {
   std::optional<ShownBytes> value;
   std::optional<ShownBytes> decoded_key;
   std::optional<ShownBytes> decoded_value;
+  std::optional<SchemaUse> key_schema;
+  std::optional<SchemaUse> value_schema;
   std::vector<std::pair<ShownBytes, std::optional<ShownBytes>>> headers;
   int32_t header_count = 0;
   kafka::Codec codec = kafka::Codec::kNone;

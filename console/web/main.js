@@ -15,6 +15,7 @@ import { movesPage } from "./pages/moves.js";
 import { overviewPage } from "./pages/overview.js";
 import { quorumPage } from "./pages/quorum.js";
 import { quotasPage } from "./pages/quotas.js";
+import { schemasPage, subjectPage } from "./pages/schemas.js";
 import { shareGroupPage } from "./pages/share_group.js";
 import { shareGroupsPage } from "./pages/share_groups.js";
 import { topicPage } from "./pages/topic.js";
@@ -36,6 +37,7 @@ const SECTIONS = [
   { group: "Cluster", path: "events", title: "Events", page: eventsPage },
   { group: "Cluster", path: "moves", title: "Replica moves", page: movesPage },
   { group: "Data", path: "topics", title: "Topics", page: topicsPage, item: topicPage },
+  { group: "Data", path: "schemas", title: "Schemas", page: schemasPage, item: subjectPage },
   { group: "Data", path: "groups", title: "Consumer groups", page: groupsPage, item: groupPage },
   {
     group: "Data",

@@ -41,6 +41,8 @@ constexpr ExitMeaning kExits[] = {
     {8, "refused because it would lose availability, or because too little of the cluster runs",
      "barnabas status"},
     {9, "some of what was asked was done", "what stands on stderr says which part was not"},
+    {10, "the schema is not compatible with an earlier version",
+     "barnabas schema check SUBJECT FILE explains each break"},
     {64, "status: the command line was not understood", "barnabas status --help"},
 };
 

@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <signal.h>
 
+#include "cli/commands/schema/registry_options.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
 #include "common/process/logging.h"
@@ -60,6 +61,7 @@ void define_console(Command& command) {
                  "Listen beyond loopback even without HTTPS or without logins");
   command.option("--assets", options.assets_directory,
                  "Serve the pages from this copy of console/web, to work on them");
+  const std::string& registry_flag = registry_option(command);
   command.validate([&](const Input& input) -> std::optional<Problem> {
     if (listen.has_value()) {
       const auto endpoint = parse_endpoint(*listen);
@@ -72,6 +74,14 @@ void define_console(Command& command) {
     if (options.keystore.empty() && !options.keystore.key_location.empty()) {
       return usage_problem("--tls-key needs --tls-cert", "HTTPS needs a certificate and its key",
                            "--tls-cert CHAIN.pem --tls-key KEY.pem");
+    }
+    const auto registry = registry_settings(registry_flag, input.common);
+    if (!registry.ok()) return registry.problem();
+    options.registry = registry.value();
+    // All users share the registry's credentials, so a profile alone must not supply them.
+    if (registry_flag.empty()) {
+      options.registry.authorization.clear();
+      if (options.registry.tls.has_value()) options.registry.tls->keystore = {};
     }
     options.addresses = input.common.connection;
     options.properties = input.common.given_properties;

@@ -11,6 +11,7 @@
 
 #include "cli/commands/records/streams.h"
 #include "cli/commands/records/visible_records.h"
+#include "cli/commands/schema/record_printer.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/record_layout.h"
@@ -230,8 +231,8 @@ Problem unreadable_problem(const client::UnreadableBatch& batch, const std::stri
 
 // Until there is enough, the end, or an interrupt. The error that ended it, if one did.
 std::optional<Problem> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
-                                size_t partitions, std::chrono::milliseconds timeout,
-                                const std::string& tried) {
+                                RecordPrinter& printer, size_t partitions,
+                                std::chrono::milliseconds timeout, const std::string& tried) {
   int64_t printed = 0;
   std::map<int32_t, bool> at_end;
   bool said = false;
@@ -267,8 +268,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
           options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
       at_end[message->partition] = left <= 1;
       if (left >= 1) {
-        print_record(output, options.layout,
-                     record_view(options.stream.topic, *message, /*with_headers=*/true));
+        printer.print(record_view(options.stream.topic, *message, /*with_headers=*/true));
         ++printed;
         heard = SteadyClock::now();
       }
@@ -297,7 +297,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
 
 }  // namespace
 
-int consume(const Output& output, const ConsumeOptions& options,
+int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& printer,
             std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("consume from ", options.stream.topic);
@@ -324,9 +324,10 @@ int consume(const Output& output, const ConsumeOptions& options,
       error != RD_KAFKA_RESP_ERR_NO_ERROR) {
     return output.fail(kafka_problem(error, tried, options.stream));
   }
-  const auto problem = read_all(reader, output, options, count, timeout, tried);
+  const auto problem = read_all(reader, output, options, printer, count, timeout, tried);
   output.out.flush();
-  return problem.has_value() ? output.fail(*problem) : 0;
+  const int exit = printer.finish();
+  return problem.has_value() ? output.fail(*problem) : exit;
 }
 
 void define_consume(Command& command) {
@@ -346,6 +347,8 @@ void define_consume(Command& command) {
   command.option("-f,--layout", options.layout,
                  "Output format: %t topic %p partition %o offset %k key %v value %h headers %T "
                  "timestamp in ms %d date %K key size %V value size \\n \\t");
+  auto& decoding = command.store<DecodeOptions>();
+  decode_options(command, decoding);
   command.validate([&](const Input& input) -> std::optional<Problem> {
     if (auto problem = parse_place("-o", from, input.now_ms, false, options.from)) return problem;
     const std::string mistake = check_layout(options.layout);
@@ -358,7 +361,9 @@ void define_consume(Command& command) {
     if (const auto problem = find_bootstrap(context.client, options.stream)) {
       return context.output.fail(*problem);
     }
-    return consume(context.output, options, context.common.timeout);
+    auto printer = RecordPrinter::open(context, decoding, options.layout);
+    if (!printer.ok()) return context.output.fail(printer.problem());
+    return consume(context.output, options, printer.value(), context.common.timeout);
   };
 }
 

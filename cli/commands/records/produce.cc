@@ -1,5 +1,6 @@
 // barnabas produce.
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <librdkafka/rdkafka.h>
 
@@ -10,6 +11,7 @@
 
 #include "cli/commands/records/input_layout.h"
 #include "cli/commands/records/producer_transaction.h"
+#include "cli/commands/records/record_schemas.h"
 #include "cli/commands/records/streams.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
@@ -45,25 +47,41 @@ void on_delivery(rd_kafka_t* /*handle*/, const rd_kafka_message_t* message, void
 
 class Sender {
  public:
-  Sender(rd_kafka_t* handle, const ProduceOptions& options, Tally& tally)
-      : handle_(handle), options_(options), tally_(tally), layout_(options.layout) {
+  Sender(rd_kafka_t* handle, const ProduceOptions& options, const RecordSchemas& schemas,
+         Tally& tally)
+      : handle_(handle),
+        options_(options),
+        schemas_(schemas),
+        tally_(tally),
+        layout_(options.layout) {
     topic_ = rd_kafka_topic_new(handle, options.stream.topic.c_str(), nullptr);
   }
   ~Sender() { rd_kafka_topic_destroy(topic_); }
   Sender(const Sender&) = delete;
   Sender& operator=(const Sender&) = delete;
 
-  // Waits while the local queue is full: the pipe that feeds us waits, too. False: the line does
-  // not fit the layout.
-  bool send(std::string_view line) {
+  // Waits while the local queue is full: the pipe that feeds us waits, too. A problem, without
+  // `tried`, if the line does not fit the layout or a schema.
+  std::optional<Problem> send(std::string_view line, uint64_t number) {
+    const auto bad_line = [&](const std::string& why, const char* cause) {
+      return Problem{ExitCode::kFailed, "", absl::StrCat("line ", number, why), cause,
+                     absl::StrCat("the lines from ", number, " on once more, mended")};
+    };
     std::optional<InputRecord> record = layout_.read(line);
-    if (!record.has_value()) return false;
+    if (!record.has_value()) {
+      return bad_line(" does not fit -f " + options_.layout,
+                      "what parts the fields is not there, or a number is none");
+    }
     if (options_.key_separator.has_value()) {
       const size_t at = record->value.find(*options_.key_separator);
       if (at != std::string::npos) {
         record->key = record->value.substr(0, at);
         record->value.erase(0, at + options_.key_separator->size());
       }
+    }
+    if (const absl::Status status = schemas_.encode(*record); !status.ok()) {
+      return bad_line(absl::StrCat(": ", status.message()),
+                      "each line must hold one JSON value of the schema");
     }
     if (record->partition < 0) record->partition = options_.stream.partition;
     record->headers.insert(record->headers.end(), options_.headers.begin(), options_.headers.end());
@@ -73,12 +91,12 @@ class Sender {
       if (error == RD_KAFKA_RESP_ERR_NO_ERROR) break;
       if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
         if (tally_.failed++ == 0) tally_.first_error = error;
-        return true;
+        return std::nullopt;
       }
       rd_kafka_poll(handle_, 100);
     }
     if (tally_.sent % 256 == 0) rd_kafka_poll(handle_, 0);
-    return true;
+    return std::nullopt;
   }
 
  private:
@@ -110,6 +128,7 @@ class Sender {
 
   rd_kafka_t* handle_;
   const ProduceOptions& options_;
+  const RecordSchemas& schemas_;
   Tally& tally_;
   InputLayout layout_;
   rd_kafka_topic_t* topic_;
@@ -157,16 +176,9 @@ std::string summary(const Tally& tally, double seconds, const Output& output,
   return out;
 }
 
-// Why the input was not read to its end. `misfit` is the line that does not fit the layout, or 0.
+// Why the input could not be read to its end.
 std::optional<Problem> input_problem(const std::istream& in, const LineReader& reader,
-                                     const ProduceOptions& options, uint64_t lines, uint64_t misfit,
-                                     const std::string& tried) {
-  if (misfit > 0) {
-    return Problem{ExitCode::kFailed, tried,
-                   absl::StrCat("line ", misfit, " does not fit -f ", options.layout),
-                   "what parts the fields is not there, or a number is none",
-                   absl::StrCat("the lines from ", misfit, " on once more, mended")};
-  }
+                                     uint64_t lines, const std::string& tried) {
   if (in.bad()) {
     return Problem{ExitCode::kFailed, tried,
                    absl::StrCat("stdin could not be read behind line ", lines),
@@ -177,6 +189,20 @@ std::optional<Problem> input_problem(const std::istream& in, const LineReader& r
   return Problem{ExitCode::kFailed, tried, std::string(reader.status().message()),
                  "the file is cut off, or it is binary data",
                  "save it as UTF-8, or send its exact bytes with -f %v"};
+}
+
+// librdkafka drops the message in which the broker names the record and the reason.
+Problem delivery_problem(rd_kafka_resp_err_t error, const std::string& tried,
+                         const client::StreamOptions& stream) {
+  Problem problem = kafka_problem(error, tried, stream);
+  if (error != RD_KAFKA_RESP_ERR_INVALID_RECORD) return problem;
+  problem.cause =
+      "the topic validates schemas, and a record has no schema id of the topic's subject or does "
+      "not match its schema; or the topic is compacted, and a record has no key";
+  problem.next =
+      absl::StrCat("barnabas topic describe ", stream.topic, "   shows its rules; --schema ",
+                   stream.topic, "-value   encodes JSON and names any bad field");
+  return problem;
 }
 
 // Commits only if the whole input was read and acknowledged.
@@ -196,7 +222,7 @@ std::optional<Problem> end_transaction(ProducerTransaction& transaction,
 }  // namespace
 
 int produce(std::istream& in, const Output& output, const ProduceOptions& options,
-            std::chrono::milliseconds timeout) {
+            const RecordSchemas& schemas, std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("produce to ", options.stream.topic);
   client::Properties properties = {{"delivery.timeout.ms", std::to_string(timeout.count())}};
@@ -224,19 +250,25 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
 
   const auto start = SteadyClock::now();
   auto next_word = start + kProgressEvery;
-  LineReader reader(in,
-                    options.layout.empty() ? LineReader::Mode::kText : LineReader::Mode::kExact);
+  const bool is_text = options.layout.empty() || schemas.has_value_schema();
+  LineReader reader(in, is_text ? LineReader::Mode::kText : LineReader::Mode::kExact);
   uint64_t lines = 0;
-  uint64_t misfit = 0;  // the line that is none of ours
+  int64_t blank_lines = 0;
+  std::optional<Problem> problem;
   {
-    Sender sender(handle, options, tally);
+    Sender sender(handle, options, schemas, tally);
     std::optional<Pace> pace;
     if (options.rate.has_value()) pace.emplace(*options.rate);
     for (std::string line; next_line(handle, reader, line);) {
       ++lines;
+      if (schemas.has_value_schema() && absl::StripAsciiWhitespace(line).empty()) {
+        ++blank_lines;
+        continue;
+      }
       if (pace.has_value()) pace->wait(handle);
-      if (!sender.send(line)) {
-        misfit = lines;
+      problem = sender.send(line, lines);
+      if (problem.has_value()) {
+        problem->tried = tried;
         break;
       }
       if (transaction.has_value() && tally.failed > 0) break;
@@ -251,9 +283,12 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
       output.note(absl::StrCat(tally.acked, " of ", tally.sent, " records acknowledged"));
     }
   }
-  std::optional<Problem> problem = input_problem(in, reader, options, lines, misfit, tried);
+  if (blank_lines > 0 && !output.data()) {
+    output.note("skipped " + counted(blank_lines, "blank line", "blank lines"));
+  }
+  if (!problem.has_value()) problem = input_problem(in, reader, lines, tried);
   if (!problem.has_value() && tally.acked != tally.sent) {
-    problem = kafka_problem(cause_of(handle, tally.first_error), tried, options.stream);
+    problem = delivery_problem(cause_of(handle, tally.first_error), tried, options.stream);
   }
   if (transaction.has_value()) {
     problem = end_transaction(*transaction, std::move(problem), tried);
@@ -289,6 +324,8 @@ void define_produce(Command& command) {
   command.option("--rate", options.rate, "Maximum records per second").range(0.001, 1e9);
   command.option("--txn", options.transactional_id,
                  "Transactional ID: commit all records or none, within --timeout");
+  auto& schemas = command.store<RecordSchemas>();
+  schemas.declare(command);
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (options.transactional_id == "") {
       return usage_problem("--txn is empty", "a transaction needs an id", "--txn loader");
@@ -307,13 +344,18 @@ void define_produce(Command& command) {
       return usage_problem("-f together with -k", "a layout says where the key is already",
                            "one of the two");
     }
+    if (schemas.has_key_schema() && options.layout.empty() && separator.empty()) {
+      return usage_problem("--key-schema needs -k or -f", "a line has no key without them",
+                           "-k '\\t'");
+    }
     return std::nullopt;
   });
   command.run = [&](const Context& context) {
     if (const auto problem = find_bootstrap(context.client, options.stream)) {
       return context.output.fail(*problem);
     }
-    return produce(std::cin, context.output, options, context.common.timeout);
+    if (const auto problem = schemas.load(context)) return context.output.fail(*problem);
+    return produce(std::cin, context.output, options, schemas, context.common.timeout);
   };
 }
 

@@ -9,6 +9,9 @@
 
 namespace barnabas::cli {
 
+class RecordPrinter;
+class RecordSchemas;
+
 struct ProduceOptions {
   client::StreamOptions stream;
   std::optional<std::string> key_separator;
@@ -31,9 +34,10 @@ struct ConsumeOptions {
 
 // One record per line of `in`, which reads stdin; exits 0 when every one was acknowledged.
 int produce(std::istream& in, const Output& output, const ProduceOptions& options,
-            std::chrono::milliseconds timeout);
+            const RecordSchemas& schemas, std::chrono::milliseconds timeout);
 // Prints records until the count is reached, the end (--exit-at-end) or an interrupt.
-int consume(const Output& output, const ConsumeOptions& options, std::chrono::milliseconds timeout);
+int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& printer,
+            std::chrono::milliseconds timeout);
 
 // Declares the topic and --partition, and copies the connection settings and -X into `stream`.
 void stream_options(Command& command, client::StreamOptions& stream);

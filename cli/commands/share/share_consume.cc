@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/commands/schema/record_printer.h"
 #include "cli/commands/table.h"
 #include "cli/framework/interrupts.h"
 #include "cli/output/record_layout.h"
@@ -21,10 +22,13 @@ struct ShareConsumeOptions {
   std::optional<Milliseconds> idle;
   std::string outcome = "accept";
   std::string layout = "%v\\n";
+  DecodeOptions decoding;
 };
 
 int share_consume(const Context& context, const ShareConsumeOptions& options) {
   const Output& output = context.output;
+  auto printer = RecordPrinter::open(context, options.decoding, options.layout);
+  if (!printer.ok()) return output.fail(printer.problem());
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   const auto topics = shares.cluster.partitions({options.topics.begin(), options.topics.end()});
   if (!topics.ok()) return output.fail(topics.problem());
@@ -40,7 +44,7 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
       {.stopped = interrupted,
        .process =
            [&](const client::ShareRecord& record) {
-             print_record(output, options.layout, record_view(record));
+             printer.value().print(record_view(record));
              ++printed;
              return outcome;
            },
@@ -50,13 +54,14 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
              output.note("an acknowledgement failed, so records may be delivered again: " +
                          escape_text(problem.came_back));
            }});
+  const int exit = printer.value().finish();
   if (!status.ok()) return output.fail(client::share_problem(status.problem(), options.group));
   if (printed == 0 && status.value() == client::ShareConsumer::End::kIdle) {
     output.note(
         "no records were available. A new group starts at the end of the topic, unless it has "
         "share.auto.offset.reset=earliest");
   }
-  return 0;
+  return exit;
 }
 
 }  // namespace
@@ -75,6 +80,7 @@ void define_share_consume(Command& command) {
               "Acknowledge each printed record as accept (default), release or reject")
       .one_of({"accept", "release", "reject"});
   command.option("-f,--layout", options.layout, "Output format, as for consume");
+  decode_options(command, options.decoding);
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (idle.has_value()) {
       options.idle = parse_duration(*idle);

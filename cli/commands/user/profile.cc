@@ -11,6 +11,7 @@
 #include "cli/framework/profiles.h"
 #include "cli/output/json_text.h"
 #include "client/connection/security_settings.h"
+#include "client/registry/keys.h"
 #include "common/config/properties.h"
 #include "common/escape.h"
 
@@ -170,7 +171,8 @@ void define_profile_show(Command& command) {
     if (!properties.ok()) return fail_profile(output, "show the profile", properties.status());
     Json values = Json::object();
     for (const auto& [key, value] : *properties) {
-      const std::string shown = is_secret(key) || key == "ssl.key.pem" ? "[hidden]" : value;
+      const bool hides = is_secret(key) || client::is_registry_secret(key, value);
+      const std::string shown = hides ? "[hidden]" : value;
       values[key] = shown;
       if (!output.data()) output.out << escape_text(key + "=" + shown) << '\n';
     }

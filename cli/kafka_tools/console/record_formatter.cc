@@ -124,8 +124,10 @@ absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
   kafka::RecordView record;
   record.key = key;
   record.value = value;
-  const auto [name, content] = console::decode_internal_record(
+  const console::DecodedRecord decoded = console::decode_internal_record(
       kState ? "__share_group_state" : "__consumer_offsets", record);
+  const auto& name = decoded.key;
+  const auto& content = decoded.value;
   if (!name.has_value() || content.has_value() != value.has_value())
     return absl::DataLossError("the record is malformed, or too large to decode");
   const auto nested = [](const char* field, int16_t number, const std::string& flat) {

@@ -13,6 +13,7 @@ import { produceDialog } from "./produce.js";
 /** @import {Field} from "../lib/bytes.js" */
 /** @import {Int64} from "../lib/json.js" */
 /** @import {View} from "../lib/view.js" */
+/** @typedef {{name: string, error: string}} SchemaUse `name` is an id or a GUID. */
 /**
  * @typedef {object} KafkaRecord
  * @property {number} partition
@@ -22,6 +23,8 @@ import { produceDialog } from "./produce.js";
  * @property {Field | null} value
  * @property {Field | null} decoded_key
  * @property {Field | null} decoded_value
+ * @property {SchemaUse | null} key_schema
+ * @property {SchemaUse | null} value_schema
  * @property {{key: Field, value: Field | null}[]} headers
  * @property {number} header_count
  * @property {string} codec
@@ -85,8 +88,9 @@ function fieldBlock(record, part, format) {
     { tabindex: 0, class: asHex && "hex" },
     asJson ? coloredJson(text) : asHex ? hexDump(bytes) : printable(bytes),
   );
+  const schema = record[`${part}_schema`];
   const remarks = [
-    decoded ? "decoded" : size(field.size),
+    decoded ? `decoded${schema ? ` with schema ${schema.name}` : ""}` : size(field.size),
     truncated && `the first ${size(bytes.length)} are shown`,
     format === "json" && !asJson && "not JSON",
   ];
@@ -99,6 +103,7 @@ function fieldBlock(record, part, format) {
     "section",
     {},
     h("header", {}, heading, isSecureContext && button("Copy", copy, "small")),
+    schema?.error && notice(`Not decoded with schema ${schema.name}: ${schema.error}`, "plain"),
     block,
   );
 }

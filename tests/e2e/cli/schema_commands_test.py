@@ -114,8 +114,9 @@ class SchemaCommands(CliTest):
         self.run_cli("schema", "delete", "gap", "--permanent")
         self.register(":.eu:z/money", record("Money", cents="int"))
         self.register(":.eu:order", record("Order", price="Money"), "--reference", "Money=z/money")
-        self.rest("POST", "/subjects/owned/versions", {"schema": '"int"', "metadata": {"properties": {"by": "zoë"}},
-                                                       "ruleSet": {"domainRules": [{"name": "r", "kind": "CONDITION"}]}})
+        self.rest("POST", "/subjects/owned/versions", {
+            "schema": '"int"', "metadata": {"properties": {"by": "zoë"}},
+            "ruleSet": {"domainRules": [{"name": "r", "kind": "CONDITION"}]}})
         self.register("owned", '"long"')
         self.run_cli("schema", "delete", "owned:1")
         self.register("hidden", '"bytes"')
@@ -144,7 +145,8 @@ class SchemaCommands(CliTest):
         self.assertEqual(self.asked("schema", "import", path, **there)["steps"], [])
 
         other.kill(other.of("broker")[-1])
-        harness.wait_until("the registry is gone", lambda: other.barnabas("schema", "list", check=False).returncode == 8)
+        harness.wait_until("the registry is gone",
+                           lambda: other.barnabas("schema", "list", check=False).returncode == 8)
         self.assertIn("schema.registry.listener", other.barnabas("schema", "list", check=False).stderr)
 
 

@@ -22,7 +22,8 @@ AVRO = json.dumps({"type": "record", "name": "Order", "fields": [
     {"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}}]})
 JSON_SCHEMA = json.dumps({"title": "Order", "type": "object", "properties": {"id": {"type": "integer"}}})
 PROTOS = {"money.proto": 'syntax = "proto3"; message Money { int64 cents = 1; }',
-          "order.proto": 'syntax = "proto3"; import "money.proto"; message Unused {} message Order { Money price = 1; }'}
+          "order.proto": 'syntax = "proto3"; import "money.proto";'
+                         'message Unused {} message Order { Money price = 1; }'}
 
 
 class SchemaRecords(CliTest):
@@ -63,10 +64,12 @@ class SchemaRecords(CliTest):
                                              "fetch.wait.max.ms": 10})
         self.addCleanup(consumer.close)
         consumer.assign([confluent_kafka.TopicPartition(topic, 0, 2)])
-        self.assertEqual(deserializer(consumer.poll(60).value(), SerializationContext(topic, MessageField.VALUE)), value)
+        stored = consumer.poll(60).value()
+        self.assertEqual(deserializer(stored, SerializationContext(topic, MessageField.VALUE)), value)
 
     def test_avro(self):
-        self.exchange("avro", lambda conf: AvroSerializer(self.registry, AVRO, conf=conf), AvroDeserializer(self.registry),
+        self.exchange("avro", lambda conf: AvroSerializer(self.registry, AVRO, conf=conf),
+                      AvroDeserializer(self.registry),
                       {"id": BIG, "note": "zoë", "price": decimal.Decimal("12345678901234567890.10")},
                       f'{{"id":{BIG},"note":"zoë","price":12345678901234567890.10}}')
 

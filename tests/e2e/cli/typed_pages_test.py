@@ -138,7 +138,7 @@ class Authentication(Page):
 class Cli(Page):
     ends = {"barnabas topic create board --format json >/dev/null": 4}
     disks = 2
-    settings = {"balance.disk.reserve.bytes": 0}
+    settings = {"balance.disk.reserve.bytes": 0, "schema.registry.listener": "127.0.0.1:0"}
 
     def test_page(self):
         self.filled["/mnt/disk2"] = self.cluster.log_dirs(self.cluster.node("broker", 1))[1]

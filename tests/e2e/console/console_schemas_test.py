@@ -16,7 +16,8 @@ PRICE = {"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "p
 
 
 def order(*fields):
-    return json.dumps({"type": "record", "name": "Order", "doc": MARKUP, "fields": [{"name": "id", "type": "long"}, *fields]})
+    return json.dumps({"type": "record", "name": "Order", "doc": MARKUP,
+                       "fields": [{"name": "id", "type": "long"}, *fields]})
 
 
 def decoded(page):
@@ -48,13 +49,15 @@ class Schemas(BrowserTest):
         page = self.api.call("messages", topic="mixed", **{"from": "oldest"})
         self.assertEqual(decoded(page), [*lines.values(), None, None])
         self.assertRegex(page["notes"][0], "could not be decoded.*40403")
-        self.assertEqual(decoded(self.api.call("messages", topic="mixed", path="id", test="equals", filter="2")), ['{"id":2}'])
+        found = self.api.call("messages", topic="mixed", path="id", test="equals", filter="2")
+        self.assertEqual(decoded(found), ['{"id":2}'])
 
         self.open("topics/mixed?from=oldest")
         expect(self.rows).to_contain_text(list(lines.values()))
         self.click("Open partition 0 offset 0")
         expect(self.dialog).to_contain_text("decoded with schema")
-        expect(self.dialog.locator("pre").last).to_have_text(f'{{\n  "id": {BIG},\n  "price": 12345678901234567890.10\n}}')
+        expect(self.dialog.locator("pre").last).to_have_text(
+            f'{{\n  "id": {BIG},\n  "price": 12345678901234567890.10\n}}')
         self.dialog.get_by_label("View as").select_option("hex")
         expect(self.dialog.locator("pre").last).to_contain_text("000000  00 00 00 00")
         expect(self.main.locator("img")).to_have_count(0)
@@ -101,8 +104,8 @@ class Schemas(BrowserTest):
                      "-X", "schema.registry.listener=127.0.0.1:0")
 
         def barnabas(*words, stdin="", code=0):
-            ran = subprocess.run([os.path.join(harness.binaries(), "barnabas"), *words, "--bootstrap", dev.about["brokers"]],
-                                 input=stdin, text=True, capture_output=True, timeout=60,
+            command = [os.path.join(harness.binaries(), "barnabas"), *words, "--bootstrap", dev.about["brokers"]]
+            ran = subprocess.run(command, input=stdin, text=True, capture_output=True, timeout=60,
                                  env=clean_environment(BARNABAS_CONFIG=dev.about["barnabas_config"]))
             self.assertEqual(ran.returncode, code, ran.stderr)
 

@@ -1,0 +1,59 @@
+#include "cli/commands/records/record_schemas.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "common/status.h"
+
+namespace barnabas::cli {
+
+void RecordSchemas::declare(Command& command) {
+  version_option(command, "--schema", value_.name,
+                 "Read values as JSON, and encode them with SUBJECT[:VERSION]");
+  version_option(command, "--key-schema", key_.name, "The same for keys");
+  command.option("--message", value_.message, "Protobuf message of --schema (default: the first)");
+  command.option("--key-message", key_.message, "Protobuf message of --key-schema");
+  registry_ = &registry_option(command);
+  command.validate([this](const Input&) -> std::optional<Problem> {
+    const bool lacks_schema = (!value_.message.empty() && !has_value_schema()) ||
+                              (!key_.message.empty() && !has_key_schema()) ||
+                              (!registry_->empty() && !has_value_schema() && !has_key_schema());
+    if (!lacks_schema) return std::nullopt;
+    return usage_problem("--message, --key-message or --registry has no schema",
+                         "records are encoded only with --schema or --key-schema",
+                         "--schema TOPIC-value");
+  });
+}
+
+std::optional<Problem> RecordSchemas::load(const Context& context) {
+  if (!has_key_schema() && !has_value_schema()) return std::nullopt;
+  auto registry = open_registry(context, *registry_);
+  if (!registry.ok()) return registry.problem();
+  for (Part* part : {&key_, &value_}) {
+    if (part->name.subject.empty()) continue;
+    auto encoder = client::SchemaEncoder::create(registry.value(), part->name, part->message);
+    if (!encoder.ok()) return encoder.problem();
+    part->encoder = std::move(encoder.value());
+  }
+  return std::nullopt;
+}
+
+absl::Status RecordSchemas::Part::encode(const char* label, std::string& bytes) const {
+  auto encoded = encoder->encode(bytes);
+  if (!encoded.ok()) {
+    return annotate(encoded.status(),
+                    absl::StrCat("the ", label, " does not match ", encoder->name()));
+  }
+  bytes = *std::move(encoded);
+  return absl::OkStatus();
+}
+
+absl::Status RecordSchemas::encode(InputRecord& record) const {
+  if (key_.encoder.has_value()) {
+    if (!record.key.has_value())
+      return absl::InvalidArgumentError("it has no key for --key-schema");
+    RETURN_IF_ERROR(key_.encode("key", *record.key));
+  }
+  return value_.encoder.has_value() ? value_.encode("value", record.value) : absl::OkStatus();
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,63 @@
+#include "cli/commands/schema/registry_options.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/framework/command_line.h"
+#include "client/find_brokers.h"
+#include "client/registry/connect.h"
+
+namespace barnabas::cli {
+
+const std::string& registry_option(Command& command) {
+  auto& flag = command.store<std::string>();
+  command.option("--registry", flag,
+                 "Schema registry as URL,... (default: BARNABAS_REGISTRY, schema.registry.url, or "
+                 "ask the brokers)");
+  return flag;
+}
+
+Result<client::RegistrySettings> registry_settings(const std::string& flag,
+                                                   const CommonOptions& common) {
+  return client::read_registry_settings(
+      flag.empty() ? environment_variable("BARNABAS_REGISTRY").value_or("") : flag,
+      common.given_properties);
+}
+
+Result<RegistryClient> open_registry(const Context& context, const std::string& flag) {
+  const CommonOptions& common = context.common;
+  const auto settings = registry_settings(flag, common);
+  if (!settings.ok()) return settings.problem();
+  client::BrokerPool brokers(common.connection, {.timeout = common.timeout},
+                             [&] { return find_brokers(context.client); });
+  return client::connect_registry(settings.value(), common.connection, brokers,
+                                  {.timeout = common.timeout});
+}
+
+void run_with_registry(Command& command, std::function<int(const Context&, RegistryClient&)> run) {
+  command.run = [&flag = registry_option(command), run = std::move(run)](const Context& context) {
+    auto registry = open_registry(context, flag);
+    return registry.ok() ? run(context, registry.value()) : context.output.fail(registry.problem());
+  };
+}
+
+Result<VersionName> version_name(const std::string& word) {
+  auto name = client::parse_version_name(word);
+  if (name.ok()) return *std::move(name);
+  return usage_problem(absl::StrCat("'", word, "': ", name.status().message()),
+                       "a schema is named SUBJECT or SUBJECT:VERSION",
+                       "orders-value, orders-value:3 or :.staging:orders-value:latest");
+}
+
+Option& version_option(Command& command, const char* names, VersionName& name, const char* help) {
+  auto& word = command.store<std::optional<std::string>>();
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    if (!word.has_value()) return std::nullopt;
+    const auto parsed = version_name(*word);
+    if (!parsed.ok()) return parsed.problem();
+    name = parsed.value();
+    return std::nullopt;
+  });
+  return command.option(names, word, help);
+}
+
+}  // namespace barnabas::cli

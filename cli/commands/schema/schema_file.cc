@@ -1,0 +1,81 @@
+#include "cli/commands/schema/schema_file.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+
+#include "cli/framework/text_input.h"
+#include "common/utf8.h"
+#include "schema/formats/formats.h"
+
+namespace barnabas::cli {
+namespace {
+
+// Avro schemas are often saved as NAME.json. JSON Schema has none of these types.
+bool looks_like_avro(const std::string& text) {
+  const Json json = client::parse_document(text).value_or(Json());
+  if (json.is_array()) return true;
+  return json.contains("type") &&
+         (json["type"] == "record" || json["type"] == "enum" || json["type"] == "fixed");
+}
+
+std::optional<schema::SchemaType> type_of_file(const std::string& path, const std::string& text) {
+  using enum schema::SchemaType;
+  if (absl::EndsWithIgnoreCase(path, ".avsc")) return kAvro;
+  if (absl::EndsWithIgnoreCase(path, ".proto")) return kProtobuf;
+  if (absl::EndsWithIgnoreCase(path, ".json")) return looks_like_avro(text) ? kAvro : kJson;
+  return std::nullopt;
+}
+
+}  // namespace
+
+void schema_file_options(Command& command, SchemaFileOptions& options) {
+  command.option("--type", options.type, "Schema type (default: by .avsc, .proto or .json)")
+      .one_of({"avro", "protobuf", "json"});
+  command.pairs("-r,--reference", "--reference", options.references,
+                "A schema that the file imports, as NAME=SUBJECT[:VERSION]; repeatable");
+}
+
+Result<std::string> read_input(const std::string& path) {
+  auto text = read_text_file(path == "-" ? "/dev/stdin" : path);
+  if (!text.ok()) {
+    return Problem{absl::IsNotFound(text.status()) ? ExitCode::kNotFound : ExitCode::kFailed,
+                   "read " + path, std::string(text.status().message()),
+                   "the path is wrong, or the file is not text", "check the file"};
+  }
+  const bool is_empty = absl::StripAsciiWhitespace(*text).empty();
+  if (!is_empty && is_utf8(*text)) return *std::move(text);
+  return Problem{ExitCode::kFailed, "read " + path,
+                 is_empty ? "it is empty" : "it is not UTF-8 or UTF-16",
+                 is_empty ? "the command that wrote it has failed" : "it has a legacy encoding",
+                 "save it again, as UTF-8"};
+}
+
+Result<SchemaVersion> read_schema_file(const std::string& path, const std::string& type) {
+  auto text = read_input(path);
+  if (!text.ok()) return text.problem();
+  const auto known = type.empty() ? type_of_file(path, text.value())
+                                  : schema::type_named(absl::AsciiStrToUpper(type));
+  if (known.has_value()) return SchemaVersion{.type = *known, .text = std::move(text.value())};
+  return usage_problem("the schema type of " + path + " is not known",
+                       "its name does not end with .avsc, .proto or .json",
+                       "--type avro, --type protobuf or --type json");
+}
+
+Result<SchemaVersion> read_candidate(RegistryClient& registry, const std::string& subject,
+                                     const std::string& path, const SchemaFileOptions& options) {
+  auto candidate = read_schema_file(path, options.type);
+  if (!candidate.ok()) return candidate;
+  candidate.value().subject = subject;
+  for (const auto& [name, word] : options.references) {
+    const auto target = version_name(word);
+    if (!target.ok()) return target.problem();
+    const auto found =
+        client::get_version(registry, client::referenced_subject(subject, target.value().subject),
+                            target.value().version.value_or(client::kLatestVersion));
+    if (!found.ok()) return found.problem();
+    candidate.value().references.push_back({name, target.value().subject, found.value().version});
+  }
+  return candidate;
+}
+
+}  // namespace barnabas::cli

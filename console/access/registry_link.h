@@ -1,0 +1,41 @@
+// One user's way to the schema registry, with the schemas that it has fetched, or the reason why
+// there is none. Not thread-safe.
+
+#pragma once
+
+#include <chrono>
+#include <optional>
+
+#include "client/registry/connect.h"
+#include "client/registry/record_codec.h"
+
+namespace barnabas::console {
+
+// After this, the brokers are asked again, and a revoked ACL also applies to cached schemas.
+inline constexpr std::chrono::seconds kRegistryLinkLifetime{60};
+inline constexpr std::chrono::seconds kMissingRegistryLifetime{10};
+inline constexpr size_t kSessionSchemaBytes = 1 << 20;
+
+class RegistryLink {
+ public:
+  RegistryLink(client::Result<client::RegistryClient> connected, Instant now)
+      : registry_(std::move(connected)),
+        expires_(now + (registry_.ok() ? kRegistryLinkLifetime : kMissingRegistryLifetime)) {
+    if (registry_.ok()) decoder_.emplace(registry_.value(), kSessionSchemaBytes);
+  }
+  RegistryLink(const RegistryLink&) = delete;
+  RegistryLink& operator=(const RegistryLink&) = delete;
+
+  bool has_expired(Instant now) const { return now >= expires_; }
+  // Null if the two below can be used.
+  const client::Problem* problem() const { return registry_.ok() ? nullptr : &registry_.problem(); }
+  client::RegistryClient& registry() { return registry_.value(); }
+  client::SchemaDecoder& decoder() { return *decoder_; }
+
+ private:
+  client::Result<client::RegistryClient> registry_;
+  const Instant expires_;
+  std::optional<client::SchemaDecoder> decoder_;
+};
+
+}  // namespace barnabas::console

@@ -1,0 +1,104 @@
+// The subjects of the schema registry, their versions, and the changes between two versions.
+
+#include <algorithm>
+
+#include "client/registry/comparison.h"
+#include "client/registry/requests.h"
+#include "console/access/registry_link.h"
+#include "console/api/paging.h"
+#include "console/api/routes.h"
+#include "schema/formats/formats.h"
+
+namespace barnabas::console {
+namespace {
+
+int32_t version_param(Params& params, const std::string& name) {
+  return static_cast<int32_t>(params.number(name, client::kLatestVersion, 1, INT32_MAX));
+}
+
+}  // namespace
+
+client::Result<std::string> list_subjects(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  RegistryLink& link = call.registry();
+  if (const client::Problem* problem = link.problem()) {
+    if (!client::is_no_registry(*problem)) return *problem;
+    paging.set_total(0);
+    return paging.json({}, {{"registry", nullptr}});
+  }
+  client::RegistryClient& registry = link.registry();
+  const Instant deadline = registry.now() + call.timeout;
+  auto subjects = client::list_subjects(registry, client::Deleted::kHide);
+  if (!subjects.ok()) return subjects.problem();
+  std::erase_if(subjects.value(), [&](const std::string& name) { return !paging.matches(name); });
+  std::vector<Json> rows;
+  std::string missing;
+  for (const std::string& subject : paging.select(subjects.value())) {
+    Json& row = rows.emplace_back(Json{{"subject", subject}});
+    if (registry.now() >= deadline) {
+      missing = "the registry is slow, so some subjects have no details";
+      continue;
+    }
+    const auto latest = client::get_version(registry, subject, client::kLatestVersion);
+    if (!latest.ok()) {
+      missing = latest.problem().came_back;
+      continue;
+    }
+    row["version"] = latest.value().version;
+    row["id"] = latest.value().id;
+    row["type"] = schema::type_name(latest.value().type);
+  }
+  return paging.json(rows, {{"registry", registry.url()}, {"missing", missing}});
+}
+
+client::Result<std::string> describe_subject(Call& call) {
+  const std::string subject = call.params.required_text("subject");
+  const int32_t number = version_param(call.params, "version");
+  if (call.params.problem()) return *call.params.problem();
+  RegistryLink& link = call.registry();
+  if (link.problem() != nullptr) return *link.problem();
+  const auto found = client::get_version(link.registry(), subject, number);
+  if (!found.ok()) return found.problem();
+  const client::SchemaVersion& version = found.value();
+  auto live =
+      client::list_version_numbers(link.registry(), version.subject, client::Deleted::kHide);
+  if (!live.ok() && live.problem().exit != client::ExitCode::kNotFound) return live.problem();
+  if (!live.ok()) live = std::vector<int32_t>();
+  // A user may be allowed to read the schemas but not the settings.
+  const auto settings =
+      client::get_settings(link.registry(), version.subject, client::Inherited::kYes);
+
+  Json json = client::schema_version_json(version);
+  json["schema"] = client::readable_text(version);
+  for (Json& reference : json["references"]) {
+    reference["subject"] = client::referenced_subject(version.subject, reference["subject"]);
+  }
+  for (const char* key : {"metadata", "ruleSet"}) {
+    if (json.contains(key)) json[key] = client::json_text(json[key]);  // keeps the numbers exact
+  }
+  json["deleted"] = !std::ranges::binary_search(live.value(), version.version);
+  json["versions"] = live.value();
+  json["compatibility"] = settings.ok() ? settings.value().level() : "";
+  json["mode"] = settings.ok() ? settings.value().mode : "";
+  return client::json_text(json);
+}
+
+client::Result<std::string> compare_schemas(Call& call) {
+  const std::string subject = call.params.required_text("subject");
+  const int32_t from = version_param(call.params, "from");
+  const int32_t to = version_param(call.params, "to");
+  if (call.params.problem()) return *call.params.problem();
+  RegistryLink& link = call.registry();
+  if (link.problem() != nullptr) return *link.problem();
+  const auto older = client::get_version(link.registry(), subject, from);
+  if (!older.ok()) return older.problem();
+  const auto newer = client::get_version(link.registry(), subject, to);
+  if (!newer.ok()) return newer.problem();
+  const auto changes =
+      client::compare_versions(older.value(), newer.value(), client::versions_of(link.registry()));
+  if (!changes.ok()) return changes.problem();
+  return client::json_text(client::changes_json(changes.value()));
+}
+
+}  // namespace barnabas::console
