@@ -3,6 +3,7 @@
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
+#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
@@ -57,6 +58,14 @@ absl::Status check_schema_settings(const Image& image, std::string_view topic,
   if (after.contains(kSchemasOwnerKey) && topic != kSchemasTopic) {
     return absl::InvalidArgumentError(
         absl::StrCat(kSchemasOwnerKey, " is only for the topic ", kSchemasTopic, "."));
+  }
+  if (own_value(before, kSchemasOwnerKey) == "builtin" &&
+      own_value(after, kSchemasOwnerKey) != "other") {
+    const ConfigMap defaults = cluster_defaults(image.all_configs());
+    if (topic_settings(after, defaults).deletes && !topic_settings(before, defaults).deletes) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          kSchemasTopic, " needs cleanup.policy=compact: retention would delete schemas."));
+    }
   }
   if (const std::string context = own_value(after, kSchemaContextKey);
       absl::StrContains(context, ':') || context.size() > kMaxSchemaContextBytes) {

@@ -11,14 +11,15 @@ namespace {
 
 constexpr char kChecksValues[] = "confluent.value.schema.validation";
 
-std::string schema_settings_error(int32_t level, const char* topic, const ConfigMap& values) {
+std::string schema_settings_error(int32_t level, const char* topic, const ConfigMap& values,
+                                  const ConfigMap& before = {}) {
   proto::Decision decision;
   auto& feature = *decision.add_records()->mutable_feature_level();
   feature.set_name(kMetadataVersion);
   feature.set_level(level);
   Image image;
   image.apply(LogIndex{1}, decision);
-  return std::string(check_schema_settings(image, topic, {}, values).message());
+  return std::string(check_schema_settings(image, topic, before, values).message());
 }
 
 TEST(SchemaSettings, TakeConfluentsNames) {
@@ -47,6 +48,12 @@ TEST(SchemaSettings, AreRefusedWhereTheyCannotWork) {
       HasSubstr("dead letter topic"));
   EXPECT_THAT(schema_settings_error(9, "t", {{"confluent.schema.validation.context.name", ":.a:"}}),
               HasSubstr("without a colon"));
+}
+
+TEST(SchemaSettings, RetentionCannotBeTurnedOnForTheRegistrysTopic) {
+  const ConfigMap owned = {{kSchemasOwnerKey, "builtin"}, {"cleanup.policy", "compact"}};
+  EXPECT_EQ(schema_settings_error(9, kSchemasTopic, {{"cleanup.policy", "compact"}}, owned), "");
+  EXPECT_THAT(schema_settings_error(9, kSchemasTopic, {}, owned), testing::HasSubstr("retention"));
 }
 
 }  // namespace

@@ -148,7 +148,7 @@ void Connection::dispatch() {
 void Connection::refuse(const Response& response) {
   keep_alive_ = false;
   head_ = false;
-  has_unread_body_ = response.status == 411 || response.status == 413;
+  has_unread_body_ = response.status == 411 || response.status == 413 || response.status == 431;
   send(as_error_page(response));
 }
 

@@ -13,6 +13,8 @@ namespace {
 constexpr int64_t kNoTimestamp = -1;
 // Each of its seven fields takes a byte at least.
 constexpr size_t kSmallestRecord = 7;
+// The messages of a RecordCheck are long.
+constexpr size_t kMaxCheckErrors = 10;
 
 AppendVerdict refuse(ErrorCode error, std::string message) {
   AppendVerdict verdict;
@@ -191,7 +193,7 @@ void Validator::check_record(int32_t index, const RecordView& record) {
   } else if (problem = timestamp_problem(record.timestamp); problem.has_value()) {
     // One of these gives the whole batch its code, whatever else is wrong (as in the reference).
     record_error_ = ErrorCode::kInvalidTimestamp;
-  } else if (rules_.check != nullptr && verdict_.record_errors.size() < kMaxRecordErrors) {
+  } else if (rules_.check != nullptr && verdict_.record_errors.size() < kMaxCheckErrors) {
     problem = rules_.check->problem(record);
   }
   if (!problem.has_value()) return;

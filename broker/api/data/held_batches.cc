@@ -195,9 +195,15 @@ bool HeldBatches::append_all() {
                        worker_allowance_.limit, " bytes, the limit for this request");
       refuse(batch, std::move(answer));
     } else if (!append_here(batch)) {
-      batch.schemas != nullptr&& batch.schemas->is_undecided() ? wait_for_schemas()
-                                                               : append_on_worker();
-      return false;
+      const bool is_undecided = batch.schemas != nullptr && batch.schemas->is_undecided();
+      if (!is_undecided || schemas_failure_.empty()) {
+        is_undecided ? wait_for_schemas() : append_on_worker();
+        return false;
+      }
+      ProduceAnswer answer;
+      answer.error = ErrorCode::kNotEnoughReplicas;  // see retriable_code()
+      answer.message = schemas_failure_;
+      refuse(batch, std::move(answer));
     }
   }
   batches_.clear();
@@ -247,10 +253,8 @@ void HeldBatches::wait_for_schemas() {
       batches_[next_batch_].schemas, connection_->user(), *connection_->loop,
       [self = shared_from_this()](const absl::Status& status) {
         if (!status.ok()) {
-          ProduceAnswer answer;
-          answer.error = ErrorCode::kNotEnoughReplicas;  // see retriable_code()
-          answer.message = absl::StrCat("the schemas cannot be checked now: ", status.message());
-          self->refuse(self->batches_[self->next_batch_++], std::move(answer));
+          self->schemas_failure_ =
+              absl::StrCat("the schemas cannot be checked now: ", status.message());
         }
         self->advance();
       });

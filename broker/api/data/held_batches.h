@@ -97,6 +97,7 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   partition::WorkAllowance worker_allowance_;
   size_t waiting_bytes_ = 0;
   MemoryCharge charge_;
+  std::string schemas_failure_;  // once it is set, no further batch waits for schemas
   bool verifying_ = false;
   bool renewed_ = false;
   bool behind_another_ = false;

@@ -240,8 +240,11 @@ void Follower::leader_answered(const kafka::SchemaLogResponse& response) {
     return request_failed(absl::StrCat("its leader, broker ", topic_.leader.value(), ", responded ",
                                        std::string(kafka::error_name(error))));
   }
-  if (response.diverges) {
-    start_again(/*is_loss=*/response.log_start <= position().next.value());
+  // After a trim, this broker must not know more than one that has just started.
+  const bool is_trimmed = std::exchange(log_start_, response.log_start) < response.log_start &&
+                          position().next > Offset{0};
+  if (response.diverges || is_trimmed) {
+    start_again(/*is_loss=*/true);
     return request_failed("it is being read again");
   }
   const Position before = position();

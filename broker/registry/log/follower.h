@@ -120,6 +120,7 @@ class Follower final : public std::enable_shared_from_this<Follower>, peer::Requ
   Instant asked_at_;
   Instant caught_up_at_;
   Instant load_began_at_;
+  int64_t log_start_ = 0;  // as of the last response
   std::string trouble_;
   TimerId timer_ = 0;
   Instant timer_at_;

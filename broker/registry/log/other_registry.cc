@@ -81,7 +81,9 @@ class RegistrySearch : public std::enable_shared_from_this<RegistrySearch> {
           "a group coordinator responded ",
           std::string(kafka::error_name(static_cast<kafka::ErrorCode>(response.error_code))))));
     }
-    if (response.other_registry_group) return finish(std::string(*response.other_registry_group));
+    if (const std::string_view name = response.other_registry_group.value_or(""); !name.empty()) {
+      return finish(std::string(name));
+    }
     if (--missing_ == 0) finish(std::nullopt);
   }
 

@@ -13,8 +13,10 @@ namespace {
 
 using metadata::kSchemasTopic;
 
-std::string why_unfit(const metadata::TopicImage& topic, const metadata::TopicSettings& settings) {
-  if (topic.partitions.size() != 1) {
+std::string why_unfit(const metadata::TopicImage& topic, const metadata::TopicSettings& settings,
+                      metadata::SchemasOwner owner) {
+  // Partitions that were added to our own topic stay empty.
+  if (topic.partitions.size() != 1 && owner != metadata::SchemasOwner::kBuiltIn) {
     return absl::StrCat(kSchemasTopic, " has ", topic.partitions.size(),
                         " partitions, and needs one. Export its schemas, and delete the topic");
   }
@@ -60,7 +62,7 @@ TopicState topic_state(const metadata::Image& image, const std::string& listener
       static_cast<size_t>(std::min<int64_t>(settings.max_message_bytes, settings.segment_bytes));
   state.tombstone_life =
       std::chrono::milliseconds(std::min<int64_t>(settings.delete_retention_ms, INT32_MAX));
-  state.unfit = why_unfit(*topic, settings);
+  state.unfit = why_unfit(*topic, settings, state.owner);
   state.risk = risk_of(image, partition, settings, replication);
   return state;
 }

@@ -14,7 +14,6 @@ namespace {
 
 using metadata::SubjectStrategy;
 
-// A batch may have a hundred problems, and a request many batches.
 constexpr size_t kMaxProblemBytes = 600;
 
 // Why the subject does not have the schema; empty if it does.
