@@ -90,6 +90,7 @@ class Cluster:
         self.secure = False
         self.strict = False  # security.strict
         self.tiered = False
+        self.registry_port = 0  # of broker 1, the next has the next; 0: no schema registry
         self.disks = 1  # log directories of each broker
         self.patience = 30.0  # seconds for anything to come up
         # How to come by other ports or numbers where there is data.
@@ -135,6 +136,7 @@ class Cluster:
         self.secure = state.get("secure", False)
         self.strict = state.get("strict", False)
         self.tiered = state.get("tiered", False)
+        self.registry_port = state.get("registry_port", 0)
         self.disks = state.get("disks", 1)
         return self
 
@@ -142,7 +144,8 @@ class Cluster:
         state = {"nodes": [vars(node) for node in self.nodes], "settings": self.settings,
                  "controller_settings": self.controller_settings, "bin": self.bin,
                  "patience": self.patience, "metrics_port": self.metrics_port, "secure": self.secure,
-                 "strict": self.strict, "tiered": self.tiered, "disks": self.disks}
+                 "strict": self.strict, "tiered": self.tiered, "disks": self.disks,
+                 "registry_port": self.registry_port}
         with open(self.file + ".new", "w", encoding="utf-8") as file:
             json.dump(state, file, indent=1)
         os.replace(self.file + ".new", self.file)
@@ -210,6 +213,16 @@ class Cluster:
     def protocol(self):
         return PROTOCOL if self.secure else "PLAINTEXT"
 
+    def registry_port_of(self, node: Node) -> int:
+        return self.registry_port + node.number - 1 if self.registry_port and node.role == "broker" else 0
+
+    def registry_url(self, node: Node) -> str:
+        return f"{'https' if self.secure else 'http'}://127.0.0.1:{self.registry_port_of(node)}"
+
+    @property
+    def registry_urls(self) -> str:
+        return ",".join(map(self.registry_url, self.of("broker")))
+
     @contextlib.contextmanager
     def securing(self):
         try:
@@ -240,6 +253,9 @@ class Cluster:
                 lines["remote.log.storage.system.enable"] = "true"
                 lines["remote.storage.url"] = f"file://{self.store}"
                 lines["log.retention.check.interval.ms"] = TIERED_RETENTION_CHECK_MS
+            if self.registry_port:
+                lines["schema.registry.listener"] = f"127.0.0.1:{self.registry_port_of(node)}"
+                lines["schema.registry.topic.replication.factor"] = min(brokers, 3)
             lines.update(self.settings)
         else:
             lines.update(self.controller_settings)
@@ -328,6 +344,12 @@ class Cluster:
             return False
 
     def check_port(self, node):
+        registry = self.registry_port_of(node)
+        if registry and not ports.is_free(registry):
+            raise ClusterError(f"start {node.role} {node.number}",
+                               f"port {registry} is held by {ports.holder(registry)}",
+                               "another schema registry, or another program, uses it",
+                               f"deploy/cluster.sh up --registry-port PORT --dir {self.directory}")
         if ports.is_free(node.port):
             return
         raise ClusterError(f"start {node.role} {node.number}",

@@ -21,6 +21,7 @@ HELP = """a local Barnabas cluster, as processes on loopback
            BOOTSTRAP=... and CONTROLLERS=... (so: eval "$(deploy/cluster.sh up --dir D)")
            --secure: also KCAT_CONFIG=..., COMMAND_CONFIG=... (Java) and BARNABAS_CONFIG=...
            --tiered: also STORE_URL=...
+           --registry: also REGISTRY=URL of the first broker, and REGISTRY_URLS=... of all
   down     end it: SIGTERM, and SIGKILL for what does not go within 20 s; data stays (--wipe: goes)
   status   role, id, pid, port, state, memory and processor time of each process
   kill     SIGKILL: kill broker 2, kill controller 1, kill all
@@ -67,6 +68,10 @@ def arguments():
     up.add_argument("--tiered", action="store_true",
                     help="enable tiered storage, with DIR/tiered-store as the object store; "
                     "it stays enabled")
+    up.add_argument("--registry", action="store_true",
+                    help="serve the schema registry on every broker; it stays enabled")
+    up.add_argument("--registry-port", type=positive, metavar="PORT",
+                    help="of broker 1, the next has the next (8081); implies --registry")
     up.add_argument("--build", choices=["opt", "asan", "tsan"],
                     help="build with this configuration first (opt, where nothing runs yet)")
     up.add_argument("--bin", help="a directory with the binaries: build nothing")
@@ -95,7 +100,7 @@ def arguments():
 def told(cluster):
     """What a process of each role is started with, apart from what tells it from its neighbours."""
     common = (cluster.bin, cluster.metrics_port)
-    return {"broker": (common, cluster.settings, cluster.tiered, cluster.disks),
+    return {"broker": (common, cluster.settings, cluster.tiered, cluster.disks, cluster.registry_port),
             "controller": (common, cluster.controller_settings)}
 
 
@@ -117,6 +122,8 @@ def up(cluster, args):
         cluster.disks = args.disks
     if args.metrics_port is not None:
         cluster.metrics_port = args.metrics_port
+    if args.registry or args.registry_port:
+        cluster.registry_port = args.registry_port or cluster.registry_port or 8081
     running = [node for node in cluster.nodes if node.alive()]
     if args.secure and not cluster.secure and running:
         raise ClusterError("secure the cluster", "it is running in plaintext", "",
@@ -144,6 +151,9 @@ def up(cluster, args):
     if cluster.tiered:
         url = cluster.properties_of(cluster.of("broker")[0])["remote.storage.url"]
         print(f"STORE_URL={shlex.quote(url)}")
+    if cluster.registry_port:
+        print(f"REGISTRY={cluster.registry_url(cluster.of('broker')[0])}")
+        print(f"REGISTRY_URLS={cluster.registry_urls}")
     if cluster.secure:
         for variable, path in cluster.security.client_files().items():
             print(f"{variable}={shlex.quote(path)}")

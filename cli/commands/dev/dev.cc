@@ -37,7 +37,10 @@ std::string operations_url(const DevPlan& plan, const Endpoint& at) {
 class DevRun {
  public:
   DevRun(const Output& output, const DevOptions& options, DevPlan plan)
-      : output_(output), options_(options), plan_(std::move(plan)) {}
+      : output_(output),
+        options_(options),
+        plan_(std::move(plan)),
+        registry_(plan_.registry_url()) {}
 
   int run() {
     begun_ = loop_.now();
@@ -77,6 +80,7 @@ class DevRun {
     if (plan_.secure) variables = dev_client_variables(plan_);
     variables.emplace_back("BARNABAS_BROKERS", plan_.bootstrap());
     variables.emplace_back("BARNABAS_CONTROLLERS", plan_.controllers_list());
+    if (!registry_.empty()) variables.emplace_back("BARNABAS_REGISTRY", registry_);
     // An unpacked archive is not on PATH. Its directory comes last, so that it hides no program.
     std::error_code error;
     const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -110,6 +114,7 @@ class DevRun {
       if (operations.has_value()) about["metrics"] = operations_url(plan_, *operations);
       if (console_ != nullptr) about["console"] = console_->url();
       if (plan_.tiered) about["store"] = plan_.store_url;
+      if (!registry_.empty()) about["registry"] = registry_;
       if (plan_.secure) {
         for (const auto& [name, path] : dev_client_variables(plan_))
           about[absl::AsciiStrToLower(name)] = path;
@@ -123,6 +128,7 @@ class DevRun {
             << counted(plan_.nodes, "node", "nodes") << ", BARNABAS_BROKERS=" << plan_.bootstrap()
             << (console_ == nullptr ? "" : ", console " + console_->url())
             << (plan_.tiered ? ", store " + plan_.store_url : "") << std::endl;
+        if (!registry_.empty()) out << "REGISTRY=" << registry_ << std::endl;
       }
       return;
     }
@@ -139,6 +145,7 @@ class DevRun {
     if (plan_.tiered) {
       out << " store    " << plan_.store_url << "   for topics with remote.storage.enable=true\n";
     }
+    if (!registry_.empty()) out << " schemas  REGISTRY=" << registry_ << '\n';
     if (plan_.secure) {
       out << " secure   TLS, SASL and ACLs; these files log in as the super user admin:\n";
       for (const auto& [name, path] : dev_client_variables(plan_)) {
@@ -214,6 +221,7 @@ class DevRun {
   const Output& output_;
   const DevOptions& options_;
   DevPlan plan_;
+  const std::string registry_;
   EventLoop loop_;
   Instant begun_{};
   std::unique_ptr<DevNodes> nodes_;
@@ -254,12 +262,18 @@ void define_dev(Command& command) {
                  "Require TLS and a login, enforce ACLs, and write settings for clients");
   command.option("--tiered", options.tiered,
                  "Enable tiered storage, with a folder of the data directory as the object store");
+  command.option("--registry", options.registry,
+                 "Serve the schema registry; --exec gets its URL as BARNABAS_REGISTRY");
   command.option("--fresh", options.fresh, "Delete the data of earlier runs");
   command.option("--kafka-port", options.kafka_port, "Port of the first broker (default: 9092)")
       .range(1, 65'500);
   command
       .option("--controller-port", options.controller_port,
               "Port of the first controller (default: 9640)")
+      .range(1, 65'500);
+  command
+      .option("--registry-port", options.registry_port,
+              "Port of the first broker's schema registry (default: 8081); implies --registry")
       .range(1, 65'500);
   command
       .option("--console-port", options.console_port,

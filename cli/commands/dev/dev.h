@@ -18,7 +18,9 @@ struct DevOptions {
   std::string directory;          // empty: ./barnabas-data, or a temporary one with a command
   std::optional<int> kafka_port;  // of the first broker; the next has the next
   std::optional<int> controller_port;
-  std::optional<int> console_port;  // with a command, there is a console only if this is set
+  std::optional<int> console_port;   // with a command, there is a console only if this is set
+  std::optional<int> registry_port;  // implies `registry`
+  bool registry = false;
   bool fresh = false;
   bool any_port = false;
   bool secure = false;

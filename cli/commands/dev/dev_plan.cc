@@ -39,10 +39,11 @@ Problem problem(ExitCode exit, std::string came_back, std::string cause, std::st
 
 // `offset`: of the first port within a reserved block.
 Result<uint16_t> choose_port(const char* flag, std::optional<int> asked, uint16_t usual,
-                             const DevOptions& options, DevPlan& plan, int offset) {
+                             const DevOptions& options, const DevPlan& plan, PortBlock& block,
+                             int offset) {
   if (!asked.has_value() && options.command.has_value()) {
-    if (plan.reserved.first == 0) plan.reserved = reserve_ports();
-    if (plan.reserved.first != 0) return static_cast<uint16_t>(plan.reserved.first + offset);
+    if (block.first == 0) block = reserve_ports();
+    if (block.first != 0) return static_cast<uint16_t>(block.first + offset);
     return problem(ExitCode::kFailed, "no ports in a row are free from 20000 on",
                    "other programs have them", absl::StrCat(flag, " PORT"));
   }
@@ -192,6 +193,10 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
       broker.set("remote.storage.url", absl::StrCat("file://", store_directory(plan)));
       broker.set("log.retention.check.interval.ms", kTieredRetentionCheckMs);
     }
+    if (plan.registry_port != 0) {
+      broker.set("schema.registry.listener", absl::StrCat("127.0.0.1:", plan.registry_port + i));
+      broker.set("schema.registry.topic.replication.factor", copies);
+    }
     for (const auto& [key, value] : options.settings) broker.set(key, value);
     ASSIGN_OR_RETURN(auto broker_config, broker::parse_config(broker, /*cores=*/1));
     plan.store_url = broker_config.tier.url;
@@ -262,13 +267,18 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
 
 std::optional<Problem> choose_ports(const DevOptions& options, DevPlan& plan) {
   auto kafka = choose_port("--kafka-port", options.kafka_port, kDevKafkaPort, options, plan,
-                           /*offset=*/0);
+                           plan.reserved, /*offset=*/0);
   if (!kafka.ok()) return kafka.problem();
   plan.kafka_port = kafka.value();
   auto controller = choose_port("--controller-port", options.controller_port, kDevControllerPort,
-                                options, plan, kControllersInBlock);
+                                options, plan, plan.reserved, kControllersInBlock);
   if (!controller.ok()) return controller.problem();
   plan.controller_port = controller.value();
+  if (!options.registry && !options.registry_port.has_value()) return std::nullopt;
+  auto registry = choose_port("--registry-port", options.registry_port, kDevRegistryPort, options,
+                              plan, plan.reserved_for_registry, /*offset=*/0);
+  if (!registry.ok()) return registry.problem();
+  plan.registry_port = registry.value();
   return std::nullopt;
 }
 
@@ -307,6 +317,14 @@ std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
 
 std::string DevPlan::bootstrap() const { return endpoints(kafka_port, nodes); }
 std::string DevPlan::controllers_list() const { return endpoints(controller_port, nodes); }
+
+std::string DevPlan::registry_url() const {
+  if (registry_port == 0) return "";
+  const broker::RegistrySettings& registry = brokers.front().registry;  // -X may have changed it
+  if (!registry.listener.has_value()) return "";
+  return absl::StrCat(uses_tls(registry.protocol) ? "https://" : "http://",
+                      to_string(*registry.listener));
+}
 
 Result<DevPlan> plan_dev(const DevOptions& options) {
   DevPlan plan;

@@ -27,17 +27,21 @@ struct DevPlan {
   std::string store_url;
   uint16_t kafka_port = 0;
   uint16_t controller_port = 0;
+  uint16_t registry_port = 0;  // 0: no schema registry
   std::vector<controller::ControllerConfig> controllers;
   std::vector<broker::BrokerConfig> brokers;
   Fd lock;             // of the directory
   PortBlock reserved;  // with a command: the ports are of this block
+  PortBlock reserved_for_registry;
 
   std::string bootstrap() const;         // "127.0.0.1:9092,..."
   std::string controllers_list() const;  // "127.0.0.1:9640,..."
+  std::string registry_url() const;      // of the first broker; empty without a registry
 };
 
 inline constexpr uint16_t kDevKafkaPort = 9092;
 inline constexpr uint16_t kDevControllerPort = 9640;
+inline constexpr uint16_t kDevRegistryPort = 8081;
 
 Result<DevPlan> plan_dev(const DevOptions& options);
 
