@@ -6,6 +6,7 @@
 //	goclient franz-go copy  BOOTSTRAP INPUT OUTPUT TRANSACTIONAL_ID
 //	goclient franz-go member BOOTSTRAP TOPIC GROUP
 //	goclient franz-go share BOOTSTRAP TOPIC GROUP
+//	goclient franz-go schemas BOOTSTRAP TOPIC REGISTRY_URLS
 //	goclient franz-go tls   BOOTSTRAP TOPIC CA_FILE [KEYSTORE_FILE]
 //	goclient franz-go sasl  BOOTSTRAP TOPIC CA_FILE MECHANISM USER SECRET
 //
@@ -160,6 +161,9 @@ func main() {
 	case "franz-go share":
 		deadline.Stop()
 		franzShare(brokers, topic, rest[0])
+	case "franz-go schemas":
+		deadline.Stop()
+		franzSchemas(brokers, topic, rest[0])
 	case "franz-go tls":
 		franzOverTLS(brokers, topic, rest)
 	case "franz-go sasl":

@@ -1,7 +1,8 @@
 #!/bin/bash
-# Fetches what others wrote and the tests use: kafkajs by npm, Apache Kafka's Java client and console
-# tools by Maven, each in the one version whose hash stands here; grpcurl by Go, which compares it with
-# the public record of hashes; promtool from Debian's package, which is not installed: it is a server.
+# Fetches what others wrote and the tests use: kafkajs and its schema registry client by npm,
+# Apache Kafka's Java client and console tools by Maven, each in the one version whose hash stands
+# here; grpcurl by Go, which compares it with the public record of hashes; promtool from Debian's
+# package, which is not installed: it is a server.
 # Builds goclient, with kafka-go, Sarama and franz-go in the versions that go.sum pins.
 #
 #   tests/clients/install.sh DIR     # DIR/node_modules/kafkajs, DIR/java/*.jar and *.class,
@@ -33,7 +34,7 @@ tools() { local tool; for tool; do command -v "$tool" >/dev/null || { echo "$too
 if ! tool=$(tools node npm); then
   missing kafkajs "there is no $tool"
 else
-  cp "$here"/package.json "$here"/package-lock.json "$here"/member.js "$dir"
+  cp "$here"/package.json "$here"/package-lock.json "$here"/*.js "$dir"
   if ! (cd "$dir" && timeout $download_seconds npm ci --ignore-scripts --no-audit --no-fund >npm.log 2>&1); then
     if grep -q EINTEGRITY "$dir/npm.log"; then cat "$dir/npm.log" >&2; exit 1; fi
     missing kafkajs "npm: $(grep -m1 'npm error' "$dir/npm.log" || echo "$no_answer")"

@@ -21,6 +21,7 @@ NOT_SECURED = [
     "e2e/console/console_pages_test.py",
     "e2e/console/console_schemas_test.py",
     "e2e/limits/",
+    "e2e/schemas/registry_security_test.py",
     "e2e/security/",
     # They start no cluster, or start it as a user does and not through the harness.
     "e2e/cli/dev_test.py",
@@ -30,6 +31,7 @@ NOT_SECURED = [
     "e2e/operations/benchmarks_test.py",
     "e2e/operations/deploy_test.py",
     "e2e/operations/service_test.py",
+    "e2e/schemas/registry_start_test.py",
     "e2e/start/",
     "e2e/upgrades/",
     "differential/",

@@ -101,6 +101,11 @@ class Barnabas(Cluster):
         first = free_ports(controllers + brokers)
         self.define(controllers, brokers, first, first + controllers)
 
+    def enable_registry(self):
+        """For the brokers that start from now on. registry.py has clients."""
+        self.registry_port = free_ports(len(self.of("broker")))
+        self.save()
+
     def tool(self, name, *words):
         return [os.path.join(self.bin, name), *map(str, words)]
 
@@ -245,6 +250,7 @@ class ClusterTest(unittest.TestCase):
 
     controllers, brokers = 3, 3
     disks = 1  # log directories of each broker
+    registry = False  # every broker serves the schema registry
     settings, controller_settings = {}, {}
     cluster = None
 
@@ -252,6 +258,8 @@ class ClusterTest(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Barnabas(cls.controllers, cls.brokers, cls.settings, cls.controller_settings, cls.disks)
         cls.addClassCleanup(cls._end)
+        if cls.registry:
+            cls.cluster.enable_registry()
         cls.cluster.up()
 
     @classmethod

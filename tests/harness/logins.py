@@ -97,6 +97,8 @@ class LoginTest(harness.ClusterTest):
                   "sasl.oauthbearer.expected.issuer": "provider", "sasl.oauthbearer.expected.audience": "kafka"}
         cls.cluster = harness.Barnabas(cls.controllers, cls.brokers, {**common, **cls.settings}, common)
         cls.cluster.secure = True
+        if cls.registry:
+            cls.cluster.enable_registry()
         cls.addClassCleanup(cls._end)
         cls.cluster.up()
         cls.ca = cls.cluster.security.store("ca")

@@ -24,6 +24,11 @@ def librdkafka(user="app"):
             "sasl.password": PASSWORD, "ssl.ca.location": ca_file()}
 
 
+def registry(user="app"):
+    """For confluent-kafka's SchemaRegistryClient."""
+    return {"basic.auth.user.info": f"{user}:{PASSWORD}", "ssl.ca.location": ca_file()}
+
+
 def java(user):
     return {"security.protocol": "SASL_SSL", "sasl.mechanism": MECHANISM, "ssl.truststore.type": "PEM",
             "ssl.truststore.location": ca_file(),
@@ -74,6 +79,13 @@ def patch_confluent_kafka():
         setattr(confluent_kafka, name, logging_in(getattr(confluent_kafka, name)))
     admin, plain = confluent_kafka.admin.AdminClient, confluent_kafka.admin.AdminClient.__init__
     admin.__init__ = lambda self, config, **options: plain(self, {**librdkafka("operator"), **config}, **options)
+
+
+def patch_registry_client():
+    from confluent_kafka.schema_registry import SchemaRegistryClient
+
+    plain = SchemaRegistryClient.__init__
+    SchemaRegistryClient.__init__ = lambda self, config: plain(self, {**registry(), **config})
 
 
 def patch_pure_python_clients():
@@ -128,6 +140,8 @@ def patch_metrics():
 def patch():
     if importlib.util.find_spec("confluent_kafka"):
         patch_confluent_kafka()
+    if "BARNABAS_SECURE_REGISTRY" in os.environ:  # the import is too slow for every process
+        patch_registry_client()
     if importlib.util.find_spec("aiokafka"):  # the examples and deploy/cluster.sh have neither these nor our helpers
         patch_pure_python_clients()
         patch_wire()

@@ -12,13 +12,17 @@ def patch():
     sys.path.insert(0, harness.ROOT)
     from examples.scaffold import example, servers
 
-    def start(self, owner, name="barnabas", nodes=3, settings=()):
+    def start(self, owner, name="barnabas", nodes=3, settings=(), registry=False):
         settings = dict(one.split("=", 1) for one in settings)
         settings |= {"group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": "false"}
         os.environ["TEST_TMPDIR"] = str(owner.directory)
         cluster = harness.Barnabas(nodes, nodes, settings)
         # deploy/cluster.sh restarts the nodes, and knows only what is saved.
         cluster.settings = {**cluster.file_defaults(), **settings}
+        if registry:
+            cluster.enable_registry()
+            self.registry = cluster.registry_urls
+            owner.environment["BARNABAS_SECURE_REGISTRY"] = "1"
         cluster.save()
         self.example, self.directory = owner, Path(cluster.directory)
         owner.cleanup.callback(self._stop)
