@@ -1,4 +1,4 @@
-"""Runs producers and consumers of two schema versions side by side, then tries an incompatible third version."""
+"""Runs producers and consumers of two schema versions side by side, then tries a bad schema and bad records."""
 
 from examples.scaffold.example import Example, check, parse, run, step
 from examples.scaffold.servers import Barnabas
@@ -7,23 +7,23 @@ from examples.scaffold.servers import Barnabas
 def demo(example: Example) -> None:
     v1, v2, v3 = (example.source / f"signup-v{version}.avsc" for version in (1, 2, 3))
 
-    step("Start Barnabas")
-    cluster = Barnabas(example)
-    durable = ("--replicas", "3", "-c", "min.insync.replicas=2")
-    cluster.show("topic", "create", "schemas", "--partitions", 1, *durable, "-c", "cleanup.policy=compact")
-    cluster.show("topic", "create", "signups", "--partitions", 3, *durable)
+    step("Start Barnabas with its schema registry")
+    cluster = Barnabas(example, registry=True)
+    servers = (cluster.bootstrap, cluster.registry)
+    cluster.show("topic", "create", "signups", "--partitions", 3, "--replicas", 3, "-c", "min.insync.replicas=2",
+                 "-c", "confluent.value.schema.validation=true", "-c", "schema.validation.level=strict")
 
     step("Register version 1, and start a producer and a consumer that use it")
-    example.python("registry.py", cluster.bootstrap, "signups", v1).finish()
-    old_producer = example.python("produce.py", cluster.bootstrap, v1)
-    old_consumer = example.python("consume.py", cluster.bootstrap, v1, "old")
+    cluster.show("schema", "register", "signups-value", v1)
+    old_producer = example.python("produce.py", *servers, v1)
+    old_consumer = example.python("consume.py", *servers, v1, "old")
     old_producer.write(['{"id": 1, "name": "Ada"}'])
     example.wait("the record arrives", old_consumer.lines)
 
     step("Register version 2, which adds `plan` with a default, and start a second producer and consumer")
-    example.python("registry.py", cluster.bootstrap, "signups", v2).finish()
-    new_producer = example.python("produce.py", cluster.bootstrap, v2)
-    new_consumer = example.python("consume.py", cluster.bootstrap, v2, "new")
+    cluster.show("schema", "register", "signups-value", v2)
+    new_producer = example.python("produce.py", *servers, v2)
+    new_consumer = example.python("consume.py", *servers, v2, "new")
     new_producer.write(['{"id": 2, "name": "Grace", "plan": "pro"}'])
     old_producer.write(['{"id": 3, "name": "Edsger"}'])
     new_producer.finish()
@@ -37,15 +37,18 @@ def demo(example: Example) -> None:
           [{**signup, "plan": plan} for signup, plan in zip(parse(old), ("free", "pro", "free"), strict=True)])
 
     step("Try version 3, which changes the type of `id` and adds a required `email`")
-    registration = example.python("registry.py", cluster.bootstrap, "signups", v3)
-    registration.finish(expected_code=1)
-    refusal = registration.err.read_text().splitlines()[-1]
-    print(refusal)
-    check("the registry refuses both changes", "`id` changes" in refusal and "`email` is added" in refusal)
-    producer = example.python("produce.py", cluster.bootstrap, v3)
+    refusal = cluster.refusal("schema", "register", "signups-value", v3, expected_code=10)
+    check("the registry refuses both changes", "email" in refusal and "long" in refusal)
+    producer = example.python("produce.py", *servers, v3)
+    producer.write(['{"id": "4", "name": "Alan", "email": "alan@example.com"}'])
     producer.finish(expected_code=1)
-    check("a producer with version 3 does not start", "not registered" in producer.err.read_text())
-    check("the topic `schemas` has two versions", len(cluster.read("schemas")), 2)
+    check("a producer with version 3 fails", "Schema not found" in producer.err.read_text())
+    check("the subject has two versions", len(cluster.json("schema", "list", "signups-value")["versions"]), 2)
+
+    step("Send records without a serializer: plain JSON, and Avro that ends before `name`")
+    for record in ('{"id": 5, "name": "Barbara"}', "\0\0\0\0\1\2"):
+        check("the broker refuses the record", "validate" in cluster.refusal("produce", "signups", lines=[record]))
+    check("the topic has only the three good records", len(cluster.read("signups", "%k")), 3)
 
 
 run(demo)

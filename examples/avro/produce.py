@@ -1,16 +1,16 @@
 """Writes each JSON line of stdin to `signups` as Avro.
 
-    produce.py BOOTSTRAP SCHEMA_FILE
+    produce.py BOOTSTRAP REGISTRY_URLS SCHEMA_FILE
 """
 
-import io
 import json
 import sys
 from pathlib import Path
 
-import fastavro
-import registry
 from confluent_kafka import KafkaError, KafkaException, Message, Producer
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroSerializer
+from confluent_kafka.serialization import MessageField, SerializationContext
 
 
 def on_delivery(error: KafkaError | None, _: Message) -> None:
@@ -18,20 +18,18 @@ def on_delivery(error: KafkaError | None, _: Message) -> None:
         raise KafkaException(error)
 
 
-def main(bootstrap: str, schema_file: str) -> None:
-    schema = json.loads(Path(schema_file).read_text())
-    prefix, parsed = registry.prefix_of(schema), fastavro.parse_schema(schema)
-    if prefix not in registry.load(bootstrap, "signups"):
-        sys.exit("the schema is not registered for `signups`")
-
+def main(bootstrap: str, registry_urls: str, schema_file: str) -> None:
+    # The serializer only looks its schema up. Registering is a step of the release, which can then fail early.
+    serialize = AvroSerializer(SchemaRegistryClient({"url": registry_urls}), Path(schema_file).read_text(),
+                               conf={"auto.register.schemas": False})
     producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True})
     try:
         for line in sys.stdin:
-            signup, body = json.loads(line), io.BytesIO()
-            fastavro.schemaless_writer(body, parsed, signup, strict_allow_default=True)
+            signup = json.loads(line)
+            value = serialize(signup, SerializationContext("signups", MessageField.VALUE))
             while len(producer) > 10_000:  # Wait for the cluster instead of overflowing the client's queue.
                 producer.poll(0.1)
-            producer.produce("signups", key=str(signup["id"]), value=prefix + body.getvalue(), on_delivery=on_delivery)
+            producer.produce("signups", key=str(signup["id"]), value=value, on_delivery=on_delivery)
             producer.poll(0)
     finally:
         producer.flush()

@@ -36,6 +36,15 @@ class Cluster:
         for line in self.cli(*words):
             print(line)
 
+    def refusal(self, *words: Word, lines: list[str] | None = None, expected_code: int = 1) -> str:
+        """Shows a command that must fail, and returns its output."""
+        print("$ barnabas", shlex.join(map(str, words)))
+        process = self.example.start("cli", BINARIES / "barnabas", *words, env=self.environment)
+        process.write(lines or [])
+        output = "\n".join([*process.finish(expected_code), process.err.read_text()]).strip()
+        print(output)
+        return output
+
     def json(self, *words: Word) -> Any:
         return json.loads("\n".join(self.cli(*words, "--format", "json")))
 
@@ -52,15 +61,20 @@ class Cluster:
 class Barnabas(Cluster):
     """`nodes` controllers and as many brokers, each a process of its own."""
 
-    def __init__(self, example: Example, name: str = "barnabas", nodes: int = 3, settings: tuple[str, ...] = ()):
-        port = example.free_ports(2 * nodes)
+    def __init__(self, example: Example, name: str = "barnabas", nodes: int = 3, settings: tuple[str, ...] = (),
+                 registry: bool = False):
+        port = example.free_ports(3 * nodes)
         super().__init__(example, range(port, port + nodes))
         self.environment["BARNABAS_CONTROLLERS"] = ",".join(f"127.0.0.1:{port + nodes + n}" for n in range(nodes))
         self.directory = example.directory / name
         example.cleanup.callback(self._stop)
         settings += ("group.initial.rebalance.delay.ms=0", "auto.create.topics.enable=false")
+        options = [f"--set={setting}" for setting in settings]
+        if registry:
+            options.append(f"--registry-port={port + 2 * nodes}")
+            self.registry = ",".join(f"http://127.0.0.1:{port + 2 * nodes + n}" for n in range(nodes))
         self.control("up", "--bin", BINARIES, "--brokers", nodes, "--controllers", nodes, "--kafka-port", port,
-                     "--controller-port", port + nodes, *(f"--set={setting}" for setting in settings))
+                     "--controller-port", port + nodes, *options)
         print(f"{name} runs at {self.bootstrap}")
 
     def control(self, *words: Word) -> None:
