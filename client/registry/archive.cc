@@ -3,8 +3,10 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <algorithm>
 #include <set>
 
+#include "client/registry/levels.h"
 #include "common/status.h"
 
 namespace barnabas::client {
@@ -18,8 +20,12 @@ absl::Status read_scope(const Json& item, RegistryArchive& archive) {
       !item.value("mode", Json("")).is_string()) {
     return absl::InvalidArgumentError("expected a scope, with a config or a mode");
   }
-  archive.settings[item["scope"].get<std::string>()] = {item.value("config", Json()),
-                                                        item.value("mode", "")};
+  const ScopeSettings own{item.value("config", Json()), item.value("mode", "")};
+  if (own.config.contains("compatibilityLevel") &&
+      std::ranges::count(compatibility_levels(), own.level()) == 0) {
+    return absl::InvalidArgumentError("'" + own.level() + "' is not a compatibility level");
+  }
+  archive.settings[item["scope"].get<std::string>()] = own;
   return absl::OkStatus();
 }
 

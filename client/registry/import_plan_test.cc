@@ -93,6 +93,13 @@ TEST(ImportPlan, AnotherPrintingOfASchemaIsNoConflict) {
   EXPECT_TRUE(plan.conflicts.empty() && plan.steps.empty());
 }
 
+TEST(Archive, RejectsAnUnknownLevelBeforeAnyImport) {
+  EXPECT_EQ(parse_archive(archive_text({{{"", {{{"compatibilityLevel", "FULL."}}}}}, {}}))
+                .status()
+                .message(),
+            "item 1 of settings: 'FULL.' is not a compatibility level");
+}
+
 TEST(Archive, ReadsItsOwnTextAndNoPartOfIt) {
   const std::string text = archive_text(sample_archive());
   EXPECT_EQ(archive_text(*parse_archive(text)), text);

@@ -3,9 +3,9 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include "cli/commands/schema/levels.h"
 #include "cli/commands/schema/schema_file.h"
 #include "cli/commands/table.h"
+#include "client/registry/levels.h"
 
 namespace barnabas::cli {
 namespace {
@@ -120,7 +120,7 @@ void define_schema_delete(Command& command) {
 void define_schema_config(Command& command) {
   auto& change = command.store<ScopeChange>();
   auto& scope = command.store<std::optional<std::string>>();
-  std::vector<std::string> levels = compatibility_levels();
+  std::vector<std::string> levels = client::compatibility_levels();
   levels.emplace_back(kInherit);
   command.option("subject", scope,
                  "Subject, or a context such as :.staging: (default: the whole registry)");

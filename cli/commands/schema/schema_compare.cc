@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "cli/commands/schema/levels.h"
 #include "cli/commands/schema/schema_file.h"
 #include "cli/commands/table.h"
 #include "client/registry/comparison.h"
+#include "client/registry/levels.h"
 #include "schema/formats/formats.h"
 
 namespace barnabas::cli {
@@ -228,7 +228,7 @@ void define_schema_check(Command& command) {
   command.option("--files", options.files,
                  "Compare two files without a registry; a reference is then NAME=FILE");
   command.option("--compatibility", options.level, "The level for --files (default: BACKWARD)")
-      .one_of(compatibility_levels());
+      .one_of(client::compatibility_levels());
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (options.files || options.level.empty()) return std::nullopt;
     return usage_problem("--compatibility needs --files", "a subject has its own level",

@@ -1,15 +1,15 @@
-// The compatibility levels that a flag accepts.
+// The names of the compatibility levels.
 
 #pragma once
 
 #include <string>
 #include <vector>
 
-namespace barnabas::cli {
+namespace barnabas::client {
 
 inline std::vector<std::string> compatibility_levels() {
   return {"BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE",
           "FULL",     "FULL_TRANSITIVE",     "NONE"};
 }
 
-}  // namespace barnabas::cli
+}  // namespace barnabas::client
