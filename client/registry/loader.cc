@@ -37,7 +37,7 @@ class ReferenceWalk {
     }
     std::vector<schema::Reference> references;
     for (const SchemaReference& reference : version.references) {
-      const auto target = follow(version, reference, depth);
+      auto target = follow(version, reference, depth);
       if (!target.ok()) return target;
       if (target.value()->type() != version.type) {
         return unusable_schema(version, "the reference " + reference.name + " has another type");

@@ -19,7 +19,7 @@ std::string path_segment(const std::string& name) {
 std::string subject_path(const std::string& subject) { return "/subjects" + path_segment(subject); }
 
 std::string version_path(const std::string& subject, std::optional<int32_t> version) {
-  const std::string path = subject_path(subject) + "/versions";
+  std::string path = subject_path(subject) + "/versions";
   if (!version.has_value()) return path;
   return version == kLatestVersion ? path + "/latest" : absl::StrCat(path, "/", *version);
 }
