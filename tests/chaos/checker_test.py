@@ -498,6 +498,38 @@ class Cluster(HistoryTest):
             self.assertRegex(Path(__file__).read_text(), f'[{{ ]"{anomaly}"[:,] ')
 
 
+class Schemas(HistoryTest):
+    def setUp(self):
+        super().setUp()
+        self.finish()
+        self.event("schema acked", id=1, text="a")
+
+    def test_a_schema_may_be_registered_again_and_a_record_may_have_no_outcome(self):
+        self.event("schema acked", id=1, text="a")
+        self.event("schema read", id=1, text="a", url="broker")
+        self.event("record accepted", key="valid-1", valid=True)
+        self.event("record refused", key="invalid-1", valid=False)
+        self.event("final validated", keys=["valid-1", "valid-1", "valid-2"])
+        self.expect({})
+
+    def test_ids_and_schemas_correspond_one_to_one(self):
+        self.event("schema acked", id=1, text="b")
+        self.event("schema acked", id=2, text="a")
+        self.event("schema read", id=1, text="c", url="broker")
+        self.expect({"schema id conflict": 3})
+
+    def test_an_acknowledged_id_must_resolve(self):
+        self.event("schema read", id=1, text=None, url="broker")
+        self.expect({"lost schema": 1})
+
+    def test_exactly_the_valid_records_are_stored(self):
+        self.event("record accepted", key="valid-1", valid=True)
+        self.event("record refused", key="valid-2", valid=True)
+        self.event("record accepted", key="invalid-1", valid=False)
+        self.event("final validated", keys=["invalid-1", "invalid-2"])
+        self.expect({"wrong validation": 3, "lost": 1})
+
+
 class Report(HistoryTest):
     def verdict(self):
         return report.verdict(History(self.directory), self.check())

@@ -11,6 +11,9 @@ from host import DIES_WITH_SUITE, CannotRun
 from testbed import STOP_SECONDS, Testbed, log_tail
 from workloads import Workload
 
+# Of the workloads that record events instead of operations.
+PROGRESS_EVENTS = {"admin": "change acked", "schemas": "record accepted"}
+
 
 class Clients:
     def __init__(self, bed: Testbed) -> None:
@@ -64,9 +67,11 @@ class Clients:
             if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
                                              for kind in kinds for partition in range(guarantee.partitions)):
                 return False
-        if writes_only or "admin" not in self.running:
+        wanted = {kind for name, kind in PROGRESS_EVENTS.items() if name in self.running}
+        if writes_only or not wanted:
             return True
-        return any(event["time"] > since for event in history.History(self.bed.history).events("change acked"))
+        events = history.History(self.bed.history).all_events
+        return wanted <= {event["kind"] for event in events if event["time"] > since}
 
     def stop(self) -> None:
         for child in self.running.values():

@@ -15,7 +15,7 @@ from kafka_clients import Context, position, record_read
 from testbed import RECOVERY_SECONDS, Stuck, Testbed
 
 BATCH_PREFIX = struct.Struct(">qi")  # base offset, length of the rest
-INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"]
+INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state", "_schemas"]
 
 
 def context_of(bed: Testbed, topic: str) -> Context:

@@ -112,7 +112,7 @@ class Tiered(SuiteTest):
 class Secured(SuiteTest):
     def test_logins_acls_and_quotas_survive_kills(self):
         output = self.expect("--seed 1 --minutes 0.5 --secure --faults kill-all,kill-leader,throttle "
-                             "--workloads idempotent,transactions,admin", 0, "^CLEAN: .* 0 unconfirmed")
+                             "--workloads idempotent,transactions,admin,schemas", 0, "^CLEAN: .* 0 unconfirmed")
         self.assertIn("brokers throttled a client", output)
 
     def test_spare_brokers_have_certificates(self):

@@ -7,6 +7,7 @@ import time
 from pathlib import Path
 
 import final_state
+import harness
 import history
 import schedule
 from clients import Clients
@@ -52,6 +53,8 @@ class Runner:
             self.bed.prepare_store()
         else:
             self.bed.unavailable["store"] = "no chosen workload has a tiered topic"
+        if any(workload.registry for workload in plan.workloads):
+            self.bed.registry_port = harness.free_ports(2 * NODES_PER_ROLE)  # with the spares
         self.clients = Clients(self.bed)
         self.bed.on_poll = self.clients.note_exits
         self.faults = [fault for fault in plan.faults if self.can_inject(fault)]
@@ -122,6 +125,8 @@ class Runner:
         if self.plan.secure:
             bed.make_secure(nodes_log_in=self.plan.seed % 2 == 1)
             self.say("the nodes " + ("log in with SCRAM" if bed.logins else "have node certificates"))
+        if bed.registry_port:
+            (bed.path / "registry.urls").write_text(bed.registry_urls, encoding="ascii")
         try:
             bed.wait_healthy()
         except Stuck as stuck:

@@ -194,6 +194,11 @@ class Testbed(harness.Barnabas):
     def controllers(self) -> str:
         return ",".join(f"{node.address}:{node.port}" for node in self.of("controller"))
 
+    @property
+    def registry_urls(self) -> str:
+        return ",".join(self.registry_url(node).replace("127.0.0.1", node.address)
+                        for node in self.machines if node.role == "broker")
+
     def properties_of(self, node: Server) -> dict[str, Any]:
         lines: dict[str, Any] = super().properties_of(node)
         lines["controller.quorum.voters"] = ",".join(f"{voter.number}@{voter.address}:{voter.port}"
@@ -201,6 +206,8 @@ class Testbed(harness.Barnabas):
         lines["metrics.address"] = f"{node.address}:0"
         if node.role == "broker":
             lines["listeners"] = lines["advertised.listeners"] = f"{self.protocol}://{node.address}:{node.port}"
+        if port := self.registry_port_of(node):
+            lines["schema.registry.listener"] = f"{node.address}:{port}"
         return lines | (self.logins.settings(node.role) if self.logins else {})
 
     # ---- directories

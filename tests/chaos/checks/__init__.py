@@ -2,7 +2,7 @@
 
 from history import History
 
-from checks import cluster, commits, records, replicas, shares, transactions, witness
+from checks import cluster, commits, records, replicas, schemas, shares, transactions, witness
 from checks.findings import Findings
 
 
@@ -18,6 +18,7 @@ def check(history: History) -> Findings:
     replicas.check_compacted(history, findings)
     cluster.check_metadata(history, findings)
     cluster.check_recreated(history, findings)
+    schemas.check(history, findings)
     cluster.check_processes(history, findings)
     witness.add_operations(history, findings)
     return findings

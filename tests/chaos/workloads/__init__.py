@@ -17,6 +17,7 @@ class Workload:
     # Instead of tasks: a program that runs until its stdin closes. Raises CannotRun if it is not installed.
     program: Callable[[], list[str]] | None = None
     topic_configs: dict[str, str] = dataclasses.field(default_factory=dict)
+    registry: bool = False  # the brokers serve the schema registry, at the URLs in registry.urls
     setup: Sequence[Sequence[str]] = ()  # barnabas commands that run before its clients start
     settle: Callable[[Context], None] | None = None  # runs after the clients have stopped, before the final read
     finish: Callable[[Context], None] | None = None  # records the end state, once the clients have stopped
