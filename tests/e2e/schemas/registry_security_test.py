@@ -24,6 +24,7 @@ ORDER = {"schema": avro("Order")}
 
 class SecuredRegistry(LoginTest):
     registry = True
+    settings = {"listener.name.registry.ssl.client.auth": "requested"}
     assert_error = SchemaTest.assert_error
 
     @classmethod
@@ -32,6 +33,8 @@ class SecuredRegistry(LoginTest):
         for user, grant in GRANTS.items():
             cls.cluster.barnabas("user", "add", user, stdin=PASSWORD)
             cls.cluster.barnabas("acl", "add", user, *grant.split())
+        cls.cluster.security.barnabas("tls", "init", os.path.join(cls.cluster.directory, "tls"), "--client", "reader")
+        cls.cluster.barnabas("acl", "add", "User:CN=reader", *GRANTS["reader"].split())
         cls.wait_applied()
         cls.order = cls.rest("alice").register("orders-value", ORDER["schema"])
         cls.secret = cls.rest("alice").register("secrets-value", avro("Secret"))
@@ -52,7 +55,7 @@ class SecuredRegistry(LoginTest):
         for authorization in (None, basic("reader", "wrong"), basic("unknown", PASSWORD), "Bearer wrong", "Basic !"):
             self.assert_error(self.rest(authorization=authorization).call("GET", f"/schemas/ids/{self.order}"), 40101)
         for rest in (self.rest("reader"), self.rest(authorization="Bearer " + self.provider.token("reader")),
-                     self.rest(certificate="broker-2")):
+                     self.rest(certificate="client-reader")):
             self.assertEqual(rest.text_of(self.order), ORDER["schema"])
 
     def test_each_request_needs_the_permission_in_the_guide(self):
