@@ -18,6 +18,7 @@ modes
   crowd     --producers (100) connections, each with one record in flight, for --seconds
   delete    delete the topic
   conns     open --conns TCP connections, send ApiVersions on each, hold for --seconds
+  lookups   --conns (32) connections ask the schema registry at --port (8081) for random ids up to --ids, for --seconds
   create    create --topics topics of --partitions partitions named TOPIC-i, one request each, --inflight at a time
 options (defaults)
   --bootstrap 127.0.0.1:19092  --topic kload  --size 1024  --rate 0 (records/s, 0 = max)  --seconds 10  --count 0
@@ -26,6 +27,7 @@ options (defaults)
   --pids p,p,...  sum utime+stime of these servers around the run, and their peak RSS
   --queue 100000  records held locally before the producer waits   --timeout-ms 30000 (delivery timeout)
   --warmup 0  seconds of the run whose latencies are not counted   --payload random|zero|text|words (random)
+  --value-file PATH  every record has the first --size bytes of this file; not for e2e
   --set k=v  any further librdkafka property (may be repeated)
 produced rate counts records acknowledged; latency is from rd_kafka_produce() to the delivery report (us).
 max_ack_gap_ms is the longest time from a successful ack to the next one, or to a failure, and max_ack_gap_from_s when it began; errors counts failed records.
@@ -55,6 +57,7 @@ int main(int argc, char** argv) {
   if (mode == "crowd") return crowd(options, servers);
   if (mode == "delete") return remove(options);
   if (mode == "conns") return conns(options, servers);
+  if (mode == "lookups") return lookups(options, servers);
   if (mode == "create") return create(options);
   return std::fputs(kUsage, stderr), 2;
 }

@@ -13,6 +13,7 @@ int transactions(const Options& options, const Servers& servers);
 int create(const Options& options);
 int remove(const Options& options);
 int crowd(const Options& options, const Servers& servers);
+int lookups(const Options& options, const Servers& servers);
 int conns(const Options& options, const Servers& servers);
 
 }  // namespace barnabas::kload

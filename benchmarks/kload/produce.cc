@@ -3,6 +3,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <cstring>
+#include <fstream>
 #include <memory>
 #include <random>
 #include <thread>
@@ -53,6 +54,11 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
   const int partitions = producer.leaders(topic);
   if (partitions <= 0) die("topic " + topic + " has no leaders");
   std::vector<char> payload = payload_of(options, size);
+  const std::string value_file = options.text("value-file", "");
+  if (!value_file.empty() &&
+      !std::ifstream(value_file).read(payload.data(), static_cast<std::streamsize>(size))) {
+    die("cannot read --size bytes of " + value_file);
+  }
   // Each record gets another part of it. Equal records would compress to almost nothing.
   constexpr size_t kTextBytes = size_t{4} << 20;
   const std::string text = options.text("payload", "") == "words" ? words(kTextBytes + size) : "";
@@ -100,7 +106,7 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
     }
     if (!text.empty()) std::memcpy(payload.data(), &text[sent * size % kTextBytes], size);
     const Stamp stamp{now_ns(), run};
-    std::memcpy(payload.data(), &stamp, sizeof stamp);
+    if (value_file.empty()) std::memcpy(payload.data(), &stamp, sizeof stamp);
     if (rd_kafka_produce(handle, partition, RD_KAFKA_MSG_F_COPY, payload.data(), size, nullptr, 0,
                          reinterpret_cast<void*>(static_cast<intptr_t>(stamp.sent_ns))) == -1) {
       if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL)
