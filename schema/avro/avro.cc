@@ -66,7 +66,7 @@ absl::StatusOr<Imports> collect_imports(const std::vector<SchemaPtr>& references
 
 absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
                                      const std::vector<Reference>& references,
-                                     Strictness strictness) {
+                                     Strictness strictness, RootBytes root_bytes) {
   std::vector<SchemaPtr> schemas;
   for (const Reference& reference : references) {
     if (reference.schema == nullptr || reference.schema->type() != SchemaType::kAvro) {
@@ -78,8 +78,9 @@ absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
   ASSIGN_OR_RETURN(const avro::Imports imports, avro::collect_imports(schemas, strictness));
   ASSIGN_OR_RETURN(avro::Parsed parsed,
                    avro::parse_types(text, imports.types, imports.bytes, strictness));
+  const bool is_raw = root_bytes == RootBytes::kRaw && parsed.root->type == avro::Type::kBytes;
   return std::make_shared<const avro::AvroSchema>(std::move(parsed), std::move(schemas),
-                                                  imports.bytes);
+                                                  imports.bytes, is_raw);
 }
 
 }  // namespace barnabas::schema

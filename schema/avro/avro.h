@@ -15,10 +15,14 @@
 
 namespace barnabas::schema {
 
+// Confluent's serializers write a schema that is only `bytes` without Avro's length.
+enum class RootBytes { kWithLength, kRaw };
+
 // `text` may use every named type of `references` and of their references. kStored does not check
 // defaults or the spelling of names, and takes the first of two referenced types with one name.
 absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
                                      const std::vector<Reference>& references,
-                                     Strictness strictness);
+                                     Strictness strictness,
+                                     RootBytes root_bytes = RootBytes::kWithLength);
 
 }  // namespace barnabas::schema

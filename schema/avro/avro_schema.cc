@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "common/bytes.h"
 #include "common/status.h"
 #include "schema/avro/compatibility.h"
 #include "schema/avro/decoder.h"
@@ -9,6 +10,14 @@
 #include "schema/avro/printer.h"
 
 namespace barnabas::schema::avro {
+namespace {
+
+std::string with_length(std::string_view bytes) {
+  char length[kMaxVarlongSize];
+  return std::string(length, put_uvarint(length, zigzag(std::ssize(bytes)))).append(bytes);
+}
+
+}  // namespace
 
 std::string AvroSchema::normalized_text() const { return sort_properties(text()); }
 
@@ -27,10 +36,12 @@ absl::StatusOr<std::string> AvroSchema::record_name(std::string_view payload) co
 }
 
 absl::Status AvroSchema::validate(std::string_view payload) const {
+  if (is_raw_) return check_payload(*parsed_.root, with_length(payload));
   return check_payload(*parsed_.root, payload);
 }
 
 absl::StatusOr<std::string> AvroSchema::to_json(std::string_view payload) const {
+  if (is_raw_) return payload_to_json(*parsed_.root, with_length(payload));
   return payload_to_json(*parsed_.root, payload);
 }
 
@@ -42,6 +53,10 @@ absl::StatusOr<std::string> AvroSchema::from_json(std::string_view json, std::st
   ASSIGN_OR_RETURN(const JsonValue value, parse_json(json));
   Encoder encoder(json.size(), text().size() + imported_bytes_);
   ASSIGN_OR_RETURN(std::string payload, encoder.encode(*parsed_.root, value));
+  if (is_raw_) {
+    payload.erase(payload.begin(),
+                  1 + std::ranges::find_if(payload, [](char byte) { return (byte & 0x80) == 0; }));
+  }
   // Many values of zero bytes are within the budget of their JSON, but not of their payload.
   RETURN_IF_ERROR(validate(payload));
   return payload;

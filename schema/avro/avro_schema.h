@@ -13,10 +13,11 @@ namespace barnabas::schema::avro {
 
 class AvroSchema final : public Schema {
  public:
-  AvroSchema(Parsed parsed, std::vector<SchemaPtr> references, size_t imported_bytes)
+  AvroSchema(Parsed parsed, std::vector<SchemaPtr> references, size_t imported_bytes, bool is_raw)
       : parsed_(std::move(parsed)),
         references_(std::move(references)),
-        imported_bytes_(imported_bytes) {}
+        imported_bytes_(imported_bytes),
+        is_raw_(is_raw) {}
 
   const Parsed& parsed() const { return parsed_; }
   const std::vector<SchemaPtr>& references() const { return references_; }
@@ -35,6 +36,7 @@ class AvroSchema final : public Schema {
   const Parsed parsed_;
   const std::vector<SchemaPtr> references_;  // they own the imported types
   const size_t imported_bytes_;
+  const bool is_raw_;  // a payload is bytes without their length
 };
 
 // `schema` has the type kAvro.

@@ -21,7 +21,7 @@ std::optional<SchemaType> type_named(std::string_view name) {
 absl::StatusOr<SchemaPtr> parse_schema(SchemaType type, std::string_view text,
                                        const std::vector<Reference>& references,
                                        Strictness strictness) {
-  if (type == SchemaType::kAvro) return parse_avro(text, references, strictness);
+  if (type == SchemaType::kAvro) return parse_avro(text, references, strictness, RootBytes::kRaw);
   if (type == SchemaType::kJson) return parse_json_schema(text, references, strictness);
   return parse_protobuf(text, references, strictness);
 }

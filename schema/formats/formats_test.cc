@@ -28,5 +28,33 @@ TEST(Formats, EachTypeIsParsedAlsoFromItsSerializedText) {
   }
 }
 
+TEST(Formats, AvroBytesAloneHaveNoLength) {
+  const SchemaPtr bytes = *parse_schema(SchemaType::kAvro, R"("bytes")", {}, Strictness::kNew);
+  for (const std::string& payload : {std::string(), std::string("hello"), std::string(200, 'x')}) {
+    EXPECT_TRUE(bytes->validate(payload).ok());
+    EXPECT_EQ(bytes->to_json(payload).value(), '"' + payload + '"');
+    EXPECT_EQ(bytes->from_json('"' + payload + '"', "").value(), payload);
+  }
+}
+
+TEST(Formats, ALongJsonRecordIsPrintedLikeAShortOne) {
+  const SchemaPtr any = *parse_schema(SchemaType::kJson, "{}", {}, Strictness::kNew);
+  const std::string padding(1 << 20, '\n');
+  const std::string record = R"( {"a \" [": [1.10, "\\"], "b": null})";
+  EXPECT_EQ(any->to_json(record + padding).value(), any->to_json(record).value());
+  for (const std::string& bad : {std::string("[1,"), std::string("1\0x", 3),
+                                 std::string(200, '[') + std::string(200, ']')}) {
+    EXPECT_FALSE(any->to_json(bad + padding).ok()) << bad;
+  }
+}
+
+TEST(Formats, TheStepsOfOneJsonRecordHaveALimitWhateverItsSize) {
+  std::string text = R"({"items":{"allOf":[{})", record = "[1";
+  for (int i = 0; i < 40; ++i) text += R"(,{"minimum":0})";
+  for (int i = 0; i < 500'000; ++i) record += ",1  ";
+  const SchemaPtr costly = *parse_schema(SchemaType::kJson, text + "]}}", {}, Strictness::kNew);
+  EXPECT_TRUE(absl::IsResourceExhausted(costly->validate(record + "]")));
+}
+
 }  // namespace
 }  // namespace barnabas::schema

@@ -1,13 +1,21 @@
 #include "schema/json/json_schema.h"
 
+#include <algorithm>
+
 #include "common/status.h"
 #include "schema/json/comparison.h"
 #include "schema/json/compiler.h"
+#include "schema/json/one_line.h"
 #include "schema/json/validator.h"
 
 namespace barnabas::schema {
 namespace json {
 namespace {
+
+// A tree takes about fifty times its text, so a longer record is printed without one.
+constexpr size_t kMaxPrintedTreeBytes = 256 << 10;
+// About a second.
+constexpr size_t kMaxValidationSteps = 16'000'000;
 
 absl::StatusOr<JsonValue> parse_within(std::string_view text, size_t limit, const char* what) {
   if (text.size() <= limit) return parse_json(text);
@@ -55,6 +63,9 @@ class JsonSchema final : public CompiledSchema {
   }
 
   absl::StatusOr<std::string> to_json(std::string_view payload) const override {
+    if (payload.size() > kMaxPrintedTreeBytes && payload.size() <= kMaxRecordJsonBytes) {
+      return on_one_line(payload);
+    }
     ASSIGN_OR_RETURN(const JsonValue value, parse_record(payload));
     return print_json(value);
   }
@@ -67,7 +78,8 @@ class JsonSchema final : public CompiledSchema {
  private:
   absl::StatusOr<JsonValue> parse_valid(std::string_view payload) const {
     ASSIGN_OR_RETURN(JsonValue value, parse_record(payload));
-    StepBudget budget = StepBudget::for_record(payload.size());
+    StepBudget budget(
+        std::min(kRecordSteps + kRecordStepsPerByte * payload.size(), kMaxValidationSteps));
     RETURN_IF_ERROR(validate_value(*graph_.root, value, budget));
     return value;
   }
