@@ -226,6 +226,8 @@ TEST(ConfigKeys, AnEffectIsClaimedWhereThereIsOne) {
     if (key.name == "discard.damaged.offsets") continue;      // read by the scrubber
     if (key.name.ends_with(".throttled.replicas")) continue;  // read by move_settings.h
     if (key.name.starts_with("errors.deadletter")) continue;  // read by group_settings.h
+    // These are read by schema_settings.h.
+    if (key.name.starts_with("confluent.") || key.name.starts_with("schema.")) continue;
     std::vector<std::string> values = {"true", "false", "0.1", "1", "2", "100"};
     for (const absl::string_view one : absl::StrSplit(
              absl::string_view(key.allowed.data(), key.allowed.size()), ',', absl::SkipEmpty())) {

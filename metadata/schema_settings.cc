@@ -12,6 +12,7 @@ namespace barnabas::metadata {
 namespace {
 
 constexpr char kSchemaContextKey[] = "confluent.schema.validation.context.name";
+constexpr char kSchemaLevelKey[] = "schema.validation.level";
 constexpr size_t kMaxSchemaContextBytes = 255;
 
 std::string own_value(const ConfigMap& own, const std::string& key) {
@@ -39,7 +40,7 @@ SchemasOwner schemas_owner(const Image& image) {
 SchemaRules schema_rules(const ConfigMap& own) {
   SchemaRules rules{.key = subject_strategy(own, "key"), .value = subject_strategy(own, "value")};
   if (!rules.is_enabled()) return rules;
-  rules.is_strict = own_value(own, "schema.validation.level") == "strict";
+  rules.is_strict = own_value(own, kSchemaLevelKey) == "strict";
   const std::string context = own_value(own, kSchemaContextKey);
   if (context != "default") rules.context = context.starts_with('.') ? context : "." + context;
   return rules;
@@ -73,7 +74,16 @@ absl::Status check_schema_settings(const Image& image, std::string_view topic,
                                                    kMaxSchemaContextBytes,
                                                    " bytes without a colon, such as .staging"));
   }
-  if (!schema_rules(after).is_enabled()) return absl::OkStatus();
+  if (!schema_rules(after).is_enabled()) {
+    if (own_value(after, kSchemaLevelKey) != "strict" ||
+        own_value(before, kSchemaLevelKey) == "strict") {
+      return absl::OkStatus();
+    }
+    return absl::InvalidArgumentError(
+        absl::StrCat(kSchemaLevelKey,
+                     "=strict checks nothing without confluent.value.schema.validation=true or "
+                     "confluent.key.schema.validation=true."));
+  }
   if (topic == kSchemasTopic || own_value(after, kDeadLetterEnableKey) == "true") {
     return absl::InvalidArgumentError(
         absl::StrCat("Neither ", kSchemasTopic,

@@ -39,6 +39,9 @@ TEST(SchemaSettings, TakeConfluentsNames) {
 TEST(SchemaSettings, AreRefusedWhereTheyCannotWork) {
   using testing::HasSubstr;
   EXPECT_EQ(schema_settings_error(9, "t", {{kChecksValues, "true"}}), "");
+  const ConfigMap strict = {{"schema.validation.level", "strict"}};
+  EXPECT_THAT(schema_settings_error(9, "t", strict), HasSubstr("checks nothing"));
+  EXPECT_EQ(schema_settings_error(9, "t", strict, strict), "");
   EXPECT_THAT(schema_settings_error(8, "t", {{kChecksValues, "true"}}),
               HasSubstr("upgrade finalize"));
   EXPECT_THAT(schema_settings_error(9, "t", {{kSchemasOwnerKey, "other"}}), HasSubstr("only for"));

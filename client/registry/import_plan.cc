@@ -51,8 +51,9 @@ int width_of(const std::string& scope) {
 
 class ImportPlanner {
  public:
-  ImportPlanner(const RegistryArchive& wanted, const RegistryArchive& present)
-      : wanted_(wanted), present_(present) {
+  ImportPlanner(const RegistryArchive& wanted, const RegistryArchive& present,
+                bool takes_unreadable)
+      : wanted_(wanted), present_(present), takes_unreadable_(takes_unreadable) {
     for (const SchemaVersion& version : present.versions) {
       stored_[{version.subject, version.version}] = &version;
       by_id_.emplace(NameAndNumber(context_prefix(version.subject), version.id), &version);
@@ -119,7 +120,10 @@ class ImportPlanner {
                absl::StrCat("its id ", version.id, " belongs to another schema, ", holder->name()));
     } else if (stored == nullptr) {
       const auto loaded = load(version);
-      if (!loaded.ok()) conflict(version.name(), loaded.problem().came_back);
+      if (loaded.ok()) return;
+      unreadable_.insert(&version);
+      if (!version.deleted && !takes_unreadable_)
+        conflict(version.name(), loaded.problem().came_back);
     }
   }
 
@@ -148,7 +152,7 @@ class ImportPlanner {
       const SchemaVersion* stored = find_in(stored_, {version->subject, version->version});
       const bool adds = stored == nullptr || (stored->deleted && !version->deleted);
       const bool deletes = version->deleted && (stored == nullptr || !stored->deleted);
-      if (adds) add_step({kAdd, version->subject, version});
+      if (adds) add_step({kAdd, version->subject, version, {}, unreadable_.contains(version)});
       if (deletes) to_delete.push_back(version);
       if ((adds || deletes) && !settings_in(present_, version->subject).alias().empty()) {
         conflict(version->name(), "the subject is an alias in the registry");
@@ -194,9 +198,10 @@ class ImportPlanner {
 
   const RegistryArchive& wanted_;
   const RegistryArchive& present_;
+  const bool takes_unreadable_;
   VersionIndex exported_, stored_;  // by subject and version
   VersionIndex by_id_;              // by context and id
-  std::set<const SchemaVersion*> visited_;
+  std::set<const SchemaVersion*> visited_, unreadable_;
   std::vector<const SchemaVersion*> ordered_;
   std::set<std::string> opened_;
   ImportPlan plan_;
@@ -204,15 +209,17 @@ class ImportPlanner {
 
 }  // namespace
 
-ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& present) {
-  return ImportPlanner(wanted, present).plan();
+ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& present,
+                       bool takes_unreadable) {
+  return ImportPlanner(wanted, present, takes_unreadable).plan();
 }
 
 std::optional<Problem> run_import_step(RegistryClient& registry, const ImportStep& step) {
   using enum ImportStep::Kind;
   if (step.kind == kConfig) return set_config(registry, step.scope, step.settings.config);
   if (step.kind == kAdd) {
-    const auto added = register_version(registry, *step.version, /*normalize=*/false);
+    const auto added =
+        register_version(registry, *step.version, /*normalize=*/false, step.is_unchecked);
     if (!added.ok()) return added.problem();
     if (added.value().id == step.version->id) return std::nullopt;
     return Problem{ExitCode::kFailed, "import " + step.version->name(),

@@ -24,6 +24,7 @@ struct ImportStep {
   std::string scope;
   const SchemaVersion* version = nullptr;  // kAdd and kDelete; it points into the export
   ScopeSettings settings = {};             // kConfig and kMode
+  bool is_unchecked = false;               // kAdd: the version does not parse
 };
 
 struct ImportPlan {
@@ -31,7 +32,10 @@ struct ImportPlan {
   std::vector<std::string> conflicts;  // with any, no step may run
 };
 
-ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& present);
+// A live version that does not parse is a conflict, unless `takes_unreadable`. A soft-deleted one
+// is not: deletions can leave it without its references.
+ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& present,
+                       bool takes_unreadable = false);
 std::optional<Problem> run_import_step(RegistryClient& registry, const ImportStep& step);
 
 }  // namespace barnabas::client

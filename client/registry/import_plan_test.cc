@@ -85,6 +85,14 @@ TEST(ImportPlan, ListsEveryConflictAndNoStep) {
   EXPECT_TRUE(plan.steps.empty());
 }
 
+TEST(ImportPlan, AnUnreadableVersionIsAddedUncheckedIfItIsDeletedOrAskedFor) {
+  RegistryArchive wanted{{}, {{.subject = "m", .version = 1, .id = 2, .text = "\"X\""}}};
+  EXPECT_EQ(plan_import(wanted, {}).conflicts.size(), 1U);
+  EXPECT_TRUE(plan_import(wanted, {}, /*takes_unreadable=*/true).steps.at(1).is_unchecked);
+  wanted.versions[0].deleted = true;
+  EXPECT_TRUE(plan_import(wanted, {}).steps.at(1).is_unchecked);
+}
+
 TEST(ImportPlan, AnotherPrintingOfASchemaIsNoConflict) {
   RegistryArchive registry = sample_archive();
   registry.versions[2].text = R"({"type": "int"})";

@@ -61,7 +61,7 @@ Result<schema::SchemaPtr> SchemaDecoder::find(std::string_view topic, const Fram
                        (now >= deadline ? "the time is up" : "too many lookups have failed"));
   }
 
-  const auto version = field.guid.empty() ? get_by_id(registry_, field.id, subject)
+  const auto version = field.guid.empty() ? get_by_id(registry_, field.id, subject, topic)
                                           : get_by_guid(registry_, field.guid);
   const auto loaded =
       version.ok() ? load_schema(version.value(), versions_of(registry_)) : version.problem();

@@ -14,9 +14,9 @@ using namespace std::string_literals;
 class RecordCodecTest : public testing::Test {
  protected:
   void given_id(int id, const SchemaVersion& version, int status = 200) {
-    server.given(
-        absl::StrCat("GET a/schemas/ids/", id, "?referenceFormat=qualified&subject=t-value"),
-        status, json_text(schema_version_json(version)));
+    server.given(absl::StrCat("GET a/schemas/ids/", id,
+                              "?referenceFormat=qualified&subject=t-value&topic=t"),
+                 status, json_text(schema_version_json(version)));
   }
   void given_version(const SchemaVersion& version) {
     server.given(absl::StrCat("GET a/subjects/", web::percent_encode(version.subject), "/versions/",

@@ -146,12 +146,14 @@ Result<SchemaVersion> get_version(RegistryClient& registry, const std::string& s
   return version_in(registry.call("GET", path, tried), tried);
 }
 
-Result<SchemaVersion> get_by_id(RegistryClient& registry, int32_t id, const std::string& subject) {
+Result<SchemaVersion> get_by_id(RegistryClient& registry, int32_t id, const std::string& subject,
+                                std::string_view topic) {
   const std::string tried = absl::StrCat("get the schema with id ", id);
   // The response does not say which context has the id, so its references must.
   const std::string path =
       absl::StrCat("/schemas/ids/", id, "?referenceFormat=qualified",
-                   subject.empty() ? "" : "&subject=", web::percent_encode(subject));
+                   subject.empty() ? "" : "&subject=", web::percent_encode(subject),
+                   topic.empty() ? "" : "&topic=", web::percent_encode(topic));
   auto version = version_in(registry.call("GET", path, tried), tried);
   if (version.ok()) version.value().id = id;
   return version;
@@ -164,9 +166,9 @@ Result<SchemaVersion> get_by_guid(RegistryClient& registry, const std::string& g
 }
 
 Result<SchemaVersion> register_version(RegistryClient& registry, SchemaVersion version,
-                                       bool normalize) {
+                                       bool normalize, bool unchecked) {
   const std::string tried = "register a schema in " + version.subject;
-  const std::string query = normalize ? "?normalize=true" : "";
+  const std::string query = normalize ? "?normalize=true" : (unchecked ? "?unchecked=true" : "");
   const Json body = submission_json(version);
   auto response = registry.call("POST", version_path(version.subject, {}) + query, tried, body);
   // Older registries return only the id.

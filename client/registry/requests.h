@@ -30,13 +30,16 @@ Result<std::vector<SchemaVersion>> list_aliased_versions(RegistryClient& registr
 // A number also finds a soft-deleted version. kLatestVersion finds the latest live one.
 Result<SchemaVersion> get_version(RegistryClient& registry, const std::string& subject,
                                   int32_t version);
-// `subject` selects the context, and may be empty.
-Result<SchemaVersion> get_by_id(RegistryClient& registry, int32_t id, const std::string& subject);
+// `subject` selects the context, and may be empty. With `topic`, the brokers' registry takes the
+// context in which that topic validates.
+Result<SchemaVersion> get_by_id(RegistryClient& registry, int32_t id, const std::string& subject,
+                                std::string_view topic = "");
 Result<SchemaVersion> get_by_guid(RegistryClient& registry, const std::string& guid);
 
-// Returns `version` with its id and number. It may have them already, in IMPORT mode.
+// Returns `version` with its id and number. It may have them already, in IMPORT mode. Only
+// then does the brokers' registry store an `unchecked` text, which it does not parse.
 Result<SchemaVersion> register_version(RegistryClient& registry, SchemaVersion version,
-                                       bool normalize);
+                                       bool normalize, bool unchecked = false);
 
 struct Verdict {
   bool is_compatible = false;

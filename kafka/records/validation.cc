@@ -193,8 +193,11 @@ void Validator::check_record(int32_t index, const RecordView& record) {
   } else if (problem = timestamp_problem(record.timestamp); problem.has_value()) {
     // One of these gives the whole batch its code, whatever else is wrong (as in the reference).
     record_error_ = ErrorCode::kInvalidTimestamp;
-  } else if (rules_.check != nullptr && verdict_.record_errors.size() < kMaxCheckErrors) {
-    problem = rules_.check->problem(record);
+  }
+  // A check may count the records, so it sees each one until it is no longer asked.
+  if (rules_.check != nullptr && verdict_.record_errors.size() < kMaxCheckErrors) {
+    std::optional<std::string> found = rules_.check->problem(record);
+    if (!problem.has_value()) problem = std::move(found);
   }
   if (!problem.has_value()) return;
   if (verdict_.record_errors.size() < kMaxRecordErrors) {

@@ -104,7 +104,7 @@ absl::StatusOr<Candidate> make_candidate(const Environment& env, Loader& loader,
                version->definition.references == sent.references;
       });
   const bool normalize = submission.normalize || candidate.config.normalizes();
-  if (normalize || !candidate.has_known_text) {
+  if (!submission.is_unchecked && (normalize || !candidate.has_known_text)) {
     RETURN_IF_ERROR(canonicalize_text(loader, normalize, candidate));
   }
   return candidate;

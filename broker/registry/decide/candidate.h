@@ -28,6 +28,7 @@ struct Submission {
   std::optional<int32_t> id = {};
   std::optional<int32_t> version = {};
   std::string guid = {};
+  bool is_unchecked = false;  // the text is stored as it is, and not parsed
 };
 
 struct Candidate {

@@ -182,6 +182,9 @@ absl::StatusOr<Decision<Version>> register_schema(const Environment& env,
   ASSIGN_OR_RETURN(const Candidate candidate, make_candidate(env, loader, subject, submission));
   const bool is_importing = effective_mode(env.store, subject) == Mode::kImport;
   if (is_importing && submission.id) return import_version(env, loader, candidate, submission);
+  if (submission.is_unchecked) {
+    return refuse(Error::kNotPermitted, "unchecked=true needs IMPORT mode and an id");
+  }
 
   // Some clients send 0 for no id.
   const int32_t id = submission.id.value_or(0);

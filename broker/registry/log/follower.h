@@ -63,6 +63,7 @@ class Follower final : public std::enable_shared_from_this<Follower>, peer::Requ
   const TopicState& topic() const { return topic_; }
   Position position() const { return replayer_.position(); }
   const std::string& unreadable() const { return replayer_.unreadable(); }
+  std::string lost() const { return replayer_.lost(); }
   Duration behind_for() const { return parts_.loop.now() - caught_up_at_; }
 
  private:

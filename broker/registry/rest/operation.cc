@@ -183,6 +183,8 @@ absl::StatusOr<Operation> parse_operation(const http::Request& request, const Li
   RETURN_IF_ERROR(read_path(named, operation.arguments));
   RETURN_IF_ERROR(read_query(query, operation.arguments));
   RETURN_IF_ERROR(read_body(route->body, request.body, limits, operation.arguments));
+  operation.arguments.submission.is_unchecked =
+      route->handler == handle_register && query.is("unchecked");
   return operation;
 }
 

@@ -23,6 +23,16 @@ TEST_F(Settings, AConfigIsSetReadAndDeleted) {
   EXPECT_EQ(set_level("s", "SIDEWAYS").code, 42203);
 }
 
+TEST_F(Settings, OnlyAnImportCanStoreWhatDoesNotParse) {
+  const std::string body = schema_body(
+      "\"Gone\"", R"("id":7,"references":[{"name":"Gone","subject":"gone","version":1}])");
+  EXPECT_EQ(call("POST", "/subjects/s/versions?unchecked=true", body).code, 42205);
+  set_mode("s", "IMPORT");
+  EXPECT_EQ(add("s", body).code, 42201);
+  EXPECT_EQ(call("POST", "/subjects/s/versions?unchecked=true", body)["id"], "7");
+  EXPECT_EQ(get("/schemas/ids/7")["schema"], "\"Gone\"");
+}
+
 TEST_F(Settings, AModeIsSetReadAndDeleted) {
   EXPECT_EQ(get("/mode").body, R"({"mode":"READWRITE"})");
   EXPECT_EQ(get("/mode/s").code, 40409);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/config/registry_settings.h"
+#include "broker/registry/decide/configure.h"
 #include "broker/registry/decide/errors.h"
 #include "common/probe.h"
 
@@ -185,6 +186,11 @@ void Calls::write(const CallPtr& call, absl::Status synced) {
   if (call->outcome.records.empty()) return end_write(std::move(call->outcome.response));
   if (const std::string why = ownership_->obstacle(); !why.empty())
     return end_write(read_only(why));
+  if (const std::string lost = follower_->lost();
+      !lost.empty() && call->operation->access == Access::kWrite &&
+      effective_mode(store_.here(), call->operation->subject) != Mode::kImport) {
+    return end_write(read_only(lost + ". Import them, so that no other schema gets their ids"));
+  }
   if (!ownership_->is_owned()) {
     repaired_load_.reset();
     return ownership_->acquire(resume(call, &Calls::acquired));

@@ -6,6 +6,7 @@
 
 #include "broker/registry/decide/errors.h"
 #include "broker/registry/service/calls.h"
+#include "broker/registry/state/names.h"
 #include "common/limits/memory_budget.h"
 #include "common/metrics/metrics.h"
 
@@ -56,6 +57,16 @@ void Service::stop() {
 // ---- The REST API ----
 
 void Service::handle(const http::Request& request, Respond respond) {
+  // Our own decoders name a record's topic, whose ids may be those of another context.
+  const auto topic = request.query.find("topic");
+  const auto validated = topic == request.query.end() ? nullptr : rules_.find(topic->second);
+  if (validated == nullptr) return dispatch(request, std::move(respond));
+  http::Request in_context = request;
+  in_context.query["subject"] = qualify(validated->rules.context, in_context.query["subject"]);
+  dispatch(in_context, std::move(respond));
+}
+
+void Service::dispatch(const http::Request& request, Respond respond) {
   const auto refuse_now = [&](Error error, const char* why) {
     http::Response response = error_response(refuse(error, why));
     count(response);
@@ -140,12 +151,9 @@ std::shared_ptr<BatchCheck> Service::check_for(std::string_view topic) {
 void Service::complete(std::shared_ptr<BatchCheck> check, std::string user, Executor& from,
                        absl::AnyInvocable<void(absl::Status)> done) {
   Executor* const loop = loop_;
-  if (loop == nullptr || check->is_late()) {
-    return from.post(std::bind_front(
-        std::move(done),
-        absl::UnavailableError(check->is_late()
-                                   ? "decoding the batch took too long; send smaller batches"
-                                   : "the schemas are being loaded")));
+  if (loop == nullptr) {
+    return from.post(
+        std::bind_front(std::move(done), absl::UnavailableError("the schemas are being loaded")));
   }
   loop->post([calls = std::weak_ptr(calls_), deadline = parts_.clock.now() + kBatchWait,
               check = std::move(check), user = std::move(user), &from,

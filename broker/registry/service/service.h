@@ -78,6 +78,7 @@ class Service {
   enum Result : size_t { kOk, kRefused, kFailed, kResults };
 
   void activate_if_needed();
+  void dispatch(const http::Request& request, Respond respond);
   std::optional<http::Response> answer_at_once(const http::Request& request);
   bool admit(const std::string& user, size_t bytes);
   void release(const std::string& user, size_t bytes);

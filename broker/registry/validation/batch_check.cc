@@ -46,6 +46,32 @@ BatchCheck::~BatchCheck() {
 }
 
 std::optional<std::string> BatchCheck::problem(const kafka::RecordView& record) {
+  if (!decodes()) return problem_of(record);
+  const size_t index = next_record_++;
+  if (index < passed_records_) return std::nullopt;
+  if (!has_time()) {
+    if (has_refused_) return std::nullopt;
+    is_turn_over_ = decoding_time_ <= kMaxDecodingTime;
+    if (is_turn_over_) return std::nullopt;
+    has_refused_ = true;
+    return "decoding the batch has taken too long; send fewer or simpler records in one batch";
+  }
+  std::optional<std::string> found = problem_of(record);
+  if (!has_refused_ && !is_undecided()) passed_records_ = index + 1;
+  return found;
+}
+
+bool BatchCheck::has_time() {
+  if (is_out_of_time_) return false;
+  const Instant now = clock_.now();
+  if (!turn_began_.has_value()) turn_began_ = now;
+  if (now - *turn_began_ < kDecodingTurn) return true;
+  decoding_time_ += now - *turn_began_;
+  is_out_of_time_ = true;
+  return false;
+}
+
+std::optional<std::string> BatchCheck::problem_of(const kafka::RecordView& record) {
   for (const auto& [part, data] :
        {std::pair(&key_, &record.key), std::pair(&value_, &record.value)}) {
     if (!part->strategy.has_value() || !data->has_value()) continue;
@@ -97,8 +123,10 @@ BatchCheck::Verdict BatchCheck::judge(const Part& part, const Framed& framed) {
   }
   const schema::Schema& schema = *(*known->parsed)->schema;
   std::string joined;
-  if (!framed.indexes.empty() && schema.type() == schema::SchemaType::kProtobuf) {
-    joined = std::string(framed.indexes).append(framed.payload);
+  if (framed.indexes.has_value() && schema.type() == schema::SchemaType::kProtobuf) {
+    if (!are_message_indexes(*framed.indexes)) return "has malformed message indexes in its header";
+    joined = framed.indexes->empty() ? std::string(1, '\0') : std::string(*framed.indexes);
+    joined += framed.payload;
   }
   const std::string_view payload = joined.empty() ? framed.payload : joined;
   if (!is_by_topic) {
@@ -110,6 +138,7 @@ BatchCheck::Verdict BatchCheck::judge(const Part& part, const Framed& framed) {
     Verdict verdict = judge_subject(mark, *known, has_topic ? topic_->name + "-" + *name : *name);
     if (verdict != "" || !decodes()) return verdict;
   }
+  if (is_undecided()) return std::nullopt;  // the next walk decodes it
   return decode(schema, mark, payload);
 }
 
@@ -128,13 +157,10 @@ BatchCheck::Verdict BatchCheck::judge_subject(const SchemaMark& mark, Known& kno
 
 BatchCheck::Verdict BatchCheck::decode(const schema::Schema& schema, const SchemaMark& mark,
                                        std::string_view payload) {
-  if (is_undecided()) return std::nullopt;  // the next walk decodes it
-  const Instant now = clock_.now();
-  is_late_ = now - decoding_since_.value_or(now) > kMaxDecodingTime;
-  decoding_since_ = decoding_since_.value_or(now);
-  if (schema.type() == schema::SchemaType::kJson && payload.size() > kMaxJsonBytes) {
-    return absl::StrCat("has ", payload.size(), " bytes, and strict validation takes ",
-                        kMaxJsonBytes, " of JSON");
+  const size_t limit =
+      schema.type() == schema::SchemaType::kJson ? kMaxJsonBytes : kMaxDecodedBytes;
+  if (payload.size() > limit) {
+    return absl::StrCat("has ", payload.size(), " bytes, and strict validation takes ", limit);
   }
   const absl::Status status = schema.validate(payload);
   if (status.ok()) return "";
@@ -178,8 +204,9 @@ void BatchCheck::keep_parsed(Known& known, absl::StatusOr<Parsed> parsed) {
 
 void BatchCheck::complete() {
   is_synced_ |= needs_sync_;
-  needs_sync_ = needs_parse_ = has_refused_ = false;
-  decoding_since_.reset();
+  needs_sync_ = needs_parse_ = is_out_of_time_ = is_turn_over_ = has_refused_ = false;
+  next_record_ = 0;
+  turn_began_.reset();
   const Store& store = schemas_->store.here();
   for (auto& [bytes, known] : known_) {
     const VersionSet& versions = versions_of(store, SchemaMark(bytes));

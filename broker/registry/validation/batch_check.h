@@ -34,7 +34,11 @@ class BatchCheck final : public kafka::RecordCheck {
   static constexpr size_t kMaxSchemas = 1000;                  // different ones in one batch
   static constexpr size_t kMaxSchemaBytes = size_t{16} << 20;  // of those that must be parsed
   static constexpr size_t kMaxJsonBytes = size_t{2} << 20;     // of one strictly checked JSON value
-  static constexpr Duration kMaxDecodingTime = std::chrono::seconds(10);  // of one walk
+  static constexpr size_t kMaxDecodedBytes = size_t{16} << 20;  // of one of the other types
+  // After a turn the check is undecided, so that other users get the thread. The next walk
+  // continues with the first record that has not passed.
+  static constexpr Duration kDecodingTurn = std::chrono::milliseconds(100);
+  static constexpr Duration kMaxDecodingTime = std::chrono::seconds(10);  // of all turns
 
   BatchCheck(std::shared_ptr<const ValidatedTopic> topic, std::shared_ptr<Schemas> schemas,
              const Clock& clock);
@@ -46,10 +50,9 @@ class BatchCheck final : public kafka::RecordCheck {
   bool decodes() const { return topic_->rules.is_strict; }
 
   std::optional<std::string> problem(const kafka::RecordView& record) override;
-  bool is_undecided() const override { return needs_sync_ || needs_parse_ || is_late_; }
+  bool is_undecided() const override { return needs_sync_ || needs_parse_ || is_turn_over_; }
 
   bool needs_sync() const { return needs_sync_; }
-  bool is_late() const { return is_late_; }  // it cannot be completed
   // On the loop that changes the store.
   void complete();
 
@@ -70,10 +73,13 @@ class BatchCheck final : public kafka::RecordCheck {
     std::map<std::string, Verdict> by_subject = {};
   };
 
+  bool has_time();
+  std::optional<std::string> problem_of(const kafka::RecordView& record);
   std::string problem_of(Part& part, const kafka::RecordView& record, std::string_view data);
   Verdict judge(const Part& part, const Framed& framed);
   Verdict judge_subject(const SchemaMark& mark, Known& known, const std::string& subject);
-  Verdict decode(const schema::Schema& schema, const SchemaMark& mark, std::string_view payload);
+  static Verdict decode(const schema::Schema& schema, const SchemaMark& mark,
+                        std::string_view payload);
   Verdict unless_stale(std::string problem);
   const VersionSet& versions_of(const Store& store, const SchemaMark& mark) const;
   Known* look_up(const SchemaMark& mark);
@@ -85,9 +91,13 @@ class BatchCheck final : public kafka::RecordCheck {
   Part key_, value_;
   std::map<std::string, Known, std::less<>> known_;  // by the bytes of the mark
   size_t parsed_bytes_ = 0;
-  std::optional<Instant> decoding_since_;
+  size_t next_record_ = 0;  // of this walk
+  size_t passed_records_ = 0;
+  std::optional<Instant> turn_began_;
+  Duration decoding_time_{};  // of the turns that are over
   bool is_synced_ = false;
-  bool needs_sync_ = false, needs_parse_ = false, is_late_ = false;
+  bool needs_sync_ = false, needs_parse_ = false, is_turn_over_ = false;
+  bool is_out_of_time_ = false;  // in this walk
   bool has_refused_ = false;
 };
 

@@ -65,7 +65,6 @@ class BatchCheckTest : public testing::Test {
     append.check = &one;
     for (walks = 1; walks < 10; ++walks) {
       const kafka::AppendVerdict verdict = kafka::validate_append(batch, append, 0);
-      if (one.is_late()) return "late";
       if (!one.is_undecided()) {
         std::string problems;
         for (const auto& error : verdict.record_errors) {
@@ -138,6 +137,9 @@ TEST_F(BatchCheckTest, AHeaderNamesTheSchemaInPlaceOfThePrefix) {
   EXPECT_THAT(check({{with_id(1, std::string(1, '\0')), {"\1" + std::string(16, 'x')}}}),
               HasSubstr("GUID 78787878-7878-7878-7878-787878787878, which the registry does not"));
   EXPECT_THAT(check({{"", {guid, with_id(1)}}}), HasSubstr("differing headers"));
+  EXPECT_EQ(check({{"\n\1x", {guid}}}), "");
+  EXPECT_THAT(check({{"\1x", {guid + second_message + "\n"}}}),
+              HasSubstr("malformed message indexes"));
   EXPECT_THAT(check({{"", {""}}}), HasSubstr("neither an id nor a GUID"));
 }
 
@@ -147,8 +149,23 @@ TEST_F(BatchCheckTest, TheStrictLevelNamesTheField) {
   EXPECT_EQ(check({{with_id(id, "\2\4")}}), "");
   EXPECT_THAT(check({{with_id(id, "\2\4")}, {with_id(id, "\2")}}),
               testing::ContainsRegex("^1: the value does not fit schema id 1: .*b"));
-  clock.step = BatchCheck::kMaxDecodingTime;
-  EXPECT_EQ(check(std::vector<Sent>(4, {with_id(id, "\2\4")})), "late");
+}
+
+TEST_F(BatchCheckTest, ASlowBatchIsDecodedInTurnsAndSkipsNoRecord) {
+  rules.is_strict = true;
+  const int32_t id = add("t-value", avro_body("a"));
+  const std::vector<Sent> good(6, {with_id(id, "\2")});
+  ASSERT_EQ(check(good), "");
+  clock.step = BatchCheck::kDecodingTurn / 2;
+  EXPECT_EQ(check(good), "");
+  EXPECT_EQ(walks, 3);
+  for (size_t bad = 0; bad < good.size(); ++bad) {
+    std::vector<Sent> records = good;
+    records[bad].value = with_id(id);
+    EXPECT_THAT(check(records), testing::StartsWith(absl::StrCat(bad, ": the value does not fit")));
+  }
+  clock.step = BatchCheck::kMaxDecodingTime / 2;
+  EXPECT_THAT(check(good), testing::StartsWith("3: decoding the batch has taken too long"));
 }
 
 TEST_F(BatchCheckTest, RecordNamesSelectTheSubject) {

@@ -3,7 +3,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
-#include <optional>
+#include <algorithm>
 
 #include "common/bytes.h"
 
@@ -53,6 +53,14 @@ absl::StatusOr<Framed> unframe(const kafka::RecordView& record, std::string_view
                                       std::string(header));
   }
   return Framed{SchemaMark(named->substr(0, size)), named->substr(size), data};
+}
+
+bool are_message_indexes(std::string_view bytes) {
+  if (bytes.empty()) return true;
+  ByteReader in(bytes);
+  const int32_t count = in.read_varint();
+  const auto ends_varint = [](char byte) { return (byte & 0x80) == 0; };
+  return ends_varint(bytes.back()) && std::ranges::count_if(bytes, ends_varint) - 1 == count;
 }
 
 }  // namespace barnabas::registry

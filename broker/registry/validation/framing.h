@@ -11,6 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -37,12 +38,15 @@ class SchemaMark {
 
 struct Framed {
   SchemaMark mark;
-  std::string_view indexes;  // the rest of the header
+  std::optional<std::string_view> indexes;  // the rest of the header
   std::string_view payload;
 };
 
 // `data` is the record's key or value. An error is a phrase that follows "the value".
 absl::StatusOr<Framed> unframe(const kafka::RecordView& record, std::string_view header,
                                std::string_view data);
+
+// Whether `bytes` is empty, or a count and exactly so many varints.
+bool are_message_indexes(std::string_view bytes);
 
 }  // namespace barnabas::registry

@@ -19,7 +19,8 @@ std::pair<const char*, std::string> describe_step(const ImportStep& step) {
     return {"mode", step.settings.mode.empty() ? "inherit" : step.settings.mode};
   }
   return {step.kind == kAdd ? "add" : "soft-delete",
-          absl::StrCat("version ", step.version->version, ", id ", step.version->id)};
+          absl::StrCat("version ", step.version->version, ", id ", step.version->id,
+                       step.is_unchecked ? ", unchecked" : "")};
 }
 
 void print_import(const Output& output, const client::ImportPlan& plan, size_t done, bool dry_run) {
@@ -50,7 +51,7 @@ void print_import(const Output& output, const client::ImportPlan& plan, size_t d
 }
 
 int import_archive(const Output& output, RegistryClient& registry, const std::string& path,
-                   bool dry_run) {
+                   bool dry_run, bool unchecked) {
   const std::string tried = "import " + path;
   const auto text = read_input(path);
   if (!text.ok()) return output.fail(text.problem());
@@ -67,14 +68,15 @@ int import_archive(const Output& output, RegistryClient& registry, const std::st
   const auto present = client::read_registry(registry, scopes);
   if (!present.ok()) return output.fail(present.problem());
 
-  const client::ImportPlan plan = client::plan_import(*wanted, present.value());
+  const client::ImportPlan plan = client::plan_import(*wanted, present.value(), unchecked);
   std::optional<Problem> problem;
   if (!plan.conflicts.empty()) {
     problem = {
         ExitCode::kExists, tried,
         counted(std::ssize(plan.conflicts), "conflict", "conflicts") + "; nothing was changed",
-        "the registry has other schemas with these ids or versions",
-        "import into an empty registry, or delete those schemas permanently"};
+        "the registry has other schemas with these ids or versions, or a schema does not parse",
+        "import into an empty registry, or delete those schemas permanently; --unchecked takes "
+        "schemas that do not parse"};
   }
   size_t done = 0;
   while (!dry_run && !problem.has_value() && done < plan.steps.size()) {
@@ -106,12 +108,14 @@ void define_schema_export(Command& command) {
 void define_schema_import(Command& command) {
   auto& path = command.store<std::string>();
   auto& dry_run = command.store<bool>();
+  auto& unchecked = command.store<bool>();
   command.reports_progress = true;
   command.option("file", path, "File from schema export, or - for stdin").required();
   command.option("--dry-run", dry_run,
                  "Show the steps and the conflicts without changing anything");
+  command.option("--unchecked", unchecked, "Also store the schemas that do not parse");
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
-    return import_archive(context.output, registry, path, dry_run);
+    return import_archive(context.output, registry, path, dry_run, unchecked);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "controller/decide/topics/tiers.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::controller {
 
@@ -53,6 +54,14 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     }
     if (!failure.failed() && named[topic->id] > 1) {
       failure = {ErrorCode::kInvalidRequest, "The topic is named twice in one request."};
+    }
+    if (!failure.failed() && topic->name == metadata::kSchemasTopic &&
+        metadata::schemas_owner(image) == metadata::SchemasOwner::kBuiltIn) {
+      failure = {
+          ErrorCode::kPolicyViolation,
+          absl::StrCat("The schema registry keeps all schemas in this topic. To delete them, "
+                       "first set ",
+                       metadata::kSchemasOwnerKey, "=other on it.")};
     }
     if (failure.failed()) {
       set_error(answer->mutable_error(), failure);

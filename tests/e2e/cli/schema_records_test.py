@@ -109,6 +109,18 @@ class SchemaRecords(CliTest):
                          ["7", 1, '"seven"', 2])
         self.assertEqual(self.consume("keyed", "--raw-keys", "-f", "%k%v\\n"), ['\0\0\0\0\1\x0e"seven"'])
 
+    def test_ids_are_those_of_the_context_in_which_the_topic_validates(self):
+        self.create("twin", replicas=1)
+        self.run_cli("config", "set", "--topic", "twin", "confluent.value.schema.validation=true",
+                     "confluent.schema.validation.context.name=.twin")
+        words = ("-", "--type", "avro")
+        taken = self.asked("schema", "register", "twin-value", *words, stdin='"double"')["id"]
+        for number in range(taken):
+            self.run_cli("schema", "register", ":.twin:twin-value", *words,
+                         stdin=json.dumps({"type": "string", "number": number}))
+        self.run_cli("produce", "twin", "--schema", ":.twin:twin-value", stdin='"1234567"\n')
+        self.assertEqual(self.consume("twin", "--decode"), ['"1234567"'])
+
     def test_decoding_is_opt_in_and_reports_what_it_cannot_decode(self):
         self.topic_with("mixed", '"string"')
         self.run_cli("produce", "mixed", stdin="plain\n\0\1\1\1\1unknown\n")

@@ -190,13 +190,28 @@ TEST_F(SchemaScenario, ClientsCannotProduceToTheTopic) {
   EXPECT_EQ(produce(metadata::kSchemasTopic, 1), kafka::ErrorCode::kInvalidTopicException);
 }
 
-TEST_F(SchemaScenario, ADeletedTopicShowsUntilItsSchemasAreImported) {
+TEST_F(SchemaScenario, ADeletedTopicBlocksNewIdsUntilItsSchemasAreImported) {
   proto::AdminRequest request;
   request.mutable_delete_topics()->add_topics()->set_name(metadata::kSchemasTopic);
   administer(request);
+  ASSERT_NE(partition(metadata::kSchemasTopic), nullptr);
+  proto::AdminRequest release;
+  proto::ConfigResource& resource = *release.mutable_alter_configs()->add_resources();
+  resource.set_type(static_cast<int32_t>(metadata::ResourceType::kTopic));
+  resource.set_name(metadata::kSchemasTopic);
+  resource.add_changes()->set_key(metadata::kSchemasOwnerKey);
+  resource.mutable_changes(0)->set_value("other");
+  administer(release);
+  administer(request);
   ASSERT_TRUE(reaches([this] { return has("b2", Condition::kSchemasLost); }, kPatience));
   EXPECT_EQ(get("b2", 1).status, 404);
-  ASSERT_EQ(add("b1", "first").id(), 1);
+  EXPECT_THAT(add("b1", "second").body, HasSubstr("has lost 1 of its ids"));
+  ASSERT_EQ(ask("b1", "PUT", "/mode", R"({"mode":"IMPORT"})").status, 200);
+  ASSERT_EQ(
+      ask("b1", "POST", "/subjects/t-value/versions",
+          R"({"id":1,"schema":"{\"type\":\"record\",\"name\":\"R\",\"doc\":\"first\",\"fields\":[]}"})")
+          .status,
+      200);
   EXPECT_TRUE(reaches([this] { return !has("b2", Condition::kSchemasLost); }, kPatience));
 }
 
