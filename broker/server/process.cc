@@ -206,7 +206,7 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
 
 absl::Status BrokerProcess::open_registry_port(RegistrySettings& settings) {
   auto port = std::make_unique<RegistryPort>(settings, logins_.authenticator());
-  RETURN_IF_ERROR(port->listen(tls_.registry()));
+  RETURN_IF_ERROR(port->reserve(tls_.registry()));
   settings.listener->port = port->endpoint().port;
   registry_port_ = std::move(port);
   return absl::OkStatus();
@@ -247,6 +247,11 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   };
   seams.start_registry_loop = [this]() -> Executor& {
     registry_thread_ = std::make_unique<LoopThread>("registry");
+    metadata_.loop().post([this] {
+      if (registry_port_ == nullptr) return;
+      const absl::Status opened = registry_port_->open(broker_->registry());
+      if (!opened.ok()) events_.ended(opened);
+    });
     return registry_thread_->loop();
   };
   // Flush rounds begin and end on the network threads.
@@ -259,12 +264,12 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
     if (one.guard != nullptr) one.guard->arm();
   }
   observation_->show(*broker_);
-  if (registry_port_ != nullptr) registry_port_->attach(broker_->registry());
 }
 
 void BrokerProcess::stop() {
   metadata_.loop().post([this] {
     if (broker_ == nullptr) return events_.ended(absl::OkStatus());
+    if (registry_port_ != nullptr) registry_port_->close();
     broker_->stop();
   });
 }

@@ -29,13 +29,33 @@ bool is_from_web_form(const http::Request& request) {
 
 }  // namespace
 
-absl::Status RegistryPort::listen(std::shared_ptr<tls::Context> tls) {
+absl::Status RegistryPort::reserve(std::shared_ptr<tls::Context> tls) {
+  tls_ = std::move(tls);
+  RETURN_IF_ERROR(listen());
+  if (std::exchange(settings_.listener->port, server_->endpoint().port) != 0) server_.reset();
+  return absl::OkStatus();
+}
+
+absl::Status RegistryPort::open(registry::Service& service) {
+  if (is_closed_) return absl::OkStatus();
+  service_ = &service;
+  if (server_ == nullptr) RETURN_IF_ERROR(listen());
+  LOG(INFO) << "schema registry at " << (tls_ ? "https://" : "http://") << endpoint();
+  return absl::OkStatus();
+}
+
+void RegistryPort::close() {
+  is_closed_ = true;
+  server_.reset();
+}
+
+absl::Status RegistryPort::listen() {
   const http::Options options{.max_connections = kMaxConnections,
                               .max_header_bytes = kMaxHeaderBytes,
                               .read_limit = kTransferLimit,
                               .answer_limit = registry::Service::kRequestLimit * 2,
                               .write_limit = kTransferLimit,
-                              .tls = std::move(tls),
+                              .tls = tls_,
                               .max_body_bytes = registry::Limits().body_bytes,
                               .name = "the schema registry",
                               .all_methods = true,
@@ -48,7 +68,6 @@ absl::Status RegistryPort::listen(std::shared_ptr<tls::Context> tls) {
                                     std::bind_front(&RegistryPort::identify, this));
   if (!server.ok()) return annotate(server.status(), "schema.registry.listener");
   server_ = *std::move(server);
-  LOG(INFO) << "schema registry at " << (options.tls ? "https://" : "http://") << endpoint();
   return absl::OkStatus();
 }
 

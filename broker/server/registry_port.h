@@ -1,4 +1,6 @@
 // The schema registry's HTTP listener. It has a thread of its own, and verifies who is calling.
+//
+// It refuses connections unless the broker serves: some clients try their next URL only then.
 
 #pragma once
 
@@ -32,17 +34,22 @@ class RegistryPort {
   RegistryPort(RegistrySettings settings, sasl::Authenticator* logins)
       : settings_(std::move(settings)), logins_(logins) {}
 
-  // Until attach(), requests get 503.
-  absl::Status listen(std::shared_ptr<tls::Context> tls);
-  // `service` must outlive this object.
-  void attach(registry::Service& service) { service_ = &service; }
-  Endpoint endpoint() const { return server_->endpoint(); }
+  // Reports a port that is in use. Only a port that the kernel chose stays open, and responds 503.
+  absl::Status reserve(std::shared_ptr<tls::Context> tls);
+  const Endpoint& endpoint() const { return *settings_.listener; }
+
+  // Both on one thread. `service` must outlive this object.
+  absl::Status open(registry::Service& service);
+  void close();
 
  private:
+  absl::Status listen();
   void identify(const http::Request& request, http::Respond respond);
   void pass_on(const http::Request& request, http::Respond respond);
 
-  const RegistrySettings settings_;
+  RegistrySettings settings_;
+  std::shared_ptr<tls::Context> tls_;
+  bool is_closed_ = false;
   sasl::Authenticator* const logins_;
   std::atomic<registry::Service*> service_{nullptr};
   std::unique_ptr<http::Server> server_;  // last, so that it stops first

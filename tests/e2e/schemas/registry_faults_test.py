@@ -35,10 +35,9 @@ class ClientsThroughKills(SchemaTest):
         resolved = 0
         for number in (1, 2, 3):
             with contextlib.suppress(*UNREACHABLE):
-                status, document = self.rest(number).call("GET", f"/schemas/ids/{schema_id}")
-                if status != 503:  # a broker that is starting
-                    self.assertIn(name, document.get("schema", ""), f"broker {number}: {document}")
-                    resolved += 1
+                _, document = self.rest(number).call("GET", f"/schemas/ids/{schema_id}")
+                self.assertIn(name, document.get("schema", ""), f"broker {number}: {document}")
+                resolved += 1
         self.assertGreaterEqual(resolved, 2)
         self.acknowledged[topic][name] = schema_id
 
