@@ -143,15 +143,19 @@ absl::StatusOr<JsonValue> parse_json(std::string_view text) {
 void append_json_string(std::string& out, std::string_view utf8) {
   constexpr std::string_view kNamed = "\"\\\b\f\n\r\t", kNames = "\"\\bfnrt";
   out += '"';
-  for (const char c : utf8) {
-    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') {
-      out += c;
-    } else if (const size_t named = kNamed.find(c); named != std::string_view::npos) {
+  size_t copied = 0;
+  for (size_t at = 0; at < utf8.size(); ++at) {
+    const char c = utf8[at];
+    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') continue;
+    out += utf8.substr(copied, at - copied);
+    copied = at + 1;
+    if (const size_t named = kNamed.find(c); named != std::string_view::npos) {
       out += {'\\', kNames[named]};
     } else {
       absl::StrAppendFormat(&out, "\\u%04X", c);
     }
   }
+  out += utf8.substr(copied);
   out += '"';
 }
 

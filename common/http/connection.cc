@@ -22,7 +22,7 @@ constexpr size_t kReportedGrowthBytes = 32 << 10;
 Connection::Connection(Fd socket, std::shared_ptr<EventLoop> loop, const Options& options,
                        Server::Handler& handler, Gone gone, Task grew)
     : socket_(std::move(socket)),
-      host_(peer_address(socket_.get()).endpoint().host),
+      peer_(peer_address(socket_.get()).endpoint()),
       shared_loop_(std::move(loop)),
       loop_(*shared_loop_),
       options_(options),
@@ -133,7 +133,7 @@ void Connection::dispatch() {
   input_.shrink_to_fit();
   request.caller.tls = tls_ != nullptr;
   if (tls_ != nullptr) request.caller.principal = tls_->principal();
-  request.caller.peer = peer_address(socket_.get()).endpoint();
+  request.caller.peer = peer_;
   state_ = State::kAnswering;
   const uint64_t serial = ++serial_;
   limit(options_.answer_limit, [this, serial] {

@@ -27,7 +27,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   void answer(uint64_t serial, Response response);
   void close();
 
-  const std::string& host() const { return host_; }
+  const std::string& host() const { return peer_.host; }
   bool is_closed() const { return state_ == State::kClosed; }
   size_t held_bytes() const;
   // When it began to wait for its present request.
@@ -53,7 +53,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   void limit(Duration time, absl::AnyInvocable<void()> then);
 
   Fd socket_;
-  const std::string host_;
+  const Endpoint peer_;
   Instant active_at_;
   const std::shared_ptr<EventLoop> shared_loop_;
   EventLoop& loop_;
