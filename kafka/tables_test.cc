@@ -40,7 +40,7 @@ TEST(ApiTable, IsInAscendingOrderAndEveryKeyIsFound) {
     EXPECT_LE(api.min_version, api.max_version);
     EXPECT_LE(api.max_stable_version, api.max_version);
   }
-  EXPECT_EQ(all_apis().size(), 92u);
+  EXPECT_EQ(all_apis().size(), 93u);
   EXPECT_EQ(find_api(4), nullptr);  // removed
   EXPECT_EQ(find_api(SHRT_MAX), nullptr);
   EXPECT_EQ(find_api(SHRT_MIN), nullptr);

@@ -113,6 +113,11 @@ TEST(KeyAudit, EveryAcceptedKeyWorksHasNoMeaningOrWarns) {
     } else if (key.starts_with("remote.")) {
       EXPECT_THAT(audit(key + "=true\n").warnings, testing::StartsWith("f:4: " + key + ": "));
       EXPECT_TRUE(changes_something(key, tiering_without(key))) << key;
+    } else if (key == kRegistryProtocolKey) {
+      const std::string line = key + "=SASL_PLAINTEXT\n";
+      EXPECT_THAT(audit(line).warnings, testing::StartsWith("f:4: " + key + ": "));
+      EXPECT_EQ(audit(line + "schema.registry.listener=127.0.0.1:1\n").config.registry.protocol,
+                SecurityProtocol::kSaslPlaintext);
     } else {
       EXPECT_TRUE(changes_something(key)) << key;
     }

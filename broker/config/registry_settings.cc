@@ -61,7 +61,13 @@ void read_registry_settings(ConfigReader& reader, BrokerConfig& config) {
     return reader.fail(kRegistryProtocolKey, "must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
   }
   const std::string text = reader.text(kRegistryListenerKey, "");
-  if (text.empty()) return;
+  if (text.empty()) {
+    if (reader.has(kRegistryProtocolKey)) {
+      reader.warn(kRegistryProtocolKey,
+                  absl::StrCat("has no effect without ", kRegistryListenerKey));
+    }
+    return;
+  }
   const auto endpoint = parse_endpoint(text);
   if (!endpoint.ok() || text.find('/') != std::string::npos) {
     return reader.fail(kRegistryListenerKey,

@@ -164,7 +164,7 @@ TEST(Messages, TheClientIdOfARequestHeaderIsNeverCompact) {
 }
 
 TEST(Registry, HasBothDirectionsOfEveryApiAndEveryVersionOfADefaultMessageRoundTrips) {
-  EXPECT_EQ(all_message_types().size(), 2u * 92 + 2 + 13 + 25 + 56);
+  EXPECT_EQ(all_message_types().size(), 2u * 92 + 2 * 2 + 13 + 25 + 56);
   for (const MessageType& type : all_message_types()) {
     for (int16_t version = type.min_version; version <= type.max_version; ++version) {
       const auto message = type.create();

@@ -12,7 +12,10 @@ const say = (line) => process.stdout.write(`${line}\n`);
 // The login of tests/harness/secure_clients.py.
 const directory = process.env.BARNABAS_SECURE_DIRECTORY;
 const ca = directory && [require('fs').readFileSync(`${directory}/tls/ca.pem`)];
-const auth = {username: 'app', password: 'not-a-secret'};
+const auth = {
+  username: 'app',
+  password: 'not-a-secret'
+};
 
 const kafka = new Kafka({
   ...(ca && {ssl: {ca}, sasl: {mechanism: 'scram-sha-512', ...auth}}),
@@ -24,7 +27,8 @@ const kafka = new Kafka({
 // The library takes one URL. The returned function moves on to the next if a broker is down.
 function connectRegistries() {
   const login = ca && {auth, agent: new (require('https').Agent)({ca})};
-  const registries = urls.split(',').map((host) => new SchemaRegistry({host, retry: {retries: 0}, ...login}));
+  const registries =
+      urls.split(',').map((host) => new SchemaRegistry({host, retry: {retries: 0}, ...login}));
   return async (call) => {
     for (const registry of registries.slice(1)) {
       try {
@@ -44,10 +48,16 @@ async function produce() {
   await producer.connect();
   const names = new Set();
   for await (const name of require('readline').createInterface({input: process.stdin})) {
-    const schema = JSON.stringify(
-        {type: 'record', namespace: 'test', name: 'Named', doc: name, fields: [{name: 'name', type: 'string'}]});
+    const schema = JSON.stringify({
+      type: 'record',
+      namespace: 'test',
+      name: 'Named',
+      doc: name,
+      fields: [{name: 'name', type: 'string'}]
+    });
     const {id} = await withRegistry(
-        (registry) => registry.register({type: SchemaType.AVRO, schema}, {subject: `${topic}-value`}));
+        (registry) =>
+            registry.register({type: SchemaType.AVRO, schema}, {subject: `${topic}-value`}));
     say(id);
     const value = await withRegistry((registry) => registry.encode(id, {name}));
     await producer.send({topic, messages: [{value}]});
@@ -64,7 +74,7 @@ async function consume(names) {
   await consumer.run({
     eachMessage: async ({message}) => {
       const {name} = await withRegistry((registry) => registry.decode(message.value));
-      if (names.delete(name)) say(name); // A retry may have written it twice.
+      if (names.delete(name)) say(name);  // A retry may have written it twice.
       if (names.size === 0) process.exit(0);
     },
   });

@@ -13,10 +13,12 @@ namespace barnabas::api {
 void handle_schema_log(Services& services, Request request, Responder responder) {
   kafka::SchemaLogRequest message;
   if (!decode(request, message, responder)) return;
-  if (services.registry == nullptr ||
-      !may_act_as_broker(services, *request.connection, message.broker_id, "SchemaLog")) {
+  if (!may_act_as_broker(services, *request.connection, message.broker_id, "SchemaLog")) {
     return responder.send_error<kafka::SchemaLogResponse>(
         kafka::ErrorCode::kClusterAuthorizationFailed);
+  }
+  if (services.registry == nullptr) {
+    return responder.send_error<kafka::SchemaLogResponse>(kafka::ErrorCode::kNotLeaderOrFollower);
   }
   services.registry->leader().serve(
       message, *request.connection->loop,
