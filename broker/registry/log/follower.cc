@@ -190,7 +190,6 @@ void Follower::controller_answered(const absl::StatusOr<proto::AdminAnswer>& ans
   if (is_stopped_) return;
   follow_image();
   if (!answer.ok() || !agrees_with(answer->describe_topics(), topic_)) {
-    if (answer.ok()) reached("registry: the controller knew a newer leader");
     move_waiters(Stage::kAskedController, Stage::kAwaitsController);
     pauses_ = true;
     return;

@@ -170,6 +170,9 @@ TEST_F(SchemaScenario, ABrokerThatCannotReadTheTopicSaysSo) {
   cluster().network().reachability().cut(second_, leader_);
   ASSERT_TRUE(reaches([this] { return has(second_, Condition::kSchemasUnavailable); }, kPatience));
   EXPECT_EQ(ask(second_, "GET", "/subjects").status, 500);
+  const uint64_t before = reached_branches()["registry: answered without the leader"];
+  EXPECT_EQ(add(second_, "first").id(), 1);
+  EXPECT_GT(reached_branches()["registry: answered without the leader"], before);
   cluster().network().reachability().heal();
   EXPECT_TRUE(
       reaches([this] { return !has(second_, Condition::kSchemasUnavailable); }, 3 * kPatience));
