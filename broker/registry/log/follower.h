@@ -1,5 +1,5 @@
 // Keeps a broker's store up to date with _schemas, and appends to that topic. It has one request to
-// the leader in flight: when somebody waits, and otherwise once a second.
+// the leader in flight: when a caller waits, and otherwise once a second.
 //
 //   sync():  [awaits controller] -> [asked controller] -> [awaits read] -> [in a read] -> done
 //                       only with Proof::kController, or if the topic does not seem to exist
