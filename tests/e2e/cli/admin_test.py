@@ -306,26 +306,33 @@ class KafkaPython(AdminTest):
 @unittest.skipIf(confluent is None, "tests/run.sh installs tests/requirements.txt")
 class Aiokafka(AdminTest):
     def test_partitions_and_configurations(self):
-        async def administrate():
-            admin = aiokafka.admin.AIOKafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
-            await admin.start()
-            try:
-                await admin.create_topics([aiokafka.admin.NewTopic("async", 1, 3)])
-                await admin.create_partitions({"async": aiokafka.admin.NewPartitions(3)})
-                kind = aiokafka.admin.config_resource.ConfigResourceType.TOPIC
-                await admin.alter_configs([aiokafka.admin.config_resource.ConfigResource(
-                    kind, "async", {"retention.ms": "77"})])
-                told = await admin.describe_configs(
-                    [aiokafka.admin.config_resource.ConfigResource(kind, "async")])
-                cluster = await admin.describe_cluster()
-                return told, cluster, await admin.describe_topics(["async"])
-            finally:
-                await admin.close()
-        told, cluster, topics = asyncio.run(asyncio.wait_for(administrate(), 60))
-        values = {entry[0]: entry[1] for entry in told[0].resources[0][4]}
-        self.assertEqual(values["retention.ms"], "77")
-        self.assertEqual(len(cluster["brokers"]), 3)
-        self.assertEqual(len(topics[0]["partitions"]), 3)
+        kind = aiokafka.admin.config_resource.ConfigResourceType.TOPIC
+        resource = aiokafka.admin.config_resource.ConfigResource
+
+        def run(steps):
+            async def connected():
+                admin = aiokafka.admin.AIOKafkaAdminClient(bootstrap_servers=self.cluster.bootstrap)
+                await admin.start()
+                try:
+                    return await steps(admin)
+                finally:
+                    await admin.close()
+            return asyncio.run(asyncio.wait_for(connected(), 60))
+
+        async def change(admin):
+            await admin.create_topics([aiokafka.admin.NewTopic("async", 1, 3)])
+            await admin.create_partitions({"async": aiokafka.admin.NewPartitions(3)})
+            return await admin.alter_configs([resource(kind, "async", {"retention.ms": "77"})])
+
+        async def describe(admin):
+            told = await admin.describe_configs([resource(kind, "async")])
+            values = {entry[0]: entry[1] for entry in told[0].resources[0][4]}
+            cluster, topics = await admin.describe_cluster(), await admin.describe_topics(["async"])
+            return values["retention.ms"], len(cluster["brokers"]), len(topics[0]["partitions"])
+
+        self.assertEqual([outcome[0] for outcome in run(change)[0].resources], [0])
+        # This client sends each request to a random broker. As in Kafka, a change reaches the others a moment later.
+        wait_until("the changes are described", lambda: run(describe) == ("77", 3, 3))
 
 
 if __name__ == "__main__":
