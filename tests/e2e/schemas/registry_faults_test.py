@@ -46,7 +46,7 @@ class ClientsThroughKills(SchemaTest):
         for name in self.names(topic):
             value = serialize(client, kind, value_of(topic), name, version=name)
             self.note(topic, name, id_in(value))
-            self.assertEqual(self.send(producer, topic, value), [0])
+            self.assertEqual(self.deliver(producer, topic, value), [0])
         reader = self.client()
         return [deserialize(reader, kind, message) for message in self.consume(topic, len(self.acknowledged[topic]))]
 

@@ -102,8 +102,12 @@ class SchemaTest(harness.ClusterTest):
 
     def send(self, producer, topic, *values, headers=None):
         """The error code of each record."""
-        codes = [None] * len(values)
         producer.list_topics(topic, 30)
+        return self.deliver(producer, topic, *values, headers=headers)
+
+    def deliver(self, producer, topic, *values, headers=None):
+        """As send(), while brokers are killed: list_topics() picks one broker, and waits for it even if it dies."""
+        codes = [None] * len(values)
         for index, value in enumerate(values):
             producer.produce(topic, value, partition=0, headers=headers, on_delivery=lambda error, _, index=index:
                              codes.__setitem__(index, error.code() if error else 0))
