@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
 
 #include "common/utf8.h"
 #include "schema/limits.h"
@@ -141,22 +142,28 @@ absl::StatusOr<JsonValue> parse_json(std::string_view text) {
 }
 
 void append_json_string(std::string& out, std::string_view utf8) {
-  constexpr std::string_view kNamed = "\"\\\b\f\n\r\t", kNames = "\"\\bfnrt";
-  out += '"';
-  size_t copied = 0;
-  for (size_t at = 0; at < utf8.size(); ++at) {
-    const char c = utf8[at];
-    if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') continue;
-    out += utf8.substr(copied, at - copied);
-    copied = at + 1;
-    if (const size_t named = kNamed.find(c); named != std::string_view::npos) {
-      out += {'\\', kNames[named]};
+  constexpr std::string_view kNamed = "\b\f\n\r\t", kNames = "bfnrt";
+  constexpr size_t kLongestEscape = 6;
+  // A schema has a quote every few bytes, and each append to a string is a call.
+  char chunk[256];
+  char* end = chunk;
+  *end++ = '"';
+  for (const char c : utf8) {
+    if (static_cast<size_t>(std::end(chunk) - end) <= kLongestEscape) {
+      out.append(chunk, std::exchange(end, chunk) - chunk);
+    }
+    if (static_cast<unsigned char>(c) >= 0x20) {
+      if (c == '"' || c == '\\') *end++ = '\\';
+      *end++ = c;
+    } else if (const size_t named = kNamed.find(c); named != std::string_view::npos) {
+      *end++ = '\\';
+      *end++ = kNames[named];
     } else {
-      absl::StrAppendFormat(&out, "\\u%04X", c);
+      end += absl::SNPrintF(end, kLongestEscape + 1, "\\u%04X", c);
     }
   }
-  out += utf8.substr(copied);
-  out += '"';
+  *end++ = '"';
+  out.append(chunk, end - chunk);
 }
 
 void append_json(std::string& out, const JsonValue& value) {

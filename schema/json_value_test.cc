@@ -30,6 +30,13 @@ TEST(JsonValue, EscapesOnlyWhatJsonRequires) {
   EXPECT_EQ(reprinted(R"("\u00e9\/\"\u001f\n\u0000")"), R"("é/\"\u001F\n\u0000")");
 }
 
+TEST(JsonValue, AnEscapeCanStandAtAnyPlaceOfALongString) {
+  for (size_t before = 0; before < 600; ++before) {
+    const std::string text = '"' + std::string(before, 'x') + R"(\\\u001F\u0001")";
+    EXPECT_EQ(reprinted(text), text);
+  }
+}
+
 TEST(JsonValue, AnErrorHasItsPosition) {
   EXPECT_THAT(reprinted("{\n  \"a\": }"), HasSubstr("line 2, column 8: unexpected '}'"));
   EXPECT_THAT(reprinted(std::string_view("1\0x", 3)), HasSubstr("line 1, column 2"));

@@ -42,8 +42,10 @@ void Connection::start() {
   next();
 }
 
-void Connection::ready(uint32_t) {
+void Connection::ready(uint32_t events) {
   const auto self = shared_from_this();
+  is_drained_ = false;
+  has_hung_up_ |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
   if (state_ == State::kReading) flush();  // the rest of a 100 Continue
   if (state_ == State::kReading) read();
   if (state_ == State::kWriting) write();
@@ -71,7 +73,7 @@ void Connection::next() {
   // A connection that has sent no request yet gets the shorter limit.
   limit(serial_ == 0 ? options_.read_limit : options_.idle_limit, [this] { close(); });
   if (!input_.empty()) parse();
-  if (state_ == State::kReading) read();
+  if (state_ == State::kReading && !is_drained_) read();
 }
 
 bool Connection::finish_handshake() {
@@ -95,6 +97,7 @@ void Connection::read() {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0 && errno == EAGAIN) return;
     if (got <= 0) return close();
+    is_drained_ = tls_ == nullptr && !has_hung_up_ && got < std::ssize(bytes);
     if (has_unread_body_) continue;
     input_.append(bytes, static_cast<size_t>(got));
     parse();

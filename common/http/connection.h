@@ -75,6 +75,8 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   uint64_t serial_ = 0;  // of the present request
   bool begun_ = false;   // the first byte of a request is there
   bool read_posted_ = false;
+  bool has_hung_up_ = false;
+  bool is_drained_ = false;  // the socket has nothing to read before its next event
   bool keep_alive_ = false;
   bool head_ = false;
   bool has_unread_body_ = false;  // of a refused request

@@ -75,6 +75,15 @@ TEST_F(HttpServer, AConnectionServesOneRequestAfterTheOtherAlsoWhenTheyArePipeli
   EXPECT_THAT(one.receive("/3"), HasSubstr("path /3"));
 }
 
+TEST_F(HttpServer, AClientThatHangsUpWithItsRequestIsAnsweredAndThenClosed) {
+  start();
+  Client one = client();
+  one.send("GET /1 HTTP/1.1\r\nHost: x\r\n\r\n");
+  EXPECT_THAT(one.receive("/1"), EndsWith("path /1"));
+  one.send_last("GET /2 HTTP/1.1\r\nHost: x\r\n\r\n");
+  EXPECT_THAT(one.receive(), EndsWith("path /2"));
+}
+
 TEST_F(HttpServer, Http10ClosesAfterItsAnswer) {
   start();
   EXPECT_THAT(client().ask("GET / HTTP/1.0\r\n\r\n"), EndsWith("path /"));

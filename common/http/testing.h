@@ -24,6 +24,11 @@ class Client {
   bool send(const std::string& bytes) {
     return ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == std::ssize(bytes);
   }
+  // The bytes and the end of the stream, in one segment.
+  void send_last(const std::string& bytes) {
+    EXPECT_EQ(::send(socket_.get(), bytes.data(), bytes.size(), MSG_MORE), std::ssize(bytes));
+    ::shutdown(socket_.get(), SHUT_WR);
+  }
   // All that comes until the server closes, or until `enough` is there.
   std::string receive(const std::string& enough = "") {
     while (enough.empty() || !absl::StrContains(received_, enough)) {

@@ -54,7 +54,10 @@ void Fields::require(const char* key) {
 }
 
 JsonObject& JsonObject::string(std::string_view key, std::string_view value) {
-  return raw(key, json_string(value));
+  members_.reserve(members_.size() + key.size() + value.size() * 3 / 2);
+  begin(key);
+  schema::append_json_string(members_, value);
+  return *this;
 }
 
 JsonObject& JsonObject::number(std::string_view key, int64_t value) {
@@ -67,11 +70,15 @@ JsonObject& JsonObject::boolean(std::string_view key, bool value) {
 
 JsonObject& JsonObject::raw(std::string_view key, std::string_view json) {
   if (json.empty()) return *this;
+  begin(key);
+  members_ += json;
+  return *this;
+}
+
+void JsonObject::begin(std::string_view key) {
   if (!members_.empty()) members_ += ',';
   schema::append_json_string(members_, key);
   members_ += ':';
-  members_ += json;
-  return *this;
 }
 
 std::string json_string(std::string_view value) {

@@ -48,6 +48,8 @@ class JsonObject {
   std::string text() const { return "{" + members_ + "}"; }
 
  private:
+  void begin(std::string_view key);
+
   std::string members_;
 };
 

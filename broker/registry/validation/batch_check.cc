@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <cstring>
 #include <limits>
 #include <utility>
 
@@ -33,6 +34,13 @@ std::string absence_from(const Store& store, const VersionSet& versions, std::st
 
 }  // namespace
 
+inline bool BatchCheck::Part::skips(const kafka::RecordView& record,
+                                    const std::optional<std::string_view>& data) const {
+  if (!strategy.has_value() || !data.has_value()) return true;
+  return record.header_count == 0 && !passed.empty() && data->size() >= kIdPrefixBytes &&
+         std::memcmp(data->data(), passed.data(), kIdPrefixBytes) == 0;
+}
+
 BatchCheck::BatchCheck(std::shared_ptr<const ValidatedTopic> topic,
                        std::shared_ptr<Schemas> schemas, const Clock& clock)
     : topic_(std::move(topic)),
@@ -46,7 +54,12 @@ BatchCheck::~BatchCheck() {
 }
 
 std::optional<std::string> BatchCheck::problem(const kafka::RecordView& record) {
-  if (!decodes()) return problem_of(record);
+  if (decodes()) return problem_in_turn(record);
+  if (key_.skips(record, record.key) && value_.skips(record, record.value)) return std::nullopt;
+  return problem_of(record);
+}
+
+std::optional<std::string> BatchCheck::problem_in_turn(const kafka::RecordView& record) {
   const size_t index = next_record_++;
   if (index < passed_records_) return std::nullopt;
   if (!has_time()) {
@@ -74,10 +87,7 @@ bool BatchCheck::has_time() {
 std::optional<std::string> BatchCheck::problem_of(const kafka::RecordView& record) {
   for (const auto& [part, data] :
        {std::pair(&key_, &record.key), std::pair(&value_, &record.value)}) {
-    if (!part->strategy.has_value() || !data->has_value()) continue;
-    if (record.header_count == 0 && !part->passed.empty() && (*data)->starts_with(part->passed)) {
-      continue;
-    }
+    if (part->skips(record, *data)) continue;
     const std::string why = problem_of(*part, record, **data);
     if (why.empty()) continue;
     has_refused_ = true;

@@ -65,6 +65,8 @@ class BatchCheck final : public kafka::RecordCheck {
     const char* header;
     std::optional<metadata::SubjectStrategy> strategy;
     std::string passed = {};  // an id prefix that needs no further check
+
+    bool skips(const kafka::RecordView& record, const std::optional<std::string_view>& data) const;
   };
   struct Known {
     bool exists = false;
@@ -74,6 +76,7 @@ class BatchCheck final : public kafka::RecordCheck {
   };
 
   bool has_time();
+  std::optional<std::string> problem_in_turn(const kafka::RecordView& record);
   std::optional<std::string> problem_of(const kafka::RecordView& record);
   std::string problem_of(Part& part, const kafka::RecordView& record, std::string_view data);
   Verdict judge(const Part& part, const Framed& framed);
