@@ -7,6 +7,7 @@
 
 #include "broker/registry/decide/errors.h"
 #include "broker/registry/service/service.h"
+#include "common/net/listening_socket.h"
 #include "common/status.h"
 #include "security/sasl/authenticator.h"
 
@@ -31,8 +32,11 @@ bool is_from_web_form(const http::Request& request) {
 
 absl::Status RegistryPort::reserve(std::shared_ptr<tls::Context> tls) {
   tls_ = std::move(tls);
+  if (endpoint().port != 0) {
+    return annotate(listening_socket(endpoint()).status(), "schema.registry.listener");
+  }
   RETURN_IF_ERROR(listen());
-  if (std::exchange(settings_.listener->port, server_->endpoint().port) != 0) server_.reset();
+  settings_.listener->port = server_->endpoint().port;
   return absl::OkStatus();
 }
 

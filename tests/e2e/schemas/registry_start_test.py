@@ -1,6 +1,7 @@
 """Each way to start a cluster can turn the registry on."""
 
 import os
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -72,6 +73,10 @@ class Start(unittest.TestCase):
                 file.writelines(f"{key}={value}\n" for key, value in (node | changes).items())
             checked = self.run_program("barnabas", "config", "check", path, code=code)
             self.assertEqual("schema.registry" in checked.stdout + checked.stderr, bool(code), checked)
+
+        with socket.create_server(("127.0.0.1", first + 2)):
+            self.assertRegex(self.run_program("barnabas", "start", path, code=1).stderr,
+                             f"schema.registry.listener: .*{first + 2}")
 
         variables = {"KAFKA_" + key.upper().replace(".", "_"): str(value) for key, value in node.items()}
         for number, (words, environment) in enumerate((([path], {}), ([], variables)), 1):
