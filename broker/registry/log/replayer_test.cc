@@ -56,7 +56,7 @@ TEST_F(ReplayerTest, ALoadIsServedOnlyOnceItIsComplete) {
 
 TEST_F(ReplayerTest, ADamagedBatchStopsTheReplayInFrontOfIt) {
   std::string damaged = batch_at(1, {version_with_id(2)});
-  damaged.back() ^= 1;
+  damaged[damaged.find("guid")] ^= 1;  // it still parses, so only the checksum can tell
   EXPECT_THAT(std::string(take(batch_at(0, {version_with_id(1)}) + damaged).message()),
               HasSubstr("offset 1"));
   EXPECT_EQ(replayer.position().next, Offset{1});
