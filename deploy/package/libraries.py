@@ -11,7 +11,7 @@ from programs import PackageError, execute, run
 EMBEDDED = [
     "libabsl-dev", "libboost1.81-dev", "libc-ares-dev", "libcli11-dev", "libcpp-jwt-dev", "libfmt-dev", "libgrpc++-dev",
     "libgrpc-dev", "libjs-chart.js", "libprotobuf-dev", "libprotoc-dev", "libre2-dev", "librocksdb-dev",
-    "liburing-dev", "libexpat1-dev", "libpcre2-dev", "nlohmann-json3-dev",
+    "liburing-dev", "libpcre2-dev", "nlohmann-json3-dev",
 ]
 # Loaded with dlopen(), so ldd does not list them. The paths are relative to the library directory.
 LOADED_ON_DEMAND = ["libcurl.so.4", "ossl-modules/legacy.so"]
