@@ -12,8 +12,7 @@
 
 namespace barnabas::client {
 
-// Moves security.protocol, controller.security.protocol, and the ssl.* and sasl.* settings from
-// `properties` into `settings`. Of two equal keys, the later wins. An error never quotes a secret.
+// As sasl::take_client_security().
 absl::Status take_security_settings(std::vector<std::pair<std::string, std::string>>& properties,
                                     ConnectionSettings& settings);
 
