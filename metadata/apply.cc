@@ -239,7 +239,7 @@ class Applier {
     if (record.has_uncompared_epoch()) {
       changed.uncompared_epoch = LeaderEpoch{record.uncompared_epoch()};
     }
-    change_tier(record, changed.tier);
+    change_tier_and_mirror(record, changed);
     check(at, changed);
     delta_.partitions.insert(delta_.partitions.end(), at);
   }

@@ -33,6 +33,8 @@ enum class Level : int32_t {
   kLogDirectories = 9,
   // Brokers write to _schemas, and topics validate schemas.
   kSchemaRegistry = 9,
+  // Mirrors copy topics from other clusters.
+  kMirrors = 9,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

@@ -98,6 +98,8 @@ struct TopicImage {
   Uuid id;
   std::string name;
   PartitionList partitions;  // index = partition
+  // All partitions are mirrored, or none is.
+  bool is_mirrored() const { return !partitions.empty() && partitions[0].is_mirrored(); }
   friend bool operator==(const TopicImage&, const TopicImage&) = default;
 };
 
@@ -109,7 +111,9 @@ enum class ResourceType {
   kBrokerFile = 100,
   kClientQuota = 101,
   kRetiredBroker = 104,
-  kTieredStore = 105
+  kTieredStore = 105,
+  kMirror = 106,
+  kMirrorAcls = 107
 };
 using ConfigMap = std::map<std::string, std::string>;
 

@@ -9,6 +9,7 @@
 
 #include "common/ids.h"
 #include "common/uuid.h"
+#include "metadata/mirror_state.h"
 #include "metadata/tier_state.h"
 
 namespace barnabas::metadata {
@@ -40,8 +41,10 @@ struct PartitionImage {
   // The last leader epoch whose leader was elected unconfirmed, and may lack acknowledged records.
   // Followers keep a copy of the older records that they truncate (S31). 0: none.
   LeaderEpoch uncompared_epoch{0};
-  Tier tier = {};  // set in every partition of a tiered topic, and in no other
+  Tier tier = {};      // set in every partition of a tiered topic, and in no other
+  Mirror mirror = {};  // stays after a promotion
 
+  bool is_mirrored() const { return mirror && !mirror->is_promoted(); }
   bool has_move() const { return !target.empty(); }
   bool is_moving() const { return !adding.empty() || !removing.empty(); }
   // Replicas that a move has added count only once it completes.

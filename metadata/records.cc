@@ -79,6 +79,7 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
   add_brokers(partition.unconfirmed, record.mutable_unconfirmed());
   record.set_uncompared_epoch(partition.uncompared_epoch.value());
   if (partition.tier) *record.mutable_tier() = tier_record(*partition.tier);
+  if (partition.mirror) *record.mutable_mirror() = mirror_record(*partition.mirror);
 }
 
 proto::Tier tier_record(const TierState& tier) {
@@ -111,9 +112,55 @@ TierState tier_of(const proto::Tier& record) {
           .import_from = record.import_from()};
 }
 
-void change_tier(const proto::PartitionChange& change, Tier& tier) {
-  if (change.has_tier()) tier = Tier(tier_of(change.tier()));
-  if (change.remove_tier()) tier = {};
+proto::Mirror mirror_record(const MirrorState& mirror) {
+  proto::Mirror record;
+  record.set_name(mirror.name);
+  record.set_id(mirror.id.bytes());
+  record.set_source_topic(mirror.source_topic.bytes());
+  record.set_version(mirror.version);
+  record.set_origin(mirror.origin.value());
+  for (const MirrorState::Epoch& epoch : mirror.epochs) {
+    proto::Mirror::Epoch& written = *record.add_epochs();
+    written.set_local(epoch.local.value());
+    written.set_source(epoch.source.value());
+  }
+  record.set_synced_ms(mirror.synced_ms);
+  record.set_stop_cause(mirror.stop_cause);
+  record.set_stop_detail(mirror.stop_detail);
+  record.set_first_epoch(mirror.first_epoch.value());
+  record.set_kept_end(mirror.kept_end.value());
+  record.set_kept_epoch(mirror.kept_epoch.value());
+  record.set_confirmed_end(mirror.confirmed_end.value());
+  record.set_promoted_epoch(mirror.promoted_epoch.value());
+  record.set_copied_end(mirror.copied_end.value());
+  return record;
+}
+
+MirrorState mirror_of(const proto::Mirror& record) {
+  MirrorState mirror{.name = record.name(),
+                     .id = uuid_of(record.id()),
+                     .source_topic = uuid_of(record.source_topic()),
+                     .version = record.version(),
+                     .origin = Offset{record.origin()},
+                     .synced_ms = record.synced_ms(),
+                     .stop_cause = record.stop_cause(),
+                     .stop_detail = record.stop_detail(),
+                     .first_epoch = LeaderEpoch{record.first_epoch()},
+                     .kept_end = Offset{record.kept_end()},
+                     .kept_epoch = LeaderEpoch{record.kept_epoch()},
+                     .confirmed_end = Offset{record.confirmed_end()},
+                     .promoted_epoch = LeaderEpoch{record.promoted_epoch()},
+                     .copied_end = Offset{record.copied_end()}};
+  for (const proto::Mirror::Epoch& epoch : record.epochs()) {
+    mirror.epochs.push_back({LeaderEpoch{epoch.local()}, LeaderEpoch{epoch.source()}});
+  }
+  return mirror;
+}
+
+void change_tier_and_mirror(const proto::PartitionChange& change, PartitionImage& partition) {
+  if (change.has_tier()) partition.tier = Tier(tier_of(change.tier()));
+  if (change.remove_tier()) partition.tier = {};
+  if (change.has_mirror()) partition.mirror = Mirror(mirror_of(change.mirror()));
 }
 
 proto::Partition partition_record(const TopicPartition& id, const PartitionImage& partition) {
@@ -143,6 +190,7 @@ PartitionImage partition_of(const proto::Partition& record) {
       .unconfirmed = brokers_of(record.unconfirmed()),
       .uncompared_epoch = LeaderEpoch{record.uncompared_epoch()},
       .tier = record.has_tier() ? Tier(tier_of(record.tier())) : Tier(),
+      .mirror = record.has_mirror() ? Mirror(mirror_of(record.mirror())) : Mirror(),
   };
 }
 

@@ -26,7 +26,9 @@ proto::Partition partition_record(const TopicPartition& id, const PartitionImage
 PartitionImage partition_of(const proto::Partition& record);
 proto::Tier tier_record(const TierState& tier);
 TierState tier_of(const proto::Tier& record);
-void change_tier(const proto::PartitionChange& change, Tier& tier);
+proto::Mirror mirror_record(const MirrorState& mirror);
+MirrorState mirror_of(const proto::Mirror& record);
+void change_tier_and_mirror(const proto::PartitionChange& change, PartitionImage& partition);
 
 proto::RegisterBroker broker_record(const BrokerImage& broker);
 // `index` is the broker's epoch where the record does not name one.

@@ -4,11 +4,10 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
-#include <utility>
 
 #include "common/ids.h"
+#include "metadata/immutable.h"
 
 namespace barnabas::metadata {
 
@@ -34,21 +33,6 @@ struct TierState {
   friend bool operator==(const TierState&, const TierState&) = default;
 };
 
-// An optional TierState. It is immutable, so that copies are cheap and may go to other threads.
-class Tier {
- public:
-  Tier() = default;
-  explicit Tier(TierState state) : state_(std::make_shared<const TierState>(std::move(state))) {}
-
-  explicit operator bool() const { return state_ != nullptr; }
-  const TierState& operator*() const { return *state_; }
-  const TierState* operator->() const { return state_.get(); }
-  friend bool operator==(const Tier& a, const Tier& b) {
-    return a.state_ == b.state_ || (a && b && *a == *b);
-  }
-
- private:
-  std::shared_ptr<const TierState> state_;
-};
+using Tier = Immutable<TierState>;
 
 }  // namespace barnabas::metadata

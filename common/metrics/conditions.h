@@ -57,6 +57,9 @@ enum class Condition : uint8_t {
   kSchemasReadOnly,
   kSchemasAtRisk,
   kSchemasLost,
+  kMirrorFailing,
+  kMirrorStopped,
+  kMirrorUnverified,
 };
 
 enum class Severity : uint8_t {
@@ -179,6 +182,15 @@ inline constexpr ConditionType kConditionTypes[] = {
      "records may carry ids that are unknown, or that other schemas will get",
      "barnabas schema import restores an export; then restart this broker. See "
      "docs/guide/schemas.md"},
+    {"mirror_failing", Severity::kWarning,
+     "the copy falls behind its source, or lacks a part of it",
+     "correct what the error names; the broker keeps trying. barnabas mirror status shows more"},
+    {"mirror_stopped", Severity::kDegraded,
+     "a mirrored partition gets no more records, because the source no longer continues it",
+     "barnabas mirror status names the cause; see \"Stopped partitions\" in docs/guide/mirror.md"},
+    {"mirror_unverified", Severity::kNotice,
+     "the mirror can miss that the source has truncated or recreated a topic",
+     "upgrade the source, or make sure that neither happens until the mirror is promoted"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

@@ -65,6 +65,12 @@ inline constexpr OperationPermission kRows[] = {
     {Kind::kBackupMetadata, kAlter},  // a backup contains the SCRAM keys
     {Kind::kResumeCluster, kAlter},
     {Kind::kRestoreTopics, kAlter},  // it can make any topic in the store readable
+    {Kind::kCreateMirror, kAlter},
+    {Kind::kAlterMirror, kAlter},
+    {Kind::kPromoteMirror, kAlter},
+    {Kind::kFailoverMirror, kAlter},
+    {Kind::kDeleteMirror, kAlter},
+    {Kind::kDescribeMirrors, kDescribe},
 };
 
 }  // namespace operation_permissions

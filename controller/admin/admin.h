@@ -58,6 +58,7 @@ class Admin {
   AdminState& state() { return state_; }
   const AdminState& state() const { return state_; }
   proto::LeaderHint leader_hint() const;
+  Random& random() { return random_; }
   // The addresses of the voters. Leaves out voters whose address is unknown.
   std::vector<std::string> voter_endpoints() const;
 

@@ -97,6 +97,7 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
   view->set_id(topic.id.bytes());
   view->set_partition_count(static_cast<int32_t>(topic.partitions.size()));
   view->set_internal(is_internal_topic(topic.name));
+  if (topic.is_mirrored()) view->set_mirror(topic.partitions[0].mirror->name);
   add_entries(image.configs(ResourceType::kTopic, topic.name), view->mutable_configs());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const PartitionImage& partition = topic.partitions[i];

@@ -97,6 +97,12 @@ ChangeHandler handle_alter_users;
 QueryHandler handle_describe_users;
 ChangeHandler handle_alter_quotas;
 QueryHandler handle_describe_quotas;
+ChangeHandler handle_create_mirror;
+ChangeHandler handle_alter_mirror;
+ChangeHandler handle_promote_mirror;
+ChangeHandler handle_failover_mirror;
+ChangeHandler handle_delete_mirror;
+QueryHandler handle_describe_mirrors;
 
 inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kCreateTopics, .change = handle_create_topics},
@@ -127,6 +133,12 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kDescribeTopics, .query = handle_describe_topics},
     {.kind = proto::AdminRequest::kDescribeCluster, .query = handle_describe_cluster},
     {.kind = proto::AdminRequest::kDescribeConfigs, .query = handle_describe_configs},
+    {.kind = proto::AdminRequest::kCreateMirror, .change = handle_create_mirror},
+    {.kind = proto::AdminRequest::kAlterMirror, .change = handle_alter_mirror},
+    {.kind = proto::AdminRequest::kPromoteMirror, .change = handle_promote_mirror},
+    {.kind = proto::AdminRequest::kFailoverMirror, .change = handle_failover_mirror},
+    {.kind = proto::AdminRequest::kDeleteMirror, .change = handle_delete_mirror},
+    {.kind = proto::AdminRequest::kDescribeMirrors, .query = handle_describe_mirrors},
 };
 
 // nullptr if the request is not in the table.

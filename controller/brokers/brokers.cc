@@ -52,6 +52,7 @@ void Brokers::passive() {
   probe_addresses_.clear();
   about_.clear();
   usage_ = {};
+  mirrors_.clear();
   elections_ = {};
   stop_after_.clear();
   returning_since_.clear();

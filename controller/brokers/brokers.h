@@ -26,6 +26,7 @@
 #include "controller/decide/best_copy.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/decided.h"
+#include "controller/mirrors/reports.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
 
@@ -87,6 +88,8 @@ class Brokers {
   std::optional<View> view(Incarnation who) const;
   StorageUsage& usage() { return usage_; }
   const StorageUsage& usage() const { return usage_; }
+  MirrorReports& mirrors() { return mirrors_; }
+  const MirrorReports& mirrors() const { return mirrors_; }
 
  private:
   struct Waiting {
@@ -123,6 +126,7 @@ class Brokers {
   Liveness liveness_;
   ProbeAddresses probe_addresses_;
   StorageUsage usage_;
+  MirrorReports mirrors_{loop_.clock()};
   BestCopyElections elections_;
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // from heartbeats

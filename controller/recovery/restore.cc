@@ -77,6 +77,14 @@ void depose_for_recovery(proto::Partition& record, const std::string& tier_owner
   next.durability = old.durability;
   next.durability_wanted = old.durability_wanted;
   if (old.tier) next.tier = tier_for_recovery(*old.tier, id, tier_owner);
+  next.mirror = old.mirror;
+  if (old.is_mirrored()) {
+    metadata::MirrorState stopped = *old.mirror;
+    stopped.stop_cause = metadata::kMetadataRecovered;
+    stopped.stop_detail = "the topic may have been promoted after the recovered metadata was saved";
+    stopped.kept_end = kNoOffset;
+    next.mirror = metadata::Mirror(std::move(stopped));
+  }
   record = metadata::partition_record(id, next);
 }
 

@@ -78,6 +78,15 @@ metadata::Tier tier_of_found_partition(const PartitionImage& first, int32_t inde
   return metadata::Tier(std::move(tier));
 }
 
+metadata::Mirror mirror_of_found_partition(const metadata::MirrorState& first) {
+  return metadata::Mirror({.name = first.name,
+                           .id = first.id,
+                           .source_topic = first.source_topic,
+                           .origin = Offset{0},
+                           .stop_cause = first.stop_cause,
+                           .stop_detail = first.stop_detail});
+}
+
 class ResumePlanner {
  public:
   ResumePlanner(const metadata::Image& image, const Inventories& inventories,
@@ -289,7 +298,11 @@ class ResumePlanner {
       std::rotate(next.replicas.begin(), next.replicas.begin() + index % std::ssize(next.replicas),
                   next.replicas.end());
       next.durability = next.durability_wanted = durability;
-      if (first > 0) next.tier = tier_of_found_partition(image_.topic(topic)->partitions[0], index);
+      if (first > 0) {
+        const PartitionImage& known = image_.topic(topic)->partitions[0];
+        next.tier = tier_of_found_partition(known, index);
+        if (known.is_mirrored()) next.mirror = mirror_of_found_partition(*known.mirror);
+      }
       if (const auto at = reported.partitions.find(index); at != reported.partitions.end()) {
         resume_from_logs(reported.name, next, at->second);
       } else {

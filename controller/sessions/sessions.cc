@@ -9,6 +9,7 @@
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/change_tiers.h"
 #include "controller/decide/producer_ids.h"
+#include "controller/mirrors/changes.h"
 #include "controller/sessions/large_answers.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
@@ -194,6 +195,11 @@ void Sessions::receive(Session& session, const Buffer& frame) {
       return forward_admin(session, message.admin());
     case BrokerMessage::kChangeTiers:
       return change_tiers(session, message.change_tiers());
+    case BrokerMessage::kChangeMirror:
+      return change_mirror(session, message.change_mirror());
+    case BrokerMessage::kMirrorReport:
+      return brokers_.mirrors().add(ledger_.working(), session.who->broker,
+                                    std::move(*message.mutable_mirror_report()));
     case BrokerMessage::KIND_NOT_SET:
       LOG(WARNING) << session.link->peer() << " sent a message of an unknown kind";
   }
@@ -369,6 +375,17 @@ void Sessions::change_tiers(const Session& session, const proto::ChangeTiers& co
   const proto::Decision decision = decide_change_tiers(ledger_.working(), session.who->broker,
                                                        command, has_other_store, limits_);
   if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
+}
+
+void Sessions::change_mirror(const Session& session, const proto::ChangeMirror& command) {
+  const metadata::BrokerImage* sender = ledger_.working().broker(session.who->broker);
+  if (sender == nullptr || sender->epoch != session.who->epoch) return;
+  MirrorChange change = decide_change_mirror(ledger_.working(), sender->id, command,
+                                             brokers_.cluster_id(), admin_.random(), limits_);
+  if (!command.cluster_id().empty()) {
+    brokers_.mirrors().set_refusals(command.name(), std::move(change.refusals));
+  }
+  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
 }
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {

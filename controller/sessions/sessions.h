@@ -55,6 +55,7 @@ class Sessions {
   void alter_partitions(Session& session, const proto::AlterPartitions& command);
   void allocate_producer_ids(Session& session, const proto::AllocateProducerIds& command);
   void change_tiers(const Session& session, const proto::ChangeTiers& command);
+  void change_mirror(const Session& session, const proto::ChangeMirror& command);
   void forward_admin(Session& session, const proto::ForwardedAdmin& command);
   void notify_stoppable_brokers();
   // The voters' addresses. Cached for a short time, because they rarely change.

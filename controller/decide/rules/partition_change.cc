@@ -417,7 +417,7 @@ PartitionImage changed(const PartitionImage& now, const proto::PartitionChange& 
   if (change.has_move_throttle()) next.move_throttle = change.move_throttle();
   if (change.has_unconfirmed()) next.unconfirmed = metadata::brokers_of(change.unconfirmed().ids());
   if (change.has_uncompared_epoch()) next.uncompared_epoch = LeaderEpoch{change.uncompared_epoch()};
-  metadata::change_tier(change, next.tier);
+  metadata::change_tier_and_mirror(change, next);
   return next;
 }
 

@@ -115,7 +115,7 @@ class Growth {
 
 Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
     const Image& image, const proto::CreatePartitionsRequest& command, Random& random,
-    const Limits& limits) {
+    const Limits& limits, bool by_mirror) {
   Decided<proto::CreatePartitionsAnswer> out;
   Growth growth(image, command, random, limits);
   std::set<std::string> answered;
@@ -125,6 +125,13 @@ Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
     proto::CreatedPartitions* answer = out.answer.add_topics();
     answer->set_name(asked.name());
     Assignment assignment;
+    const TopicImage* known = image.topic_by_name(asked.name());
+    if (known != nullptr && known->is_mirrored() && !by_mirror) {
+      set_error(answer->mutable_error(), ErrorCode::kPolicyViolation,
+                absl::StrCat("The mirror '", known->partitions[0].mirror->name,
+                             "' copies this topic. Add the partitions in its source."));
+      continue;
+    }
     if (Failure failure = growth.check(asked, assignment); failure.failed()) {
       set_error(answer->mutable_error(), failure);
       continue;

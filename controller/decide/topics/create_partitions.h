@@ -12,6 +12,6 @@ namespace barnabas::controller {
 // Each topic of the request succeeds or fails independently. The caller sets `answer.index`.
 Decided<proto::CreatePartitionsAnswer> decide_create_partitions(
     const metadata::Image& image, const proto::CreatePartitionsRequest& command, Random& random,
-    const Limits& limits);
+    const Limits& limits, bool by_mirror = false);
 
 }  // namespace barnabas::controller

@@ -1,0 +1,196 @@
+#include "metadata/mirrors.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controller/decide/testing/cluster.h"
+#include "controller/mirrors/changes.h"
+#include "controller/mirrors/links.h"
+#include "controller/mirrors/promotion.h"
+#include "metadata/feature_levels.h"
+#include "security/acl/acl_fields.h"
+
+namespace barnabas::controller {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class MirrorsTest : public testing::Test {
+ protected:
+  MirrorsTest() {
+    finalize(metadata::Level::kMirrors);
+    cluster.start(1);
+    EXPECT_EQ(create(settings("m")), "");
+  }
+  void TearDown() override { EXPECT_EQ(cluster.broken(), ""); }
+
+  void finalize(metadata::Level level) {
+    proto::Decision decision;
+    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
+    record.set_name(metadata::kMetadataVersion);
+    record.set_level(static_cast<int32_t>(level));
+    cluster.commit(decision);
+  }
+  static proto::CreateMirrorRequest settings(const std::string& name) {
+    proto::CreateMirrorRequest request;
+    request.set_name(name);
+    request.mutable_settings()->set_bootstrap("127.0.0.1:9092");
+    request.mutable_settings()->set_acls(true);
+    request.mutable_settings()->set_replication_factor(1);
+    return request;
+  }
+  // Returns why it was refused.
+  template <class Decided>
+  std::string commit(const Decided& decided) {
+    cluster.commit(decided.decision);
+    return decided.failure.message;
+  }
+  std::string create(const proto::CreateMirrorRequest& request) {
+    return commit(
+        decide_create_mirror(cluster.image(), request, "own", cluster.random(), cluster.limits));
+  }
+  std::vector<std::string> change(proto::ChangeMirror command, int32_t broker = 1) {
+    command.set_name("m");
+    command.set_id(metadata::find_mirror(cluster.image(), "m").value().id.bytes());
+    const MirrorChange made = decide_change_mirror(cluster.image(), BrokerId{broker}, command,
+                                                   "own", cluster.random(), cluster.limits);
+    cluster.commit(made.decision);
+    return made.refusals;
+  }
+  std::vector<std::string> discover(const std::string& topic, const char* source = "source") {
+    proto::ChangeMirror command;
+    command.set_cluster_id(source);
+    command.add_topics()->set_name(topic);
+    command.mutable_topics(0)->set_partitions(2);
+    return change(command);
+  }
+  std::vector<std::string> want(const std::vector<acl::Acl>& acls) {
+    proto::ChangeMirror command;
+    command.set_cluster_id("source");
+    proto::ChangeMirror::Acls& wanted = *command.mutable_acls();
+    for (const acl::Acl& one : acls) acl::write_fields(one, *wanted.add_wanted());
+    return change(command);
+  }
+  static acl::Acl reads(const std::string& principal) {
+    return {acl::Resource::kTopic, "t", acl::Pattern::kLiteral, principal, "*",
+            acl::Operation::kRead};
+  }
+  std::set<std::string> readers() const {
+    std::set<std::string> principals;
+    for (const acl::Acl* one : cluster.image().acls()->select()) principals.insert(one->principal);
+    return principals;
+  }
+  proto::ChangeMirror stop_of(const std::string& topic) const {
+    proto::ChangeMirror command;
+    proto::ChangeMirror::Partition& asked = *command.add_partitions();
+    asked.set_topic_id(cluster.id(topic).topic.bytes());
+    asked.set_leader_epoch(cluster.partition(topic).leader_epoch.value());
+    asked.mutable_next()->set_version(cluster.partition(topic).mirror->version);
+    asked.mutable_next()->set_stop_cause(metadata::kSourceTruncated);
+    return command;
+  }
+
+  Cluster cluster;
+  MirrorReports reports{system_clock()};
+};
+
+TEST_F(MirrorsTest, RefusesWrongSettings) {
+  EXPECT_THAT(create(settings("m")), HasSubstr("already exists"));
+  EXPECT_THAT(create(settings("a b")), HasSubstr("name"));
+  proto::CreateMirrorRequest request = settings("other");
+  request.mutable_settings()->set_topics("(");
+  EXPECT_NE(create(request), "");
+  request = settings("other");
+  request.mutable_settings()->set_source_config("relative.properties");
+  EXPECT_THAT(create(request), HasSubstr("absolute"));
+  request = settings("other");
+  request.mutable_settings()->set_source_cluster_id("own");
+  EXPECT_THAT(create(request), HasSubstr("this cluster itself"));
+  EXPECT_EQ(metadata::all_mirrors(cluster.image()).size(), 1U);
+}
+
+TEST_F(MirrorsTest, S52_OnlyTheFirstSourceCreatesTopics) {
+  EXPECT_THAT(discover("own", "own"), ElementsAre(HasSubstr("this cluster itself")));
+  discover("first");
+  discover("second", "another");
+  EXPECT_TRUE(cluster.partition("first", 1).is_mirrored());
+  EXPECT_EQ(cluster.image().topic_by_name("own"), nullptr);
+  EXPECT_EQ(cluster.image().topic_by_name("second"), nullptr);
+}
+
+TEST_F(MirrorsTest, ALocalTopicOfTheSameNameIsLeftAlone) {
+  cluster.create("t", {{1}});
+  discover("t");
+  EXPECT_EQ(cluster.image().topic_by_name("t")->partitions.size(), 1U);
+  EXPECT_FALSE(cluster.partition("t").is_mirrored());
+}
+
+TEST_F(MirrorsTest, OnlyThePresentLeaderChangesThePresentState) {
+  discover("t");
+  change(stop_of("t"), /*broker=*/2);
+  proto::ChangeMirror old_epoch = stop_of("t");
+  old_epoch.mutable_partitions(0)->set_leader_epoch(-1);
+  change(old_epoch);
+  EXPECT_FALSE(cluster.partition("t").mirror->is_stopped());
+
+  const proto::ChangeMirror stop = stop_of("t");
+  change(stop);
+  EXPECT_TRUE(cluster.partition("t").mirror->is_stopped());
+  proto::AlterMirrorRequest resume;
+  resume.set_name("m");
+  resume.set_paused(false);
+  EXPECT_EQ(commit(decide_alter_mirror(cluster.image(), resume, cluster.limits)), "");
+  change(stop);
+  EXPECT_FALSE(cluster.partition("t").mirror->is_stopped());
+}
+
+TEST_F(MirrorsTest, S61_AMirrorDeletesOnlyTheAclsThatItCreated) {
+  proto::Decision own;
+  for (const char* principal : {"User:both", "User:local"}) {
+    acl::write_fields(reads(principal), *own.add_records()->mutable_acl());
+  }
+  cluster.commit(own);
+  want({reads("User:both"), reads("User:copied")});
+  EXPECT_THAT(readers(), ElementsAre("User:both", "User:copied", "User:local"));
+  want({});
+  EXPECT_THAT(readers(), ElementsAre("User:both", "User:local"));
+}
+
+TEST_F(MirrorsTest, OneInvalidAclKeepsAllOthersOut) {
+  EXPECT_THAT(want({reads("User:a"), reads("no type")}), ElementsAre(HasSubstr("not valid")));
+  EXPECT_THAT(readers(), ElementsAre());
+}
+
+TEST_F(MirrorsTest, AFailoverChangesWholeTopicsAndEndsTheirLeaderEpochs) {
+  for (const char* topic : {"a", "b"}) discover(topic);
+  proto::DeleteMirrorRequest deletion;
+  deletion.set_name("m");
+  EXPECT_THAT(commit(decide_delete_mirror(cluster.image(), deletion)), HasSubstr("still copies"));
+
+  const LeaderEpoch before = cluster.partition("a").leader_epoch;
+  proto::FailoverMirrorRequest request;
+  request.set_name("m");
+  Limits limits = cluster.limits;
+  limits.max_changes = 3;
+  const auto first = decide_failover(cluster.image(), request, reports, limits);
+  commit(first);
+  EXPECT_FALSE(first.answer.done());
+  EXPECT_EQ(first.answer.unknown_partitions(), 2);
+  EXPECT_EQ(cluster.partition("a", 1).mirror->promoted_epoch, before.next());
+  EXPECT_EQ(cluster.partition("a", 1).leader_epoch, before.next());
+  EXPECT_TRUE(cluster.partition("b").is_mirrored());
+
+  const auto second = decide_failover(cluster.image(), request, reports, limits);
+  commit(second);
+  EXPECT_TRUE(second.answer.done());
+  discover("later");
+  EXPECT_EQ(cluster.image().topic_by_name("later"), nullptr);
+}
+
+}  // namespace
+}  // namespace barnabas::controller

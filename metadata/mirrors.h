@@ -1,0 +1,87 @@
+// Mirrors in the image, and the rules for what they copy. mirror_state.h has a partition's state.
+#pragma once
+
+#include <absl/status/statusor.h>
+#include <absl/types/span.h>
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/transport.h"
+#include "metadata/image.h"
+#include "security/acl/acl.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace barnabas::metadata {
+
+inline constexpr size_t kMaxMirrors = 32;
+inline constexpr size_t kMaxMirrorNameBytes = 64;
+inline constexpr size_t kMaxMirrorTextBytes = 4096;  // of its address, its path or a pattern
+inline constexpr size_t kMaxMirroredAcls = 10'000;
+
+// A kMirror resource, which no configuration request can change. See proto::MirrorSettings.
+struct MirrorLink {
+  enum class State { kRunning, kPaused, kPromoted };
+
+  std::string name{};
+  Uuid id{};
+  std::string bootstrap{};
+  std::string source_config{};
+  std::string topics{};
+  std::string exclude{};
+  std::string groups{};
+  std::string prefix{};
+  bool acls = false;
+  int32_t replication_factor = 0;
+  int64_t throttle = 0;
+  std::string cluster_id{};  // of the source; empty: no broker has reached it yet
+  State state = State::kRunning;
+  int64_t promotion = 0;  // the index at which the promotion under way began; 0: none is
+
+  friend bool operator==(const MirrorLink&, const MirrorLink&) = default;
+};
+
+const char* name_of(MirrorLink::State state);
+ConfigMap values_of(const MirrorLink& link);
+std::optional<MirrorLink> find_mirror(const Image& image, std::string_view name);
+std::vector<MirrorLink> all_mirrors(const Image& image);
+// The topics that it copies or has promoted, by name.
+std::vector<const TopicImage*> topics_of(const Image& image, const MirrorLink& link);
+// Changes whenever a group's coordinator does.
+int64_t coordinator_epochs(const Image& image);
+
+// An error names the setting that is wrong.
+absl::Status check_mirror(const MirrorLink& link);
+absl::StatusOr<std::vector<Endpoint>> parse_bootstrap(std::string_view text);
+
+// The parts of the source that a mirror copies. Names are the source's.
+class MirrorSelection {
+ public:
+  explicit MirrorSelection(const MirrorLink& link);  // it has passed check_mirror()
+
+  bool has_topic(std::string_view name) const;
+  bool has_group(std::string_view name) const;
+  // The ACL as it applies in this cluster; nullopt if it is not copied. `mirrored`: the topics.
+  std::optional<acl::Acl> copy_of(acl::Acl acl, const std::set<std::string>& mirrored) const;
+
+ private:
+  std::string prefix_;
+  std::shared_ptr<const re2::RE2> topics_, exclude_, groups_;  // null: the pattern is empty
+};
+
+// S61: the topic settings that a mirror copies.
+absl::Span<const std::string_view> mirrored_keys();
+bool is_mirrored_key(std::string_view key);
+
+// The keys of a mirror's kMirrorAcls resource are the ACLs that it has created.
+std::string owned_acl_key(const acl::Acl& acl);
+std::set<acl::Acl> owned_acls(const Image& image, std::string_view mirror);
+
+}  // namespace barnabas::metadata
