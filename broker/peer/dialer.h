@@ -2,7 +2,9 @@
 
 #pragma once
 
+#include <map>
 #include <memory>
+#include <string>
 
 #include "common/transport.h"
 
@@ -20,6 +22,7 @@ struct Dialer {
 
   Transport& transport;
   std::shared_ptr<const sasl::Login> login = nullptr;  // null: no SASL
+  std::map<std::string, std::string> extensions = {};  // of an OAUTHBEARER login
   // Whether to send ApiVersions first, as a login always does. Within a cluster metadata.version
   // decides the versions, and a failover saves that round trip.
   bool negotiates = false;

@@ -55,6 +55,7 @@ void KafkaClient::end(Close why) {
 }
 
 void KafkaClient::report_refusal(const std::string& why) {
+  refusal_ = why;
   if (dialer_.conditions == nullptr) return;
   const std::string text = absl::StrCat("the broker at ", to_string(to_), ": ", escape_text(why));
   const bool is_new = dialer_.conditions->set_for_a_while(Condition::kReplicationImpossible,
@@ -170,7 +171,8 @@ void KafkaClient::shake_hands() {
       return fail_set_up(
           absl::StrCat("its listener does not offer ", sasl::name_of(login.mechanism)));
     }
-    set_up_->exchange.emplace(login.mechanism, login.user, login.password, sasl::random_text());
+    set_up_->exchange.emplace(login.mechanism, login.user, login.password, sasl::random_text(),
+                              dialer_.extensions);
     authenticate(set_up_->exchange->first_message());
   };
   send(prepare<kafka::SaslHandshakeResponse>(request, {.version = 1}, answered));
@@ -182,6 +184,9 @@ void KafkaClient::authenticate(const std::string& message) {
   const auto answered = [this](const absl::Status& status,
                                const kafka::SaslAuthenticateResponse& response) {
     if (!status.ok() || response.error_code != 0) {
+      if (dialer_.login->mechanism == sasl::Mechanism::kOAuthBearer) {
+        return fail_set_up("it does not accept the token");
+      }
       return fail_set_up(
           absl::StrCat("it does not know the user ", dialer_.login->user, " with this password"));
     }

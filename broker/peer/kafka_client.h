@@ -70,6 +70,8 @@ class KafkaClient final : private LinkSink {
   // Raises replication_impossible for a while: the peer does not accept this node as a broker.
   void report_refusal(const std::string& why);
   void clear_refusal();
+  // Why the peer last refused this node; empty: it never has.
+  const std::string& refusal() const { return refusal_; }
 
  private:
   enum class Phase { kDown, kConnecting, kSettingUp, kReady, kDraining };
@@ -121,6 +123,7 @@ class KafkaClient final : private LinkSink {
   Phase phase_ = Phase::kDown;
   bool connected_ = false;
   bool refused_ = false;
+  std::string refusal_;
   int32_t correlation_ = 0;
   std::deque<Call> sent_;
   std::deque<Call> held_;          // during a re-authentication

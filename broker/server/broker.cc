@@ -9,6 +9,7 @@
 
 #include "broker/config/self_check.h"
 #include "broker/config/topic_defaults.h"
+#include "broker/mirror/service.h"
 #include "broker/quota/quotas.h"
 #include "broker/registry/service/service.h"
 #include "broker/server/listener_conditions.h"
@@ -206,6 +207,7 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
   quotas_->image_changed(image, delta);
   transactions().image_changed(image, delta, image_is_usable_);
   shares_->image_changed(image, delta, image_is_usable_);
+  if (image_is_usable_) mirrors_->image_changed(image, delta);
   if (delta.whole || delta.features ||
       (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic)) {
     defaults_due_ = true;
@@ -383,6 +385,7 @@ void Broker::close_connections() {
   transactions_->stop();
   shares_->stop();
   registry_->stop();
+  mirrors_->stop();
   tier_->stop();
   volumes_.stop();
   server_->stop(seams_.metadata_loop, [this, alive = std::weak_ptr<char>(alive_)] {
@@ -401,6 +404,7 @@ void Broker::end(absl::Status why) {
   if (phase_ == Phase::kEnded) return;
   phase_ = Phase::kEnded;
   registry_->stop();
+  mirrors_->stop();
   tier_->stop();
   volumes_.stop();
   LOG(ERROR) << "broker " << config_.node << " ends: " << why.message();

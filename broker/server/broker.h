@@ -30,6 +30,7 @@
 #include "broker/config/config.h"
 #include "broker/group/coordinator.h"
 #include "broker/metrics/remote_offsets.h"
+#include "broker/mirror/source/source.h"
 #include "broker/network/server.h"
 #include "broker/partition/partitions.h"
 #include "broker/server/log_reporter.h"
@@ -44,6 +45,10 @@
 #include "common/random.h"
 #include "common/transport.h"
 #include "storage/disk/disk.h"
+
+namespace barnabas::mirror {
+class Service;
+}
 
 namespace barnabas::registry {
 class Service;
@@ -83,6 +88,10 @@ struct BrokerSeams {
   Volumes::GiveUp give_up_disk = [](size_t, const absl::Status& why) { return why; };
   // Called once, if the schema registry is used. Empty: it runs on the metadata loop.
   std::function<Executor&()> start_registry_loop{};
+  // Likewise, for the first mirror.
+  std::function<Executor&()> start_mirror_loop{};
+  // Empty: mirrors reach their sources over `transport`, without a login.
+  mirror::OpenAccess open_source{};
 };
 
 struct BrokerEvents {
@@ -114,6 +123,7 @@ class Broker final : public SessionEvents {
   transaction::Coordinator& transactions() { return transactions_->coordinator(); }
   share::Service& shares() { return *shares_; }
   registry::Service& registry() { return *registry_; }
+  const mirror::Service& mirrors() const { return *mirrors_; }
   const tier::Service& tier() const { return *tier_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   const Volumes& volumes() const { return volumes_; }
@@ -138,6 +148,7 @@ class Broker final : public SessionEvents {
   void make_session();
   void make_replicas();
   void make_registry();
+  void make_mirrors();
   void epoch_written(const absl::Status& status);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
@@ -202,6 +213,7 @@ class Broker final : public SessionEvents {
   std::unique_ptr<api::Services> services_;
   std::unique_ptr<transaction::Service> transactions_;
   std::unique_ptr<share::Service> shares_;
+  std::unique_ptr<mirror::Service> mirrors_;
   std::unique_ptr<network::Server> server_;
   std::vector<Endpoint> endpoints_;
   TimerId tick_timer_ = 0;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "broker/mirror/service.h"
 #include "broker/partition/size_reporter.h"
 #include "broker/partition/throttles.h"
 #include "broker/quota/quotas.h"
@@ -146,6 +147,7 @@ void Broker::make_replicas() {
       groups_->image_changed(session_->image(), delta, /*registered=*/true);
       transactions().image_changed(session_->image(), delta, /*registered=*/true);
       shares_->image_changed(session_->image(), delta, /*registered=*/true);
+      mirrors_->image_changed(session_->image(), delta);
     };
     return partitions;
   };
@@ -174,6 +176,26 @@ void Broker::make_registry() {
                                                                    : seams_.metadata_loop;
                                }},
       *random_);
+}
+
+void Broker::make_mirrors() {
+  mirror::OpenAccess open = seams_.open_source;
+  if (open == nullptr) {
+    open = [this](const metadata::MirrorLink&, auto done) {
+      done(mirror::Access{{std::shared_ptr<void>(), &seams_.transport}});
+    };
+  }
+  const auto send = [this, alive = std::weak_ptr(alive_)](proto::BrokerMessage message) {
+    seams_.metadata_loop.post([this, alive, message = std::move(message)] {
+      if (!alive.expired()) session_->send(message);
+    });
+  };
+  mirrors_ = std::make_unique<mirror::Service>(
+      mirror::BrokerParts{*services_, config_.inter_broker_listener, dialer_,
+                          *seams_.io_loops.front(), std::move(open), send},
+      seams_.conditions, [this]() -> Executor& {
+        return seams_.start_mirror_loop ? seams_.start_mirror_loop() : seams_.metadata_loop;
+      });
 }
 
 // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
@@ -221,6 +243,7 @@ void Broker::make_parts() {
   shares_ =
       std::make_unique<share::Service>(config_.shares, *services_, dialer_,
                                        config_.inter_broker_listener, seams_.io_loops, *random_);
+  make_mirrors();
   network::ConnectionLimits limits;
   limits.inline_request_bytes = config_.inline_request_bytes.value_or(limits.inline_request_bytes);
   server_ =

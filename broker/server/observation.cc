@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "broker/mirror/service.h"
 #include "broker/registry/service/service.h"
 #include "broker/server/tcp_limits.h"
 #include "broker/share/service/service.h"
@@ -23,6 +24,7 @@ void BrokerObservation::show(Broker& broker) {
     volumes_ = &broker.volumes();
     tier_ = &broker.tier().health();
     registry_ = &broker.registry();
+    mirrors_ = &broker.mirrors();
     metrics_ = std::make_shared<BrokerMetrics>(
         MetricsSources{self_, broker.metrics(), volumes_->state(), broker.session(),
                        broker.partitions(), volumes_->replicas(), volumes_->flushes(),
@@ -70,6 +72,7 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
     }
     if (tier_ != nullptr) tier_->collect(into);
     if (registry_ != nullptr) registry_->collect(into);
+    if (mirrors_ != nullptr) mirrors_->collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
 }

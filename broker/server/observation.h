@@ -50,6 +50,7 @@ class BrokerObservation final : public http::Observed {
   const Volumes* volumes_ GUARDED_BY(mutex_) = nullptr;
   const tier::Health* tier_ GUARDED_BY(mutex_) = nullptr;
   const registry::Service* registry_ GUARDED_BY(mutex_) = nullptr;
+  const mirror::Service* mirrors_ GUARDED_BY(mutex_) = nullptr;
   std::shared_ptr<BrokerMetrics> metrics_ GUARDED_BY(mutex_);
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/server/block_arena.h"
+#include "broker/server/mirror_access.h"
 #include "broker/server/tcp_limits.h"
 #include "common/limits/memory_report.h"
 #include "common/net/busy_loops.h"
@@ -138,7 +139,10 @@ BrokerProcess::~BrokerProcess() {
   if (store_ != nullptr) store_->cancel();
   for (auto& thread : store_threads_) thread->stop();
   metadata_.stop();
-  if (registry_thread_ != nullptr) registry_thread_->stop();
+  for (LoopThread* thread :
+       {registry_thread_.get(), mirror_thread_.get(), mirror_files_thread_.get()}) {
+    if (thread != nullptr) thread->stop();
+  }
   if (broker_ != nullptr) broker_->partitions().stop_compaction();
   for (DiskThreads& one : disks_) {
     for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
@@ -253,6 +257,17 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
       if (!opened.ok()) events_.ended(opened);
     });
     return registry_thread_->loop();
+  };
+  seams.start_mirror_loop = [this]() -> Executor& {
+    mirror_files_thread_ = std::make_unique<LoopThread>("mirror-files");
+    mirror_thread_ = std::make_unique<LoopThread>("mirror");
+    return mirror_thread_->loop();
+  };
+  seams.open_source = [this](const metadata::MirrorLink& link, auto done) {
+    Executor& files = mirror_files_thread_->loop();
+    files.post([&files, link, done = std::move(done)]() mutable {
+      done(open_mirror_access(link, files));
+    });
   };
   // Flush rounds begin and end on the network threads.
   seams.was_busy = [loops = std::make_shared<BusyLoops>(io_loops)] { return loops->check(); };

@@ -108,6 +108,8 @@ class BrokerProcess {
   std::vector<std::unique_ptr<LoopThread>> readers_;
   std::vector<std::unique_ptr<LoopThread>> store_threads_;
   std::unique_ptr<LoopThread> registry_thread_;  // the metadata loop starts it on first use
+  // Likewise. The second one reads the mirrors' files and fetches their tokens.
+  std::unique_ptr<LoopThread> mirror_thread_, mirror_files_thread_;
   LoopThread metadata_;
   std::shared_ptr<BrokerObservation> observation_;
   std::unique_ptr<http::OperationsPort> port_;

@@ -130,6 +130,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void heartbeat();
   // Dropped unless the session is attached.
   void change_tiers(proto::ChangeTiers changes);
+  void send(const proto::BrokerMessage& message);
   size_t admin_requests() const { return admin_.size(); }  // still unanswered
 
   // ---- ControllerSession ----
@@ -157,7 +158,6 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
 
   // Runs `task` on the loop, unless this object is gone by then.
   void post(Task task);
-  void send(const proto::BrokerMessage& message);
 
   void ask_learned();
   void search();

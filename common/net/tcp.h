@@ -21,8 +21,9 @@ class Context;
 
 struct TcpOptions {
   // For accepted links: a frame above this is refused when its length arrives, closed(kProtocol).
-  // What comes on a dialled link was asked for.
   size_t max_frame_bytes = 100 * 1024 * 1024;
+  // The same for dialled links. Within a cluster, what comes on them was asked for.
+  size_t max_response_bytes = INT32_MAX;
   // For accepted links: frames above 64 KiB that are on their way in, together (frame_memory.h). A
   // link that finds no room is not read until there is.
   size_t max_unfinished_bytes = size_t{1} << 30;

@@ -93,7 +93,7 @@ TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, Endpoint to, LinkSi
       state_(State::kConnecting),
       peer_(std::move(to)),
       self_(std::make_shared<TcpLink*>(this)),
-      reader_(INT32_MAX) {
+      reader_(options.max_response_bytes) {
   // For the name, first: where one of two name servers is dead each question takes 5 s.
   constexpr Duration kLookUp = std::chrono::seconds(15);
   connect_timer_ = loop_.after(kLookUp, if_alive(self_, [](TcpLink& link) {

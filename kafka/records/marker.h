@@ -16,11 +16,16 @@
 
 namespace barnabas::kafka {
 
+// The coordinator epoch of the ABORT markers that end a mirror's copy. Such a marker also ends
+// every producer without an open transaction, whose ids belong to another cluster (S59).
+inline constexpr int32_t kEndOfCopy = INT32_MIN;
+
 struct TransactionMarker {
   ProducerId producer = kNoProducerId;
   ProducerEpoch epoch{-1};
   bool commit = false;
   int32_t coordinator_epoch = -1;
+  bool ends_copy() const { return coordinator_epoch == kEndOfCopy; }
   friend bool operator==(const TransactionMarker&, const TransactionMarker&) = default;
 };
 

@@ -335,7 +335,8 @@ class Compactor {
     const Offset needed_from =
         std::min({job_.all_compacted_to, job_.plan.compacted_to, job_.plan.oldest_snapshot});
     if (marker.has_value() && batch.base_offset() < needed_from && batch.has_delete_horizon() &&
-        batch.base_timestamp() <= milliseconds(job_.now) && !holds_producer_epoch(batch)) {
+        batch.base_timestamp() <= milliseconds(job_.now) && !holds_producer_epoch(batch) &&
+        (!marker->ends_copy() || planted("mirror: compaction removes the end of a copy"))) {
       // A crash must not bring back an older producer snapshot, in which the transaction is open.
       if (!std::exchange(removed_marker_, true)) RETURN_IF_ERROR(sync_directory());
       reached("transactions: compaction removed a marker");

@@ -20,14 +20,14 @@ struct Fuzzer {
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
     kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3, kTier, kAvro,
-    kProtobuf, kJsonSchema, kRegistry;
+    kProtobuf, kJsonSchema, kRegistry, kMirrorFetches;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
     &kRequests,  &kHandlers,   &kBatches,  &kDecompression,
     &kJournal,   &kSegments,   &kIndexes,  &kProducerSnapshots,
     &kRaftFiles, &kProperties, &kLogins,   &kCertificates,
     &kHttp,      &kS3,         &kTier,     &kAvro,
-    &kProtobuf,  &kJsonSchema, &kRegistry,
+    &kProtobuf,  &kJsonSchema, &kRegistry, &kMirrorFetches,
 };
 
 }  // namespace barnabas::fuzz

@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -130,6 +131,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   ProduceResponse response_;
   std::deque<std::string> texts_;  // strings that the response borrows
   std::vector<BrokerId> new_leaders_;
+  std::map<Uuid, metadata::Mirror> mirrored_;  // the request's read-only topics
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself
 };
@@ -163,6 +165,10 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
       !access.super_users.contains(connection_->principal.name)) {
     return refuse(ErrorCode::kTopicAuthorizationFailed,
                   "with security.strict=true, only super.users may write to an internal topic");
+  }
+  // Here too, so that a transactional producer gets the message before any verification.
+  if (const auto mirror = mirrored_.find(id.topic); mirror != mirrored_.end()) {
+    return refuse(ErrorCode::kPolicyViolation, metadata::why_read_only(*mirror->second));
   }
   if (topic.name == metadata::kSchemasTopic && services_.registry != nullptr) {
     std::string why = services_.registry->why_schemas_topic_is_closed();
@@ -204,6 +210,9 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
       const metadata::TopicImage* known =
           by_id() ? image.topic(topic.topic_id) : image.topic_by_name(topic.name);
       topic.name = texts_.emplace_back(known != nullptr ? known->name : topic.name);
+      if (known != nullptr && known->is_mirrored()) {
+        mirrored_[known->id] = known->partitions[0].mirror;
+      }
       lookups[t].reserve(topic.partition_data.size());
       for (const auto& data : topic.partition_data) {
         lookups[t].push_back(seek(known, data.index));

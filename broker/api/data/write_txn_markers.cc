@@ -88,7 +88,7 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
         args.leader_epoch = kafka::read_leader_epoch(topic.unknown_tags, p);
         ReplicaLookup at = seek(known, topic.partition_indexes[p]);
         if (!supported) at.error = ErrorCode::kUnsupportedVersion;
-        if (marker.producer_id < 0 || marker.producer_epoch < 0) {
+        if (marker.producer_id < 0 || marker.producer_epoch < 0 || args.marker.ends_copy()) {
           at.error = ErrorCode::kInvalidRequest;
         }
         writes.push_back({args, topic.name, std::move(at), &topic_result.partitions[p].error_code});

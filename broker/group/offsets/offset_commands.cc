@@ -50,7 +50,8 @@ FetchedOffset fetched(const Group* group, const std::string& topic, int32_t part
   // The tombstone of a deleted topic's offset may not be committed yet.
   if (stored == nullptr || current.was_deleted(topic, stored->topic_id)) return out;
   out.offset = stored->offset;
-  out.leader_epoch = stored->leader_epoch;
+  out.is_copied = stored->leader_epoch == kCopiedOffsetEpoch;
+  out.leader_epoch = out.is_copied ? -1 : stored->leader_epoch;
   out.metadata = stored->metadata;
   return out;
 }

@@ -135,6 +135,9 @@ struct LeaveAnswer {
 
 // ---- Offsets ----
 
+// The stored leader epoch of an offset that a mirror has copied. Clients see -1 (S60).
+inline constexpr int32_t kCopiedOffsetEpoch = -2;
+
 struct OffsetToCommit {
   int32_t partition = 0;
   int64_t offset = -1;
@@ -211,6 +214,7 @@ struct FetchedOffset {
   int32_t leader_epoch = -1;
   std::string metadata;
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
+  bool is_copied = false;  // by a mirror
 };
 
 struct FetchedTopic {

@@ -129,6 +129,11 @@ std::optional<storage::AbortedTransaction> ProducerState::apply(
   if (batch.control()) {
     if (const auto marker = kafka::read_marker(batch)) {
       aborted = end_transaction(producer, *marker, base);
+      if (marker->ends_copy() && !planted("mirror: keeps the copied producers")) {
+        absl::erase_if(producers_, [](const auto& one) { return !one.second.in_transaction(); });
+        has_ended_copy_ = true;
+        return aborted;
+      }
     }
   } else if (batch.transactional() && !producer.in_transaction()) {
     producer.transaction_start = base;
@@ -181,6 +186,7 @@ void ProducerState::clear() {
   producers_.clear();
   transactions_ = {};
   guards_from_ = Offset{0};
+  has_ended_copy_ = false;
 }
 
 void ProducerState::keep_from(const ProducerState& earlier, bool open_transactions) {
@@ -202,6 +208,7 @@ void ProducerState::keep_from(const ProducerState& earlier, bool open_transactio
 }
 
 void ProducerState::inherit(const ProducerState& whole, Offset below) {
+  if (has_ended_copy_) return;  // all earlier batches are another cluster's
   for (const auto& [id, known] : whole.producers_) {
     const auto later = std::ranges::find_if(
         known.history, [&](const ProducedBatch& batch) { return batch.last_offset >= below; });

@@ -160,7 +160,8 @@ class ProducerState {
   size_t max_producers_;
   absl::flat_hash_map<int64_t, Producer> producers_;
   OpenTransactions transactions_;
-  Offset guards_from_{0};  // a guard from a shorter log is out of date
+  bool has_ended_copy_ = false;  // since the last snapshot was read
+  Offset guards_from_{0};        // a guard from a shorter log is out of date
 };
 
 }  // namespace barnabas::partition

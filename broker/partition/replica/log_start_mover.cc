@@ -87,7 +87,8 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
     status = tier_.look();
     if (!status.ok()) replica_.read_failed(status, "looking for old records", outcome);
     outcome.tier_start_due = true;
-  } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered) {
+  } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered &&
+             !core_.state().is_mirrored()) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.clock().wall());
@@ -110,8 +111,8 @@ std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Inst
                                                                  Outcome& outcome) {
   DeleteRecordsAnswer answer;
   answer.error = replica_.check_epoch(kNoLeaderEpoch);
-  if (answer.error == ErrorCode::kNone && replica_.settings().compacted &&
-      !replica_.settings().deletes) {
+  const bool is_only_compacted = replica_.settings().compacted && !replica_.settings().deletes;
+  if (answer.error == ErrorCode::kNone && (is_only_compacted || core_.state().is_mirrored())) {
     answer.error = ErrorCode::kPolicyViolation;
   }
   if (answer.error != ErrorCode::kNone) return answer;
@@ -120,14 +121,15 @@ std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Inst
     answer.error = ErrorCode::kOffsetOutOfRange;
     return answer;
   }
-  if (replica_.tier()) {
-    tier_.want_start(to);
-    outcome.tier_start_due = true;
-  } else {
-    want(to);
-  }
+  trim(to, outcome);
   deletes_.park({to, deadline, &loop, std::move(done)});
   return std::nullopt;
+}
+
+void LogStartMover::trim(Offset to, Outcome& outcome) {
+  if (!replica_.tier()) return want(to);
+  tier_.want_start(to);
+  outcome.tier_start_due = true;
 }
 
 Offset LogStartMover::low_watermark() const {

@@ -37,6 +37,8 @@ class LogStartMover {
   // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
   void adopt(Offset start);
   void look_at_retention(Outcome& outcome);
+  // For a leader: deletes the records below `to`, in both tiers.
+  void trim(Offset to, Outcome& outcome);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
                                                     DeleteRecordsDone done, Outcome& outcome);

@@ -30,6 +30,7 @@
 
 #include "broker/partition/core/replication_types.h"
 #include "broker/partition/producers/transaction_types.h"
+#include "broker/partition/replica/copy_position.h"
 #include "broker/partition/replica/refused_sequences.h"
 #include "broker/partition/replica/traffic.h"
 #include "common/buffer.h"
@@ -416,6 +417,19 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   }
   // Something has been read from the store for this partition.
   virtual void wake_consumers() {}
+
+  // ---- Mirrors ----
+
+  // nullopt unless this replica leads a partition that a mirror copies or has copied.
+  virtual std::optional<CopyPosition> copy_position() { return std::nullopt; }
+  // Appends checked batches of the source, and changes only their leader epoch (S53). Fails unless
+  // the partition is still mirrored, in `epoch`, and ends at `at`.
+  virtual absl::Status append_copied(LeaderEpoch /*epoch*/, Offset /*at*/,
+                                     std::string_view /*batches*/) {
+    return absl::FailedPreconditionError("the partition is not mirrored");
+  }
+  // Deletes the records below the source's log start offset, once they are committed.
+  virtual void follow_start(LeaderEpoch /*epoch*/, Offset /*start*/) {}
 
   // ---- Scrubbing and repair ----
   // Both run `use` under the partition's lock, unless the replica is out of service.

@@ -211,10 +211,14 @@ absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
 
 absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
   RETURN_IF_ERROR(check_truncation(to, outcome));
-  // Recovery trusts the log below the recovery point, so lower the point first.
-  RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   LOG(INFO) << replica_.context() << ": truncating from " << log().end() << " to " << to
             << ", where the leader of epoch " << core_.leader_epoch() << " has other records";
+  return cut(to, outcome);
+}
+
+absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
+  // Recovery trusts the log below the recovery point, so lower the point first.
+  RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   if (absl::Status status = log().truncate(to); !status.ok()) return status;
   reached("partition: a follower cut its log where it diverged");
   core_.truncated(log().end());

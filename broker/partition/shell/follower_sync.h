@@ -52,6 +52,8 @@ class FollowerSync {
 
   // Fences the replica instead if that would drop committed records.
   absl::Status truncate(Offset to, Outcome& outcome);
+  // The same without that check, for the leader of a reversed mirror.
+  absl::Status cut(Offset to, Outcome& outcome);
   // Discards the log. Also for a new leader whose log does not continue the tier (S44).
   absl::Status restart_log_at(Offset at, Outcome& outcome);
   // Makes a report due if compaction has advanced.

@@ -33,13 +33,17 @@ std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records,
 }
 
 // Returns the error that prevents any append now, or kNone.
-ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
+ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message, bool is_copy) const {
   if (replica_.is_out_of_service()) {
     if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
     message = absl::StrCat("this replica is out of service: ", core_.trouble());
     return ErrorCode::kKafkaStorageError;
   }
   if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
+  if (core_.state().is_mirrored() && !is_copy) {
+    message = metadata::why_read_only(*core_.state().mirror);
+    return ErrorCode::kPolicyViolation;
+  }
   if (acks == -1 && !core_.enough_in_sync()) {
     reached("partition: too few in sync to accept anything");
     message = absl::StrCat(core_.in_sync_count(), " replicas are in sync, min.insync.replicas is ",
@@ -60,7 +64,10 @@ ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message) const {
 }
 
 void LeaderAppender::remember_refused(const kafka::BatchView& batch, ErrorCode error) {
-  refused_.note(batch, error, producers_.state().next_sequence(batch), replica_.clock().now());
+  if (error == ErrorCode::kPolicyViolation) return;  // the producer does not retry it
+  refused_.note(batch, error,
+                must_end_copy() ? std::nullopt : producers_.state().next_sequence(batch),
+                replica_.clock().now());
 }
 
 ProduceAnswer LeaderAppender::failed_produce(ErrorCode error, std::string message) const {
@@ -85,6 +92,10 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
     replica_.log_failed(known, "reading what producers wrote", outcome);
     remember_refused(batch, ErrorCode::kKafkaStorageError);
     return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
+  }
+  if (auto error = must_end_copy() ? end_copy(/*for_write=*/true, outcome) : std::nullopt) {
+    remember_refused(batch, error->error);
+    return error;
   }
   std::optional<ProducedBatch> duplicate;
   if (auto error = reject_batch(batch, guard, duplicate)) return error;
@@ -211,7 +222,9 @@ ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome
   core_.before_append(log().end(), now);
   log().expect_reads(core_.high_watermark());
   absl::StatusOr<storage::Appended> appended =
-      log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
+      core_.state().is_mirrored() && planted("mirror: keeps the source's leader epochs")
+          ? log().append_as_follower(batch, replica_.clock().wall())
+          : log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
   // Client input must never take a replica out of service.
   if (absl::IsInvalidArgument(appended.status())) {
     return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));

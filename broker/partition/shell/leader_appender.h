@@ -46,6 +46,20 @@ class LeaderAppender {
   std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
                                              Executor& loop, ProduceDone& done, Outcome& outcome);
 
+  // ---- Mirrors (leader_copies.cc) ----
+
+  // Why no copied batch can be appended now; empty: one can.
+  std::string copy_obstacle() const;
+  absl::Status append_copied(std::string_view batches, Outcome& outcome);
+  // Whether end_copy() may have work.
+  bool must_end_copy() const {
+    return core_.state().mirror && !core_.state().is_mirrored() && core_.leading() &&
+           copy_ended_in_ != core_.leader_epoch();
+  }
+  // S59: aborts the copied transactions of a promoted partition. `for_write`: the copied producers
+  // must be forgotten too. Without an abort that takes an offset, so it waits for the first write.
+  std::optional<ProduceAnswer> end_copy(bool for_write, Outcome& outcome);
+
   // ---- Parked requests ----
   // Completes the parked requests whose records are committed, or whose leadership has ended.
   void settle(Outcome& outcome);
@@ -55,14 +69,15 @@ class LeaderAppender {
 
  private:
   storage::Log& log() const { return replica_.log(); }
-  kafka::ErrorCode refusal(int16_t acks, std::string& message) const;
+  kafka::ErrorCode refusal(int16_t acks, std::string& message, bool is_copy = false) const;
+  bool is_copied(Offset offset) const;
   ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
   std::optional<ProduceAnswer> reject_transactions(int16_t acks) const;
   // `duplicate` is set if the batch is in the log already.
   std::optional<ProduceAnswer> reject_batch(const kafka::BatchView& batch,
                                             const TransactionGuard* guard,
                                             std::optional<ProducedBatch>& duplicate);
-  // Appends one batch. Sets `end` on success.
+  // Appends one batch, or several copied ones. Sets `end` on success.
   ProduceAnswer write(std::string_view batch, Offset& end, Outcome& outcome);
   // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
   std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
@@ -86,6 +101,7 @@ class LeaderAppender {
   RefusedSequences refused_;
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
+  LeaderEpoch copy_ended_in_ = kNoLeaderEpoch;
   // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;

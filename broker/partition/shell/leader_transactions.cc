@@ -61,6 +61,9 @@ std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& arg
       return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
     }
   }
+  // The coordinator ends a transaction whose batches were refused, or truncated by a reversal.
+  if (core_.leading() && core_.state().is_mirrored() && args.stamp.known()) return ProduceAnswer();
+  if (auto error = end_copy(/*for_write=*/true, outcome)) return error;
   if (auto error = reject(args)) return error;
   const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
   Offset end;

@@ -97,6 +97,7 @@ void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch o
   Step step(*this);
   if (!replica_.has_log()) return;
   const bool restarted = restart_at_tier(state, step.outcome);
+  if (state.mirror) cut_for_reversal(state, step.outcome);
   const metadata::Tier before = replica_.tier();
   replica_.update(state, own_epoch, epochs, traffic_, step.outcome);
   if (restarted) replica_.core().continues_tier_at(state.tier->end);
@@ -112,6 +113,7 @@ void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch o
     follower_.truncate(replica_.core().high_watermark(), step.outcome).IgnoreError();
   }
   settle(step.outcome);
+  end_copy(step.outcome);
 }
 
 void PartitionShell::update_settings(const metadata::TopicSettings& settings) {

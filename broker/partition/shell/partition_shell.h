@@ -100,6 +100,9 @@ class PartitionShell final : public Partition, public Follower {
   absl::StatusOr<TierFacts> tier_facts(LeaderEpoch epoch, Offset from, Offset to) override;
   absl::Status inherit_producers(Offset below, std::string_view snapshot) override;
   void wake_consumers() override;
+  std::optional<CopyPosition> copy_position() override;
+  absl::Status append_copied(LeaderEpoch epoch, Offset at, std::string_view batches) override;
+  void follow_start(LeaderEpoch epoch, Offset start) override;
   void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
   void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
   void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
@@ -193,6 +196,11 @@ class PartitionShell final : public Partition, public Follower {
 
   // Before `state` makes this replica lead. True: the log now starts at the tiered end.
   bool restart_at_tier(const metadata::PartitionImage& state, Outcome& outcome) REQUIRES(mutex_);
+  // Before `state` makes this replica lead: drops the records that a reversed mirror's source
+  // lacks.
+  void cut_for_reversal(const metadata::PartitionImage& state, Outcome& outcome) REQUIRES(mutex_);
+  // After a promotion: does the part of LeaderAppender::end_copy() that waits for no write.
+  void end_copy(Outcome& outcome) REQUIRES(mutex_);
   std::optional<TieredReads> tiered_reads() const EXCLUDES(mutex_);
 
   // Lets the producer state catch up with damaged batches that have been repaired.

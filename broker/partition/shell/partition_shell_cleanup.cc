@@ -31,6 +31,7 @@ void PartitionShell::tick() {
     // In `replicated` mode no request waits for the disk, so the tick triggers the flush.
     if (flush_.unflushed_bytes() > 0) step.outcome.dirty = true;
     settle(step.outcome);
+    end_copy(step.outcome);
   }
   for (const storage::DeletedFile& file : deleted) remove(file);
 }

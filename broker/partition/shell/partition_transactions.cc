@@ -9,7 +9,14 @@ namespace barnabas::partition {
 using kafka::ErrorCode;
 
 TransactionGuard PartitionShell::guard_transaction(ProducerId producer, ProducerEpoch epoch) {
-  MutexLock lock(mutex_);
+  {
+    MutexLock lock(mutex_);
+    if (!appender_.must_end_copy()) return appender_.guard(producer, epoch);
+  }
+  Step step(*this);
+  const std::optional<ProduceAnswer> failed = appender_.end_copy(/*for_write=*/true, step.outcome);
+  if (replica_.has_log()) settle(step.outcome);
+  if (failed.has_value()) return {.error = failed->error};
   return appender_.guard(producer, epoch);
 }
 
@@ -47,6 +54,8 @@ ActiveProducers PartitionShell::describe_producers() {
   MutexLock lock(mutex_);
   if (!replica_.has_log()) return {.error = ErrorCode::kUnknownTopicOrPartition};
   if (replica_.is_out_of_service()) return {.error = ErrorCode::kKafkaStorageError};
+  // S58: no coordinator here knows the source's transactions, so tools would take them for hanging.
+  if (replica_.core().state().is_mirrored()) return {};
   return {.producers = producers_.state().describe()};
 }
 

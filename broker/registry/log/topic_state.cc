@@ -63,6 +63,10 @@ TopicState topic_state(const metadata::Image& image, const std::string& listener
   state.tombstone_life =
       std::chrono::milliseconds(std::min<int64_t>(settings.delete_retention_ms, INT32_MAX));
   state.unfit = why_unfit(*topic, settings, state.owner);
+  state.is_mirrored = partition.is_mirrored();
+  if (state.is_mirrored) {
+    state.unfit = absl::StrCat(kSchemasTopic, ": ", metadata::why_read_only(*partition.mirror));
+  }
   state.risk = risk_of(image, partition, settings, replication);
   return state;
 }

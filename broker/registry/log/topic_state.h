@@ -22,7 +22,8 @@ struct TopicState {
   size_t max_batch_bytes = SIZE_MAX;
   Duration tombstone_life = Duration::max();
   std::string unfit;  // why nothing may be appended to it; empty: it is fit
-  std::string risk;   // how it could lose what was acknowledged
+  bool is_mirrored = false;
+  std::string risk;  // how it could lose what was acknowledged
 
   bool exists() const { return !id.is_none(); }
 };

@@ -70,7 +70,8 @@ void Ownership::searched(const OtherRegistry& found) {
                            "--topic _schemas ",
                            metadata::kSchemasOwnerKey, "=builtin");
   }
-  const bool is_meant = follower_.topic().owner == SchemasOwner::kOther;
+  const bool is_meant =
+      follower_.topic().owner == SchemasOwner::kOther || follower_.topic().is_mirrored;
   const std::string why = obstacle();
   parts_.conditions->set(Condition::kSchemasReadOnly, "",
                          is_meant ? "" : (why.empty() ? other_registry_ : why));

@@ -1,0 +1,296 @@
+#include "broker/mirror/core/partition_copy.h"
+
+#include <absl/strings/str_cat.h>
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "common/probe.h"
+
+namespace barnabas::mirror {
+namespace {
+
+using kafka::ErrorCode;
+using metadata::MirrorState;
+using std::chrono::milliseconds;
+
+constexpr Duration kFirstCopyBackoff = milliseconds(10);
+constexpr Duration kLongestCopyBackoff = milliseconds(1000);
+constexpr milliseconds kLeastBetweenSyncCommits{10'000};
+
+// S54: the epoch that the source must still have, with at least this log's records.
+LeaderEpoch source_epoch_of(const CopyPosition& local) {
+  const std::vector<MirrorState::Epoch>& epochs = local.mirror->epochs;
+  if (epochs.empty()) return kNoLeaderEpoch;
+  if (local.last_epoch == kNoLeaderEpoch) return epochs.back().source;
+  // A replica that has not followed the later leaders may hold records that their source lacks.
+  const auto later =
+      std::ranges::upper_bound(epochs, local.last_epoch, {}, &MirrorState::Epoch::local);
+  if (later != epochs.begin()) return std::prev(later)->source;
+  return epochs.size() == MirrorState::kMaxEpochs ? epochs.front().source : kNoLeaderEpoch;
+}
+
+int64_t milliseconds_of(WallTime time) { return time.time_since_epoch().count(); }
+
+}  // namespace
+
+// ---- Proposals ----
+
+const MirrorState* PartitionCopy::proposal(const CopyPosition& local) {
+  if (proposal_.has_value() && proposal_->version != local.mirror->version) {
+    proposal_.reset();
+    waits_for_commit_ = false;
+  }
+  return proposal_.has_value() ? &*proposal_ : nullptr;
+}
+
+MirrorState& PartitionCopy::propose(const CopyPosition& local) {
+  if (proposal(local) == nullptr) proposal_ = *local.mirror;
+  waits_for_commit_ = true;
+  return *proposal_;
+}
+
+void PartitionCopy::stop(const CopyPosition& local, const char* cause, std::string detail) {
+  if (local.mirror->is_stopped()) return;
+  MirrorState& next = propose(local);
+  next.stop_cause = cause;
+  next.stop_detail = std::move(detail);
+  is_verified_ = false;
+  refused_ = kNoOffset;
+  trouble_.clear();
+}
+
+// S54: the source's epoch is committed before its first batch is appended.
+bool PartitionCopy::has_epoch(const CopyPosition& local, LeaderEpoch source) {
+  const LeaderEpoch needed = std::max(source, source_epoch_of(local));
+  const std::vector<MirrorState::Epoch>& known = local.mirror->epochs;
+  if (needed == kNoLeaderEpoch) return true;
+  if (!known.empty() &&
+      (known.back().local == local.leader_epoch ? known.back().source >= needed
+                                                : known.back().source == needed)) {
+    return true;
+  }
+  std::vector<MirrorState::Epoch>& next = propose(local).epochs;
+  if (!next.empty() && next.back().local == local.leader_epoch) next.pop_back();
+  if (next.size() == MirrorState::kMaxEpochs) next.erase(next.begin());
+  next.push_back({local.leader_epoch, needed});
+  return false;
+}
+
+// ---- Fetching ----
+
+Ask PartitionCopy::position(const CopyPosition& local) const {
+  return {std::max({local.end, local.mirror->origin, source_start_}),
+          planted("mirror: sends no source epoch") ? kNoLeaderEpoch : source_epoch_of(local)};
+}
+
+std::optional<Ask> PartitionCopy::ask(const CopyPosition& local, Instant now) {
+  const auto open =
+      std::ranges::upper_bound(uncommitted_, local.high_watermark, {}, &Uncommitted::end);
+  for (auto done = uncommitted_.begin(); done != open; ++done) uncommitted_bytes_ -= done->bytes;
+  uncommitted_.erase(uncommitted_.begin(), open);
+  if (local.mirror->is_promoted() || local.mirror->is_stopped()) return std::nullopt;
+  if (!local.conflict.empty()) stop(local, metadata::kReverseConflict, local.conflict);
+  if ((proposal(local) != nullptr && waits_for_commit_) || !local.obstacle.empty() ||
+      now < not_before_ || uncommitted_bytes_ > kMaxUncommittedBytes) {
+    return std::nullopt;
+  }
+  return position(local);
+}
+
+void PartitionCopy::back_off(Instant now) {
+  backoff_ = std::clamp(backoff_ * 2, kFirstCopyBackoff, kLongestCopyBackoff);
+  not_before_ = now + backoff_;
+}
+
+void PartitionCopy::append_failed(std::string why, Instant now) {
+  if (!uncommitted_.empty()) {
+    uncommitted_bytes_ -= uncommitted_.back().bytes;
+    uncommitted_.pop_back();
+  }
+  is_verified_ = false;
+  trouble_ = std::move(why);
+  not_before_ = now + kLongestCopyBackoff;
+}
+
+PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask& asked,
+                                           const Fetched& data, Now now) {
+  is_verified_ = false;
+  if (ask(local, now.time) != asked) return {};
+  if (data.error != ErrorCode::kNone) return failed(local, data.error, now.time);
+  if (data.diverges_at != kNoOffset) {
+    stop(local, metadata::kSourceTruncated,
+         absl::StrCat("the source has dropped records that were copied here: its log differs from "
+                      "offset ",
+                      data.diverges_at.value(), " on, and the copy ends at ", local.end.value()));
+    return {};
+  }
+  refused_ = kNoOffset;
+  if (data.log_start <= asked.offset) source_start_ = std::max(source_start_, data.log_start);
+  progress_.saw(data.high_watermark, data.asked_at, copied(local));
+  const bool begins = local.mirror->origin == kNoOffset;
+  const Offset origin = begins ? asked.offset : local.mirror->origin;
+  // A response may be empty because it is full, or because the source reads from its own tier.
+  const Offset fill_to = data.high_watermark <= asked.offset ? asked.offset : local.end;
+  const Continuation next = continue_log(data.records, local.end, origin, fill_to);
+  if (local.end <= origin) began_ = data.asked_at;
+  if (begins) {
+    MirrorState& first = propose(local);
+    first.origin = origin;
+    first.synced_ms = milliseconds_of(data.asked_at);
+    has_epoch(local, next.source_epoch);
+    return {};
+  }
+  return take(local, next, now);
+}
+
+PartitionCopy::Step PartitionCopy::failed(const CopyPosition& local, ErrorCode error, Instant now) {
+  back_off(now);
+  trouble_ = absl::StrCat("the source responds ", std::string(kafka::error_name(error)));
+  if (error != ErrorCode::kOffsetOutOfRange) return {.needs_leader = true};
+  if (refused_ != position(local).offset) return {.needs_start = true};
+  stop(
+      local, metadata::kSourceTruncated,
+      absl::StrCat("the source has dropped records that were copied here: it does not know offset ",
+                   refused_.value(), " or its leader epoch"));
+  return {};
+}
+
+PartitionCopy::Step PartitionCopy::take(const CopyPosition& local, const Continuation& next,
+                                        Now now) {
+  if (next.batches.empty() && next.flaw != Continuation::Flaw::kNone) {
+    refuse(local, next.flaw, now.time);
+    return {};
+  }
+  trouble_.clear();
+  backoff_ = Duration::zero();
+  is_verified_ = next.batches.empty();
+  if (next.batches.empty()) return {};
+  // S57: the missing records may be tombstones or markers for records that the copy holds.
+  if (const milliseconds behind = now.wall - synced(local);
+      next.lacks_records && local.compacted && local.end > local.mirror->origin &&
+      behind.count() > local.delete_retention_ms && !planted("mirror: ignores compaction lag")) {
+    stop(local, metadata::kCompactionLag,
+         absl::StrCat("the source has compacted records after offset ", local.end.value(),
+                      " while the copy was ", behind.count(), " ms behind. delete.retention.ms is ",
+                      local.delete_retention_ms, ", so tombstones may be gone"));
+    return {};
+  }
+  if (!has_epoch(local, next.source_epoch)) return {};
+  CHECK_GT(next.end, local.end);
+  is_verified_ = true;
+  progress_.appended(next.newest_ms);
+  quiet_.reset();
+  uncommitted_.push_back({next.end, next.batches.size()});
+  uncommitted_bytes_ += next.batches.size();
+  return {.append = next.batches};
+}
+
+void PartitionCopy::refuse(const CopyPosition& local, Continuation::Flaw flaw, Instant now) {
+  const std::string batch = absl::StrCat("the source's batch at offset ", local.end.value());
+  switch (flaw) {
+    case Continuation::Flaw::kOldFormat:
+      return stop(local, metadata::kUnsupportedFormat,
+                  batch + " has a message format from before Kafka 0.11");
+    case Continuation::Flaw::kTooFar:
+      return stop(local, metadata::kUnsupportedFormat,
+                  absl::StrCat("the source skips over ", kMaxGapOffsets, " offsets after ",
+                               local.end.value()));
+    case Continuation::Flaw::kOverlaps:
+      return stop(local, metadata::kSourceTruncated,
+                  batch + " begins before it, so the source has rewritten copied records");
+    default:
+      trouble_ = batch + " is damaged";
+      back_off(now);
+  }
+}
+
+WallTime PartitionCopy::synced(const CopyPosition& local) const {
+  return std::max({WallTime(milliseconds(local.mirror->synced_ms)), began_,
+                   progress_.synced().value_or(WallTime())});
+}
+
+void PartitionCopy::source_starts_at(const CopyPosition& local, Offset start) {
+  const Offset wanted = position(local).offset;
+  if (start <= wanted) {
+    // One more refusal proves it: a new leader's log may start lower than the one that refused.
+    refused_ = wanted;
+  } else if (local.mirror->origin == kNoOffset ||
+             planted("mirror: skips what the source has deleted")) {
+    source_start_ = start;
+    trouble_.clear();
+  } else {
+    stop(local, metadata::kSourceOvertook,
+         absl::StrCat("the source deleted the offsets ", wanted.value(), " to ", start.value() - 1,
+                      " before they were copied"));
+  }
+}
+
+void PartitionCopy::source_is_gone(const CopyPosition& local, std::string detail) {
+  stop(local, metadata::kSourceRecreated, std::move(detail));
+}
+
+// ---- Time ----
+
+void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unchanged_at, Now now) {
+  const MirrorState& state = *local.mirror;
+  if (state.is_promoted()) {
+    // An unclean election can move the end. A trim hides it.
+    const bool differs = state.copied_end == kNoOffset || local.end < state.copied_end ||
+                         (local.end > state.copied_end && local.end > local.start);
+    if (!differs || local.high_watermark < local.end) return;
+    const LeaderEpoch source = source_epoch_of(local);
+    MirrorState& next = propose(local);
+    next.copied_end = local.end;
+    next.epochs = {{LeaderEpoch{0}, source}};
+    return;
+  }
+  if (!local.conflict.empty()) stop(local, metadata::kReverseConflict, local.conflict);
+  if (is_verified_ && unchanged_at.has_value()) {
+    progress_.saw(progress_.source_end(), *unchanged_at, copied(local));
+  }
+  progress_.committed(copied(local));
+  progress_.measure_gain(copied(local), now.time);
+  // The next leader needs to know how far behind it starts.
+  const int64_t synced_ms = milliseconds_of(synced(local));
+  if (local.compacted && state.origin != kNoOffset && proposal(local) == nullptr &&
+      synced_ms - state.synced_ms >
+          std::max(local.delete_retention_ms / 4, kLeastBetweenSyncCommits.count())) {
+    propose(local).synced_ms = synced_ms;
+    waits_for_commit_ = false;
+  }
+}
+
+Offset PartitionCopy::start_to_follow(const CopyPosition& local) const {
+  const bool may_follow = local.mirror->origin != kNoOffset && !local.mirror->is_stopped() &&
+                          !planted("mirror: keeps what the source has deleted");
+  return may_follow && source_start_ > local.start ? source_start_ : kNoOffset;
+}
+
+// ---- Promotion ----
+
+void PartitionCopy::source_ends_at(const CopyPosition& local, Offset end, Instant asked_at) {
+  if (end != local.end || end != local.high_watermark) return quiet_.reset();
+  if (!quiet_.has_value()) quiet_ = {end, asked_at, asked_at};
+  quiet_->until = std::max(quiet_->until, asked_at);
+}
+
+std::string PartitionCopy::waiting_for(const CopyPosition& local) const {
+  if (std::string why = problem(local); !why.empty()) return why;
+  if (const int64_t lag = progress_.lag_records(copied(local)); lag > 0) {
+    return absl::StrCat(lag, " records are not copied yet");
+  }
+  if (!is_verified_) return "the source has not responded yet";
+  if (local.open_transactions > 0) return "a transaction is open in the source";
+  if (!quiet_.has_value() || quiet_->end != local.end || quiet_->until - quiet_->since < kQuiet) {
+    return "five seconds without a new record";
+  }
+  return "";
+}
+
+std::string PartitionCopy::problem(const CopyPosition& local) const {
+  return local.obstacle.empty() ? trouble_ : local.obstacle;
+}
+
+}  // namespace barnabas::mirror

@@ -1,0 +1,125 @@
+#include "broker/mirror/core/partition_copy.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "kafka/records/builder.h"
+
+namespace barnabas::mirror {
+namespace {
+
+using kafka::ErrorCode;
+using std::chrono::seconds;
+using testing::HasSubstr;
+
+// A leader whose appends commit at once.
+class PartitionCopyTest : public testing::Test {
+ protected:
+  PartitionCopyTest() { local.mirror = metadata::MirrorState{.name = "m", .origin = Offset{0}}; }
+
+  bool commit() {
+    const metadata::MirrorState* proposed = copy.proposal(local);
+    if (proposed == nullptr) return false;
+    metadata::MirrorState next = *proposed;
+    ++next.version;
+    local.mirror = next;
+    return true;
+  }
+  PartitionCopy::Step respond(Fetched data) {
+    pass(seconds(1));
+    data.asked_at = now.wall;
+    return copy.fetched(local, copy.ask(local, now.time).value(), data, now);
+  }
+  // The source responds with one record. Returns whether it was appended.
+  bool respond_with_record(int64_t offset, int32_t epoch) {
+    kafka::BatchBuilder builder(
+        {.base_offset = Offset{offset}, .leader_epoch = LeaderEpoch{epoch}});
+    builder.append(1000, "key", "value");
+    const std::string records = builder.finish();
+    const Offset end{offset + 1};
+    if (respond({.high_watermark = end, .records = records}).append.empty()) return false;
+    local.end = local.high_watermark = end;
+    local.last_epoch = local.leader_epoch;
+    copy.tick(local, std::nullopt, now);
+    return true;
+  }
+  void copy_record(int64_t offset, int32_t epoch) {
+    if (respond_with_record(offset, epoch)) return;
+    ASSERT_TRUE(commit());
+    ASSERT_TRUE(respond_with_record(offset, epoch));
+  }
+  void pass(seconds time) { now = {now.time + time, now.wall + time}; }
+  LeaderEpoch epoch_asked() { return copy.ask(local, now.time).value().last_epoch; }
+
+  CopyPosition local;
+  PartitionCopy copy;
+  PartitionCopy::Now now{};
+};
+
+TEST_F(PartitionCopyTest, S54_ASourceEpochIsCommittedBeforeItsFirstBatch) {
+  EXPECT_FALSE(respond_with_record(0, 3));
+  EXPECT_EQ(copy.ask(local, now.time), std::nullopt);
+  EXPECT_TRUE(commit());
+  EXPECT_TRUE(respond_with_record(0, 3));
+  EXPECT_TRUE(respond_with_record(1, 3));
+  EXPECT_EQ(epoch_asked(), LeaderEpoch{3});
+}
+
+TEST_F(PartitionCopyTest, S54_AReplicaThatMissedALeaderAsksWithTheEpochOfItsOwnRecords) {
+  copy_record(0, 3);
+  CopyPosition stale = local;
+  local.leader_epoch = LeaderEpoch{1};
+  copy_record(1, 5);
+  stale.mirror = local.mirror;
+  stale.leader_epoch = LeaderEpoch{2};
+  EXPECT_EQ(PartitionCopy().ask(stale, now.time), (Ask{Offset{1}, LeaderEpoch{3}}));
+}
+
+TEST_F(PartitionCopyTest, OneRefusedOffsetIsNoProofOfATruncation) {
+  copy_record(0, 0);
+  EXPECT_TRUE(respond({.error = ErrorCode::kOffsetOutOfRange}).needs_start);
+  copy.source_starts_at(local, Offset{0});
+  EXPECT_FALSE(commit());
+  respond({.error = ErrorCode::kOffsetOutOfRange});
+  EXPECT_TRUE(commit());
+  EXPECT_EQ(local.mirror->stop_cause, metadata::kSourceTruncated);
+  EXPECT_EQ(copy.ask(local, now.time + seconds(9)), std::nullopt);
+}
+
+TEST_F(PartitionCopyTest, S56_AStopNamesTheOffsetsThatTheSourceDeleted) {
+  copy_record(0, 0);
+  copy.source_starts_at(local, Offset{10});
+  EXPECT_TRUE(commit());
+  EXPECT_EQ(local.mirror->stop_cause, metadata::kSourceOvertook);
+  EXPECT_THAT(local.mirror->stop_detail, HasSubstr("1 to 9"));
+}
+
+TEST_F(PartitionCopyTest, S57_AGapStopsACompactedCopyOnlyAfterALongLag) {
+  local.compacted = true;
+  local.delete_retention_ms = 8000;
+  copy_record(0, 0);
+  EXPECT_TRUE(respond_with_record(5, 0));
+  pass(seconds(8));
+  EXPECT_FALSE(respond_with_record(9, 0));
+  EXPECT_TRUE(commit());
+  EXPECT_EQ(local.mirror->stop_cause, metadata::kCompactionLag);
+}
+
+TEST_F(PartitionCopyTest, S62_APromotionNeedsAQuietSourceWithoutTransactions) {
+  copy_record(0, 0);
+  copy.source_ends_at(local, local.end, now.time);
+  copy.source_ends_at(local, local.end, now.time + seconds(4));
+  EXPECT_THAT(copy.waiting_for(local), HasSubstr("five seconds"));
+  copy.source_ends_at(local, local.end, now.time + seconds(5));
+  EXPECT_EQ(copy.waiting_for(local), "");
+  local.open_transactions = 1;
+  EXPECT_THAT(copy.waiting_for(local), HasSubstr("transaction"));
+  local.open_transactions = 0;
+  copy.source_ends_at(local, local.end.next(), now.time + seconds(6));
+  EXPECT_THAT(copy.waiting_for(local), HasSubstr("five seconds"));
+}
+
+}  // namespace
+}  // namespace barnabas::mirror

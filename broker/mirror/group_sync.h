@@ -1,0 +1,97 @@
+// Copies the offsets of the source's groups that this broker coordinates (S60). One round:
+//
+//   the source's brokers --> their groups --> the groups' offsets --> the source's topic ids again
+//     --> the high watermarks of the copies --> compare and commit, group by group
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "broker/group/state/commands.h"
+#include "broker/mirror/context.h"
+#include "broker/mirror/rounds.h"
+
+namespace barnabas::mirror {
+
+class GroupSync {
+ public:
+  // Named limits, for each broker.
+  static constexpr size_t kMaxGroups = 20'000;
+  static constexpr int kMaxReportedGroups = 10;
+
+  explicit GroupSync(Context& context);
+
+  // Begins a round if one is due.
+  void tick();
+  const proto::MirrorReport::Offsets& report() const { return report_; }  // of the last round
+
+ private:
+  using Place = std::pair<std::string, int32_t>;  // the source's topic, and the partition
+
+  struct Group {
+    bool is_share = false;
+    bool has_members = false;  // in the source
+    std::map<Place, group::FetchedOffset> offsets = {};
+  };
+  // A mirrored partition that some group has an offset in.
+  struct Copy {
+    metadata::TopicPartition id;
+    LeaderEpoch first_epoch;
+    Offset end = kNoOffset;  // its high watermark
+  };
+
+  // Each stage begins its calls, and the next one begins when all have ended.
+  void next_stage();
+  void call_ended();
+  // Wraps the callback of a call, which may come after this object is gone.
+  template <class Done>
+  auto awaited(Done done) {
+    ++open_calls_;
+    return [this, alive = std::weak_ptr(alive_), done = std::move(done)](auto&&... result) mutable {
+      if (alive.expired()) return;
+      done(std::forward<decltype(result)>(result)...);
+      call_ended();
+    };
+  }
+  void fail(const std::string& problem);
+
+  // group_sync.cc: the source.
+  void find_groups();
+  void list_groups(const Endpoint& broker);
+  bool is_coordinated_here(const std::string& group);
+  void fetch_offsets(const Endpoint& broker, const std::string& group);
+  void fetch_share_offsets(const Endpoint& broker, const std::string& group);
+  void add_offset(const std::string& group, std::string_view topic, group::FetchedOffset offset,
+                  int16_t error_code);
+  void check_topics();
+
+  // group_sync_local.cc: this cluster.
+  void find_ends(const SourceView& view);
+  void ask_leader(const Endpoint& leader, std::map<Place, LeaderEpoch> partitions);
+  void commit_groups();
+  void commit(const std::string& name, const Group& group);
+  void commit_changes(const std::string& name, const group::FetchOffsetsAnswer& local);
+  void commit_share(const std::string& name, const Group& group);
+  void count(const std::string& name, kafka::ErrorCode error);
+  void finish();
+
+  Context& context_;
+  Connections peers_;
+  Rounds rounds_;
+  proto::MirrorReport::Offsets report_;
+
+  // Of the round under way.
+  proto::MirrorReport::Offsets next_;
+  std::optional<metadata::MirrorSelection> selection_;
+  std::map<std::string, Group> groups_;
+  std::map<Place, Copy> copies_;
+  std::set<Uuid> capped_;
+  size_t open_calls_ = 0;
+  size_t stage_ = 0;
+  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+};
+
+}  // namespace barnabas::mirror
