@@ -247,4 +247,11 @@ std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminCli
   return is_direct ? nullptr : std::move(relay);
 }
 
+absl::StatusOr<std::unique_ptr<Relay>> connect_relay(const ConnectionSettings& settings,
+                                                     Milliseconds timeout) {
+  auto relay = std::make_unique<BrokerRelay>(settings);
+  RETURN_IF_ERROR(relay->connect(steady_clock::now() + timeout));
+  return std::unique_ptr<Relay>(std::move(relay));
+}
+
 }  // namespace barnabas::client

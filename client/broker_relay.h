@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <absl/status/statusor.h>
+
 #include <memory>
 
 #include "client/admin_client.h"
@@ -13,5 +15,10 @@ namespace barnabas::client {
 // controllers, should be used.
 std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminClient& direct,
                                     Milliseconds timeout);
+
+// A connected relay to the cluster of `settings.bootstrap`, whatever runs on this machine.
+// kUnimplemented: its brokers relay no admin requests.
+absl::StatusOr<std::unique_ptr<Relay>> connect_relay(const ConnectionSettings& settings,
+                                                     Milliseconds timeout);
 
 }  // namespace barnabas::client

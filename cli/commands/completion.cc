@@ -9,6 +9,7 @@
 #include "cli/commands/table.h"
 #include "client/connection/error_advice.h"
 #include "client/health/health.h"
+#include "client/operations/mirrors.h"
 #include "client/operations/settings.h"
 #include "common/escape.h"
 
@@ -90,6 +91,14 @@ std::vector<std::string> controllers(AdminClient& client) {
   return out;
 }
 
+std::vector<std::string> mirror_names(AdminClient& client) {
+  std::vector<std::string> out;
+  const auto mirrors = client::describe_mirrors(client, "", client::MirrorDetail::kSummary);
+  if (!mirrors.ok()) return out;
+  for (const proto::MirrorView& mirror : mirrors.value()) out.push_back(mirror.name());
+  return out;
+}
+
 std::vector<std::string> groups(ClusterPort& brokers) {
   std::vector<std::string> out;
   const auto listed = brokers.list_groups();
@@ -115,6 +124,8 @@ std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Comple
       return topics(client);
     case Completion::Names::kGroups:
       return groups(brokers);
+    case Completion::Names::kMirrors:
+      return mirror_names(client);
     case Completion::Names::kNodes:
       return nodes(client);
     case Completion::Names::kControllers:

@@ -86,6 +86,16 @@ void define_tls_init(Command& command);
 void define_tier_status(Command& command);
 void define_tier_verify(Command& command);
 void define_tier_restore(Command& command);
+void define_mirror_create(Command& command);
+void define_mirror_list(Command& command);
+void define_mirror_status(Command& command);
+void define_mirror_pause(Command& command);
+void define_mirror_resume(Command& command);
+void define_mirror_set(Command& command);
+void define_mirror_promote(Command& command);
+void define_mirror_failover(Command& command);
+void define_mirror_reverse(Command& command);
+void define_mirror_delete(Command& command);
 void define_verify(Command& command);
 void define_log_dump(Command& command);
 void define_log_verify(Command& command);
@@ -210,6 +220,24 @@ inline constexpr CommandEntry kCommands[] = {
     {"tier verify", "Check the objects of tiered topics in the object store", define_tier_verify},
     {"tier restore", "Create topics from another cluster's objects in the store",
      define_tier_restore},
+    {"mirror", "Copy topics from another cluster with their offsets, to migrate or fail over"},
+    {"mirror create", "Start copying topics and group offsets from another cluster",
+     define_mirror_create},
+    {"mirror list", "List the mirrors", define_mirror_list},
+    {"mirror status", "Show lag, ETA and problems; exit 1 if there is a problem",
+     define_mirror_status},
+    {"mirror pause", "Stop all requests to the source", define_mirror_pause},
+    {"mirror resume", "Continue a paused mirror, and retry its stopped partitions",
+     define_mirror_resume},
+    {"mirror set", "Change a mirror's throttle, address, credentials or selection",
+     define_mirror_set},
+    {"mirror promote", "Wait until the copy is complete, then make its topics writable",
+     define_mirror_promote},
+    {"mirror failover", "Make the topics writable as they are, without the source",
+     define_mirror_failover},
+    {"mirror reverse", "Make the old source a copy of the cluster that promoted",
+     define_mirror_reverse},
+    {"mirror delete", "Delete a mirror", define_mirror_delete},
     {"upgrade", "Finish an upgrade"},
     {"upgrade status", "Show the finalized level and the levels that each node supports",
      define_upgrade_status},

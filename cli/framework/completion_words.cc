@@ -61,6 +61,8 @@ void value_of(const CLI::Option& option, const std::vector<std::string>& words, 
     out.names = Names::kSubjects;
   } else if (name == "node" || name == "broker" || name == "--node") {
     out.names = Names::kNodes;
+  } else if (name == "mirror") {
+    out.names = Names::kMirrors;
   } else if (name == "controller") {
     out.names = Names::kControllers;
   } else if (name == "key") {

@@ -16,6 +16,7 @@ struct Completion {
     kTopics,
     kGroups,
     kSubjects,
+    kMirrors,
     kNodes,
     kControllers,
     kTopicKeys,

@@ -191,10 +191,35 @@ std::optional<Problem> input_problem(const std::istream& in, const LineReader& r
                  "save it as UTF-8, or send its exact bytes with -f %v"};
 }
 
+// The mirror that copies into `topic`. Empty if there is none, or the controller does not say.
+std::string mirror_of_topic(AdminClient& client, const std::string& topic) {
+  proto::AdminRequest request;
+  request.mutable_describe_topics()->add_names(topic);
+  const auto answer = client.call(std::move(request), "describe " + topic, Milliseconds(2000));
+  if (!answer.ok() || answer.value().describe_topics().topics().empty()) return "";
+  return answer.value().describe_topics().topics(0).mirror();
+}
+
+Problem read_only_problem(Problem problem, const std::string& mirror) {
+  if (mirror.empty()) {
+    problem.cause = "a mirror copies into the topic, or another rule of the cluster forbids writes";
+    problem.next = "barnabas mirror status";
+    return problem;
+  }
+  absl::StrAppend(&problem.came_back, ": the topic is read-only while the mirror '", mirror,
+                  "' copies into it");
+  problem.cause = "a mirrored topic takes writes only after its promotion";
+  problem.next = "produce to the source, or: barnabas mirror promote " + mirror;
+  return problem;
+}
+
 // librdkafka drops the message in which the broker names the record and the reason.
-Problem delivery_problem(rd_kafka_resp_err_t error, const std::string& tried,
+Problem delivery_problem(AdminClient& client, rd_kafka_resp_err_t error, const std::string& tried,
                          const client::StreamOptions& stream) {
   Problem problem = kafka_problem(error, tried, stream);
+  if (error == RD_KAFKA_RESP_ERR_POLICY_VIOLATION) {
+    return read_only_problem(std::move(problem), mirror_of_topic(client, stream.topic));
+  }
   if (error != RD_KAFKA_RESP_ERR_INVALID_RECORD) return problem;
   problem.cause =
       "the topic validates schemas, and a record has no schema id of the topic's subject or does "
@@ -221,8 +246,9 @@ std::optional<Problem> end_transaction(ProducerTransaction& transaction,
 
 }  // namespace
 
-int produce(std::istream& in, const Output& output, const ProduceOptions& options,
-            const RecordSchemas& schemas, std::chrono::milliseconds timeout) {
+int produce(AdminClient& client, std::istream& in, const Output& output,
+            const ProduceOptions& options, const RecordSchemas& schemas,
+            std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("produce to ", options.stream.topic);
   client::Properties properties = {{"delivery.timeout.ms", std::to_string(timeout.count())}};
@@ -288,7 +314,7 @@ int produce(std::istream& in, const Output& output, const ProduceOptions& option
   }
   if (!problem.has_value()) problem = input_problem(in, reader, lines, tried);
   if (!problem.has_value() && tally.acked != tally.sent) {
-    problem = delivery_problem(cause_of(handle, tally.first_error), tried, options.stream);
+    problem = delivery_problem(client, cause_of(handle, tally.first_error), tried, options.stream);
   }
   if (transaction.has_value()) {
     problem = end_transaction(*transaction, std::move(problem), tried);
@@ -355,7 +381,8 @@ void define_produce(Command& command) {
       return context.output.fail(*problem);
     }
     if (const auto problem = schemas.load(context)) return context.output.fail(*problem);
-    return produce(std::cin, context.output, options, schemas, context.common.timeout);
+    return produce(context.client, std::cin, context.output, options, schemas,
+                   context.common.timeout);
   };
 }
 

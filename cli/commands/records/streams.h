@@ -33,8 +33,9 @@ struct ConsumeOptions {
 };
 
 // One record per line of `in`, which reads stdin; exits 0 when every one was acknowledged.
-int produce(std::istream& in, const Output& output, const ProduceOptions& options,
-            const RecordSchemas& schemas, std::chrono::milliseconds timeout);
+int produce(AdminClient& client, std::istream& in, const Output& output,
+            const ProduceOptions& options, const RecordSchemas& schemas,
+            std::chrono::milliseconds timeout);
 // Prints records until the count is reached, the end (--exit-at-end) or an interrupt.
 int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& printer,
             std::chrono::milliseconds timeout);

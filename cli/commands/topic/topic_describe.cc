@@ -73,6 +73,9 @@ void describe(const Output& output, const proto::TopicView& topic,
              << counted(topic.partition_count(), "partition", "partitions") << ", "
              << counted(topic.replication_factor(), "replica", "replicas") << " each   "
              << health_text(output, topic.leaderless(), topic.under_replicated()) << '\n';
+  if (topic.has_mirror()) {
+    output.out << "read-only: mirror " << escape_text(topic.mirror()) << " copies into it\n";
+  }
   print_configs(output, topic, configs);
   Table table({{"partition", Align::kRight},
                {"leader", Align::kRight},

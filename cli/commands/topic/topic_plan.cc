@@ -114,7 +114,8 @@ TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics&
   }
   if (!prune) return plan;
   for (const auto& [name, topic] : existing) {
-    if (topic.internal() || listed.contains(name)) continue;
+    // A mirror would create its topic again, and copy it from the start.
+    if (topic.internal() || topic.has_mirror() || listed.contains(name)) continue;
     TopicChange change{
         "delete", name,
         counted(topic.partition_count(), "partition", "partitions") + " and all records"};

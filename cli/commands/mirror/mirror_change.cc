@@ -1,0 +1,191 @@
+// barnabas mirror pause, resume, set and delete.
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/commands/mirror/mirror_options.h"
+#include "cli/commands/table.h"
+#include "cli/framework/confirm.h"
+#include "client/connection/addresses.h"
+#include "client/operations/topics.h"
+#include "kafka/errors.h"
+
+namespace barnabas::cli {
+namespace {
+
+std::optional<Problem> alter_mirror(AdminClient& client, const std::string& name, const char* verb,
+                                    proto::AlterMirrorRequest change) {
+  change.set_name(name);
+  proto::AdminRequest request;
+  *request.mutable_alter_mirror() = std::move(change);
+  const auto answer = client::call_for_mirror(client, std::move(request), name,
+                                              absl::StrCat(verb, " mirror ", name));
+  return answer.ok() ? std::nullopt : std::optional(answer.problem());
+}
+
+std::optional<Problem> pause_mirror(AdminClient& client, const std::string& name) {
+  proto::AlterMirrorRequest change;
+  change.set_paused(true);
+  return alter_mirror(client, name, "pause", std::move(change));
+}
+
+// The topics that the mirror still copies.
+Result<std::vector<proto::MirroredTopic>> copied_topics(AdminClient& client,
+                                                        const std::string& name) {
+  const auto mirrors = client::describe_mirrors(client, name, MirrorDetail::kTopics);
+  if (!mirrors.ok()) return mirrors.problem();
+  std::vector<proto::MirroredTopic> topics;
+  for (const proto::MirroredTopic& topic : mirrors.value().front().topics()) {
+    if (!topic.promoted()) topics.push_back(topic);
+  }
+  return topics;
+}
+
+// Returns the names of the deleted topics.
+Result<std::vector<std::string>> delete_copied_topics(const Context& context,
+                                                      const std::string& name, bool confirmed) {
+  constexpr int kTopicsPerDeletion = 1000;
+  std::vector<std::string> deleted;
+  auto topics = copied_topics(context.client, name);
+  if (!topics.ok()) return topics.problem();
+  if (topics.value().empty()) return deleted;
+  if (!confirmed) {
+    const std::string what = counted(std::ssize(topics.value()), "topic", "topics");
+    if (auto refusal = confirm(context.output, absl::StrCat("delete mirror ", name, " and the ",
+                                                            what, " that it copies"))) {
+      return *std::move(refusal);
+    }
+  }
+  // A running mirror would create the topics again. It may have created more meanwhile.
+  if (auto problem = pause_mirror(context.client, name)) return *std::move(problem);
+  topics = copied_topics(context.client, name);
+  if (!topics.ok()) return topics.problem();
+  for (auto next = topics.value().begin(); next != topics.value().end();) {
+    proto::AdminRequest request;
+    proto::DeleteTopicsRequest& batch = *request.mutable_delete_topics();
+    for (; next != topics.value().end() && batch.topics_size() < kTopicsPerDeletion; ++next) {
+      batch.add_topics()->set_id(next->id());
+      deleted.push_back(next->name());
+    }
+    const auto answer = context.client.call(request, "delete the topics of mirror " + name);
+    if (!answer.ok()) return answer.problem();
+    for (const proto::DeletedTopic& topic : answer.value().delete_topics().topics()) {
+      auto problem = client::topic_problem(topic);
+      if (!problem.has_value() || problem->exit == ExitCode::kNotFound) continue;
+      problem->cause += "; the mirror stays paused";
+      return *std::move(problem);
+    }
+  }
+  return deleted;
+}
+
+// A leader records the end of a copy shortly after the promotion.
+std::optional<Problem> delete_mirror(const Context& context, const std::string& name) {
+  const Milliseconds deadline = context.patience.now() + context.common.timeout;
+  proto::AdminRequest request;
+  request.mutable_delete_mirror()->set_name(name);
+  for (;;) {
+    const auto answer =
+        client::call_for_mirror(context.client, request, name, "delete mirror " + name);
+    if (answer.ok()) return std::nullopt;
+    Problem problem = answer.problem();
+    const auto code = static_cast<kafka::ErrorCode>(problem.error_code);
+    if (code == kafka::ErrorCode::kPolicyViolation) {
+      problem.next = absl::StrCat("barnabas mirror promote ", name,
+                                  "   or   barnabas mirror delete ", name, " --delete-topics");
+    }
+    if (code != kafka::ErrorCode::kLeaderNotAvailable || context.patience.now() >= deadline) {
+      return problem;
+    }
+    context.patience.wait(kMirrorPollInterval);
+  }
+}
+
+struct MirrorSetOptions {
+  std::optional<std::string> throttle, from, source_config, topics, exclude, groups;
+  proto::AlterMirrorRequest change;
+};
+
+std::optional<Problem> parse_mirror_change(MirrorSetOptions& options) {
+  proto::AlterMirrorRequest& change = options.change;
+  std::optional<int64_t> rate;
+  if (auto problem = client::parse_throttle(options.throttle, rate)) return problem;
+  if (rate) change.set_throttle(*rate);
+  if (options.from) change.set_bootstrap(client::normalize_addresses(*options.from));
+  if (options.source_config)
+    change.set_source_config(absolute_source_config(*options.source_config));
+  if (options.topics) change.set_topics(*options.topics);
+  if (options.exclude) change.set_exclude(*options.exclude);
+  if (options.groups) change.set_groups(*options.groups);
+  if (change.ByteSizeLong() > 0) return std::nullopt;
+  return usage_problem("no change is given", "mirror set needs at least one setting",
+                       "barnabas mirror set NAME --throttle 50MB");
+}
+
+}  // namespace
+
+void define_mirror_pause(Command& command) {
+  const std::string& name = mirror_name_option(command);
+  command.run = [&](const Context& context) {
+    if (const auto problem = pause_mirror(context.client, name)) {
+      return context.output.fail(*problem);
+    }
+    return context.output.succeed({{"name", name}, {"state", "paused"}}, "paused mirror " + name);
+  };
+}
+
+void define_mirror_resume(Command& command) {
+  const std::string& name = mirror_name_option(command);
+  auto& skip_deleted = command.store<bool>();
+  command.option("--skip-deleted", skip_deleted,
+                 "Accept the loss of records that the source deleted before they were copied");
+  command.run = [&](const Context& context) {
+    proto::AlterMirrorRequest change;
+    change.set_paused(false);
+    change.set_skip_deleted(skip_deleted);
+    if (const auto problem = alter_mirror(context.client, name, "resume", std::move(change))) {
+      return context.output.fail(*problem);
+    }
+    return context.output.succeed({{"name", name}, {"state", "running"}}, "resumed mirror " + name);
+  };
+}
+
+void define_mirror_set(Command& command) {
+  const std::string& name = mirror_name_option(command);
+  auto& options = command.store<MirrorSetOptions>();
+  command.option("--throttle", options.throttle,
+                 "Bytes per second that each broker copies, such as 50MB, or off");
+  command.option("--from", options.from, "Brokers of the same source as HOST:PORT,...");
+  command.option("--source-config", options.source_config,
+                 "File with client properties for the source, at this path on every broker");
+  command.option("--topics", options.topics,
+                 "Regular expression of topics to copy; mirrored topics stay mirrored");
+  command.option("--exclude", options.exclude, "Regular expression of topics to leave out");
+  command.option("--groups", options.groups, "Regular expression of groups whose offsets to copy");
+  command.validate([&](const Input&) { return parse_mirror_change(options); });
+  command.run = [&](const Context& context) {
+    if (const auto problem = alter_mirror(context.client, name, "change", options.change)) {
+      return context.output.fail(*problem);
+    }
+    return context.output.succeed({{"name", name}, {"changed", true}}, "changed mirror " + name);
+  };
+}
+
+void define_mirror_delete(Command& command) {
+  const std::string& name = mirror_name_option(command);
+  auto& delete_topics = command.store<bool>();
+  auto& yes = command.store<bool>();
+  command.reports_progress = true;
+  command.option("--delete-topics", delete_topics, "Also delete the topics that are not promoted");
+  command.option("-y,--yes", yes, "Do not ask for confirmation");
+  command.run = [&](const Context& context) {
+    Result<std::vector<std::string>> deleted = std::vector<std::string>();
+    if (delete_topics) deleted = delete_copied_topics(context, name, yes);
+    if (!deleted.ok()) return context.output.fail(deleted.problem());
+    if (const auto problem = delete_mirror(context, name)) return context.output.fail(*problem);
+    std::string line = "deleted mirror " + name;
+    if (delete_topics) line += " and " + counted(std::ssize(deleted.value()), "topic", "topics");
+    return context.output.succeed({{"name", name}, {"deleted_topics", deleted.value()}}, line);
+  };
+}
+
+}  // namespace barnabas::cli

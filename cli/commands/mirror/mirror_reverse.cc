@@ -1,0 +1,186 @@
+// barnabas mirror reverse: makes the old source a copy of the cluster that promoted.
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/commands/mirror/mirror_options.h"
+#include "cli/commands/mirror/reverse_plan.h"
+#include "cli/commands/mirror/source_check.h"
+#include "cli/commands/table.h"
+#include "cli/framework/confirm.h"
+#include "client/broker_relay.h"
+#include "client/connection/addresses.h"
+#include "client/connection/tls_client.h"
+
+namespace barnabas::cli {
+namespace {
+
+struct ReverseOptions {
+  std::string from;
+  std::string source_config;
+  bool dry_run = false;
+  bool yes = false;
+};
+
+struct PromotedMirror {
+  std::string cluster_id;
+  proto::MirrorView view;
+};
+
+Problem other_cluster_problem(const absl::Status& status, const std::string& tried) {
+  const std::string message(status.message());
+  if (absl::IsUnimplemented(status)) {
+    return {ExitCode::kPrecondition, tried, message,
+            "--from is not a Barnabas cluster with mirrors, and a reversal needs two",
+            "use MirrorMaker 2 to copy back to Apache Kafka; see docs/guide/migrating.md"};
+  }
+  Problem problem = client::tls_problem(status, tried)
+                        .value_or(Problem{ExitCode::kUnreachable, tried, message,
+                                          "the broker is not running, or listens elsewhere", ""});
+  problem.next = "check --from, and the TLS and SASL settings in --source-config";
+  return problem;
+}
+
+// Waits briefly for the other cluster's leaders to record where their copies end.
+Result<PromotedMirror> read_promoted_mirror(const Context& context, const std::string& name,
+                                            const ReverseOptions& options) {
+  const std::string tried = absl::StrCat("describe mirror ", name, " at ", options.from);
+  const auto settings = source_connection(options.from, options.source_config, tried);
+  if (!settings.ok()) return settings.problem();
+  const Milliseconds timeout = context.common.timeout;
+  const auto relay = client::connect_relay(settings.value(), timeout);
+  if (!relay.ok()) return other_cluster_problem(relay.status(), tried);
+  const Milliseconds deadline = context.patience.now() + timeout;
+  for (;;) {
+    const auto answer = (*relay)->call(
+        client::describe_mirrors_request(name, MirrorDetail::kPartitions), tried, timeout);
+    if (!answer.ok()) return answer.problem();
+    const auto& mirrors = answer.value().describe_mirrors().mirrors();
+    if (mirrors.empty()) {
+      return Problem{ExitCode::kNotFound, tried,
+                     absl::StrCat("the other cluster has no mirror '", name, "'"),
+                     "a reversal needs the promoted mirror, which records where each copy ends",
+                     "barnabas mirror list --bootstrap " + options.from};
+    }
+    if (std::ranges::all_of(mirrors[0].topics(), client::has_recorded_ends) ||
+        context.patience.now() >= deadline) {
+      return PromotedMirror{(*relay)->cluster_id(), mirrors[0]};
+    }
+    context.patience.wait(kMirrorPollInterval);
+  }
+}
+
+struct Truncation {
+  explicit Truncation(const std::vector<ReversedPartition>& reversed) {
+    for (const ReversedPartition& one : reversed) {
+      records += one.truncated_records();
+      partitions.push_back(client::packed({{"topic", one.partition.topic},
+                                           {"partition", one.partition.partition},
+                                           {"start", one.start},
+                                           {"end", one.end},
+                                           {"copied_end", one.copied_end},
+                                           {"kept_end", one.kept_end()},
+                                           {"truncated_records", one.truncated_records()},
+                                           {"emptied", one.emptied}}));
+      if (one.truncated_records() == 0 && !one.emptied) continue;
+      ++changed_partitions;
+      table.add({absl::StrCat(one.partition.topic, ":", one.partition.partition),
+                 absl::StrCat(one.copied_end), absl::StrCat(one.end),
+                 absl::StrCat(one.truncated_records()),
+                 one.emptied ? "emptied, and copied again" : ""});
+    }
+  }
+
+  std::string text() const {
+    return absl::StrCat(counted(records, "record", "records"), " in ",
+                        counted(changed_partitions, "partition", "partitions"));
+  }
+
+  int64_t records = 0;
+  int64_t changed_partitions = 0;
+  Json partitions = Json::array();
+  Table table{{{"partition"},
+               {"copied end", Align::kRight},
+               {"end here", Align::kRight},
+               {"truncated", Align::kRight},
+               {"note"}}};
+};
+
+int mirror_reverse(const Context& context, const std::string& name, const ReverseOptions& options) {
+  const Output& output = context.output;
+  const auto promoted = read_promoted_mirror(context, name, options);
+  if (!promoted.ok()) return output.fail(promoted.problem());
+  const auto plan = plan_reversal(promoted.value().view, context.client, context.brokers);
+  if (!plan.ok()) return output.fail(plan.problem());
+
+  proto::AdminRequest request;
+  proto::CreateMirrorRequest& create = *request.mutable_create_mirror();
+  create = plan.value().request;
+  create.mutable_settings()->set_bootstrap(options.from);
+  create.mutable_settings()->set_source_config(options.source_config);
+  create.mutable_settings()->set_source_cluster_id(promoted.value().cluster_id);
+  const auto send = [&](bool validate_only) {
+    create.set_validate_only(validate_only);
+    return client::call_for_mirror(context.client, request, name, "reverse mirror " + name);
+  };
+  if (const auto verdict = send(true); !verdict.ok()) return output.fail(verdict.problem());
+
+  const Truncation truncation(plan.value().partitions);
+  if (!output.data() && !output.quiet && truncation.changed_partitions > 0) {
+    output.print(truncation.table);
+  }
+  std::vector<std::string> warnings = plan.value().warnings;
+  if (!options.dry_run) {
+    if (!options.yes) {
+      if (!output.data()) print_mirror_warnings(output, warnings);
+      const auto refusal = confirm(
+          output, absl::StrCat("make ", counted(create.reversed_size(), "topic", "topics"),
+                               " of this cluster read-only, and truncate ", truncation.text()));
+      if (refusal.has_value()) return output.fail(*refusal);
+    }
+    if (const auto created = send(false); !created.ok()) return output.fail(created.problem());
+    for (std::string& report : first_mirror_reports(context, name)) {
+      warnings.push_back(std::move(report));
+    }
+  }
+  output.succeed({{"name", name},
+                  {"source", options.from},
+                  {"dry_run", options.dry_run},
+                  {"topics", create.reversed_size()},
+                  {"truncated_records", truncation.records},
+                  {"partitions", truncation.partitions},
+                  {"warnings", warnings}},
+                 absl::StrCat(options.dry_run ? "would reverse" : "reversed", " mirror ", name,
+                              " to copy ", counted(create.reversed_size(), "topic", "topics"),
+                              " from ", options.from, ", truncating ", truncation.text()));
+  print_mirror_warnings(output, warnings);
+  return 0;
+}
+
+}  // namespace
+
+void define_mirror_reverse(Command& command) {
+  const std::string& name = mirror_name_option(command);
+  auto& options = command.store<ReverseOptions>();
+  command.reports_progress = true;
+  command.timeout_per_request = true;
+  command.option("--from", options.from, "Brokers of the cluster that promoted, as HOST:PORT,...")
+      .required();
+  command.option("--source-config", options.source_config,
+                 "File with client properties for that cluster, at this path here and on every "
+                 "broker");
+  command.option("--dry-run", options.dry_run, "Show what would be truncated, and change nothing");
+  command.option("-y,--yes", options.yes, "Do not ask for confirmation");
+  command.validate([&](const Input&) -> std::optional<Problem> {
+    options.from = client::normalize_addresses(options.from);
+    options.source_config = absolute_source_config(options.source_config);
+    const absl::Status status = metadata::parse_bootstrap(options.from).status();
+    if (status.ok()) return std::nullopt;
+    return usage_problem(absl::StrCat("--from: ", status.message()), "it is a list of brokers",
+                         "--from HOST:PORT,...");
+  });
+  command.run = [&](const Context& context) { return mirror_reverse(context, name, options); };
+}
+
+}  // namespace barnabas::cli

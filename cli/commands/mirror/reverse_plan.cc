@@ -1,0 +1,184 @@
+#include "cli/commands/mirror/reverse_plan.h"
+
+#include <absl/strings/match.h>
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "cli/output/problem_text.h"
+#include "client/operations/mirrors.h"
+#include "client/operations/settings.h"
+#include "client/operations/topics.h"
+
+namespace barnabas::cli {
+namespace {
+
+class ReversePlanner {
+ public:
+  ReversePlanner(const proto::MirrorView& promoted, AdminClient& client, ClusterPort& brokers)
+      : promoted_(promoted),
+        client_(client),
+        brokers_(brokers),
+        tried_("reverse mirror " + promoted.name()) {}
+
+  Result<ReversePlan> plan() {
+    for (const auto step : {&ReversePlanner::check_promoted, &ReversePlanner::match_topics,
+                            &ReversePlanner::read_offsets}) {
+      if (auto problem = (this->*step)()) return *std::move(problem);
+    }
+    for (const proto::MirroredTopic* copy : copies_) {
+      if (auto problem = add_topic(*copy)) return *std::move(problem);
+    }
+    plan_.request.set_name(promoted_.name());
+    proto::MirrorSettings& settings = *plan_.request.mutable_settings();
+    settings.set_topics(promoted_.settings().topics());
+    settings.set_exclude(promoted_.settings().exclude());
+    settings.set_groups(promoted_.settings().groups());
+    settings.set_acls(promoted_.settings().acls());
+    return plan_;
+  }
+
+ private:
+  Problem refuse(std::string why, std::string cause, std::string next) const {
+    return {ExitCode::kPrecondition, tried_, std::move(why), std::move(cause), std::move(next)};
+  }
+
+  std::optional<Problem> check_promoted() {
+    const std::string& name = promoted_.name();
+    const auto cluster = client_.describe_cluster(tried_);
+    if (!cluster.ok()) return cluster.problem();
+    const std::string& source = promoted_.settings().source_cluster_id();
+    if (source != cluster.value().cluster_id()) {
+      return refuse(absl::StrCat("the other cluster's mirror has the source '", source,
+                                 "', but this cluster is '", cluster.value().cluster_id(), "'"),
+                    "reverse runs on the old source, and --from names the cluster that promoted",
+                    "check --bootstrap and --from");
+    }
+    if (promoted_.state() != "promoted") {
+      return refuse(absl::StrCat("the other cluster's mirror is ", promoted_.state()),
+                    "only a mirror that is promoted as a whole can be reversed",
+                    absl::StrCat("on the other cluster: barnabas mirror promote ", name,
+                                 "   or   barnabas mirror failover ", name));
+    }
+    if (!promoted_.settings().prefix().empty()) {
+      return refuse("the other cluster's mirror has the prefix " + promoted_.settings().prefix(),
+                    "a reversal needs the same topic names in both clusters",
+                    "barnabas mirror create copies the topics under their new names");
+    }
+    for (const proto::MirroredTopic& topic : promoted_.topics()) {
+      if (client::has_recorded_ends(topic)) continue;
+      return refuse(absl::StrCat("the other cluster has not recorded where its copy of ",
+                                 topic.name(), " ends"),
+                    "a partition of that topic has no leader there",
+                    "on the other cluster: barnabas status");
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Problem> match_topics() {
+    std::map<std::string, proto::TopicView> local;
+    if (auto problem =
+            client::for_each_topic(client_, /*partitions=*/false,
+                                   [&](const auto& topic) { local[topic.name()] = topic; })) {
+      return problem;
+    }
+    for (const proto::MirroredTopic& copy : promoted_.topics()) {
+      const auto found = local.find(copy.name());
+      if (found == local.end()) continue;  // the new mirror creates it
+      const proto::TopicView& own = found->second;
+      if (own.id() != copy.source_id()) {
+        plan_.warnings.push_back(absl::StrCat("topic ", copy.name(),
+                                              " is not the one that the other cluster copied; it "
+                                              "is not mirrored until you delete it"));
+        continue;
+      }
+      if (own.partition_count() != copy.partitions_size()) {
+        return refuse(
+            absl::StrCat("topic ", copy.name(), " has ", own.partition_count(),
+                         " partitions here, but the other cluster copied ", copy.partitions_size()),
+            "partitions were added here after the last copy",
+            absl::StrCat("save the records that you need, then: barnabas topic delete ",
+                         copy.name(), "; the reversed mirror copies it again"));
+      }
+      copies_.push_back(&copy);
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Problem> read_offsets() {
+    std::set<TopicPartition> partitions;
+    for (const proto::MirroredTopic* copy : copies_) {
+      for (const auto& one : copy->partitions()) partitions.insert({copy->name(), one.index()});
+    }
+    for (const auto& [time, out] : {std::pair(kAtStart, &starts_), std::pair(kAtEnd, &ends_)}) {
+      auto offsets = brokers_.offsets_at(partitions, time);
+      if (!offsets.ok()) return offsets.problem();
+      *out = std::move(offsets.value());
+      for (const TopicPartition& one : partitions) {
+        const OffsetAnswer& found = (*out)[one];
+        if (found.code == 0 && found.offset >= 0) continue;
+        constexpr int kNoLeader = 5;
+        return problem_of(found.code == 0 ? kNoLeader : found.code,
+                          absl::StrCat(one.topic, "-", one.partition, " reports no offsets"),
+                          tried_, one.topic);
+      }
+    }
+    return std::nullopt;
+  }
+
+  Result<bool> is_compacted(const std::string& topic) const {
+    std::string unused;
+    const auto settings =
+        client::settings_of(client_, nullptr, {client::ConfigTarget::Kind::kTopic, topic}, unused);
+    if (!settings.ok()) return settings.problem();
+    return std::ranges::any_of(settings.value(), [](const client::Setting& setting) {
+      return setting.key == "cleanup.policy" && absl::StrContains(setting.value, "compact");
+    });
+  }
+
+  std::optional<Problem> add_topic(const proto::MirroredTopic& copy) {
+    const auto is_ahead = [&](const proto::MirroredPartition& one) {
+      return ends_.at({copy.name(), one.index()}).offset > one.end();
+    };
+    const Result<bool> compacted =
+        std::ranges::any_of(copy.partitions(), is_ahead) ? is_compacted(copy.name()) : false;
+    if (!compacted.ok()) return compacted.problem();
+    proto::ReversedTopic& topic = *plan_.request.add_reversed();
+    topic.set_id(copy.source_id());
+    topic.set_source_id(copy.id());
+    for (const proto::MirroredPartition& one : copy.partitions()) {
+      const TopicPartition id{copy.name(), one.index()};
+      ReversedPartition own{id, starts_.at(id).offset, ends_.at(id).offset, one.end()};
+      // Compaction may have removed earlier values in favour of the records that are truncated.
+      own.emptied = (compacted.value() && is_ahead(one)) || own.start > own.copied_end;
+      proto::ReversedTopic::Partition& cut = *topic.add_partitions();
+      cut.set_kept_end(own.kept_end());
+      cut.set_kept_epoch(one.source_epoch());
+      cut.set_confirmed_end(own.end);
+      cut.set_synced_ms(one.synced_ms());
+      plan_.partitions.push_back(std::move(own));
+    }
+    return std::nullopt;
+  }
+
+  const proto::MirrorView& promoted_;
+  AdminClient& client_;
+  ClusterPort& brokers_;
+  const std::string tried_;
+  std::vector<const proto::MirroredTopic*> copies_;  // of this cluster's topics
+  std::map<TopicPartition, OffsetAnswer> starts_, ends_;
+  ReversePlan plan_;
+};
+
+}  // namespace
+
+int64_t ReversedPartition::truncated_records() const {
+  return std::max<int64_t>(end - std::max(start, copied_end), 0);
+}
+
+Result<ReversePlan> plan_reversal(const proto::MirrorView& promoted, AdminClient& client,
+                                  ClusterPort& brokers) {
+  return ReversePlanner(promoted, client, brokers).plan();
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,173 @@
+// barnabas mirror: exit codes, the promotion's loop, and the plan of a reversal.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "cli/commands/mirror/reverse_plan.h"
+#include "cli/commands/testing/verb_test.h"
+#include "client/text/json.h"
+
+namespace barnabas::cli {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class MirrorVerbTest : public VerbTest {
+ protected:
+  void given_mirror(const std::string& fields) {
+    given(Kind::kDescribeMirrors, "describe_mirrors { mirrors { name: 'm' " + fields + " } }");
+  }
+
+  // This cluster is A. The other one copied its topic t up to offset 10 in each partition.
+  Result<ReversePlan> plan_with(const std::string& policy, const std::string& changes = "",
+                                const std::string& local = "id: 'old' partition_count: 3") {
+    given(Kind::kDescribeCluster, "describe_cluster { cluster_id: 'A' }");
+    given(Kind::kDescribeTopics, "describe_topics { topics { name: 't' " + local + " } }");
+    given(Kind::kDescribeConfigs,
+          "describe_configs { resources { entries { key: 'cleanup.policy' value: '" + policy +
+              "' } } }");
+    brokers.logs[{"t", 0}] = {0, 10, {}};
+    brokers.logs[{"t", 1}] = {0, 14, {}};
+    brokers.logs[{"t", 2}] = {12, 15, {}};
+    proto::MirrorView view;
+    EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(
+        R"(name: 'm' state: 'promoted' settings { source_cluster_id: 'A' exclude: 'x' }
+           topics { name: 't' id: 'new' source_id: 'old' promoted: true
+                    partitions { index: 0 end: 10 source_epoch: 4 }
+                    partitions { index: 1 end: 10 } partitions { index: 2 end: 10 } })" +
+            changes,
+        &view));
+    return plan_reversal(view, client, brokers);
+  }
+
+  static std::vector<int64_t> kept_ends(const ReversePlan& plan) {
+    std::vector<int64_t> ends;
+    for (const auto& one : plan.request.reversed(0).partitions()) ends.push_back(one.kept_end());
+    return ends;
+  }
+};
+
+TEST_F(MirrorVerbTest, StatusExitsByTheMirrorsHealth) {
+  given_mirror("state: 'running' warnings: 'no topic ids' progress { lag_records: 5 eta_ms: -1 }");
+  EXPECT_EQ(run({"mirror", "status", "--format", "json"}), 0);
+  EXPECT_TRUE(Json::parse(out.str())["mirrors"][0]["eta_seconds"].is_null());
+  given_mirror("problems: 'broker 1: connection refused'");
+  EXPECT_EQ(run({"mirror", "status", "m"}), 1);
+  EXPECT_EQ(run({"mirror", "list"}), 0);
+  given_mirror("progress { stopped: 1 }");
+  EXPECT_EQ(run({"mirror", "status"}), 1);
+  given(Kind::kDescribeMirrors, "describe_mirrors {}");
+  EXPECT_EQ(run({"mirror", "status"}), 0);
+  EXPECT_EQ(run({"mirror", "status", "m"}), code(ExitCode::kNotFound));
+  EXPECT_THAT(err.str(), HasSubstr("barnabas mirror list"));
+}
+
+TEST_F(MirrorVerbTest, CreateRefusesFilesThatBrokersRefuse) {
+  given(Kind::kCreateMirror, "create_mirror {}");
+  given(Kind::kDescribeTopics, "describe_topics {}");
+  on = [](const proto::AdminRequest& request) {
+    EXPECT_TRUE(!request.has_create_mirror() || request.create_mirror().validate_only());
+  };
+  const std::string path = testing::TempDir() + "/source.properties";
+  for (const auto& [line, why] : {std::pair("node.id=1", "a node's own file"),
+                                  std::pair("bootstrap.servers=a:1", "does not list b:2")}) {
+    std::ofstream(path) << line << "\nsasl.password=hunter2\n";
+    EXPECT_EQ(run({"mirror", "create", "m", "--from", "a:1,b:2", "--source-config", path}), 1);
+    EXPECT_THAT(err.str(), HasSubstr(why));
+  }
+  EXPECT_THAT(err.str(), Not(HasSubstr("hunter2")));
+}
+
+TEST_F(MirrorVerbTest, PromoteRepeatsItsPromotionUntilDone) {
+  given_mirror("state: 'promoted'");
+  std::vector<int64_t> promotions;
+  on = [&](const proto::AdminRequest& request) {
+    if (!request.has_promote_mirror()) return;
+    promotions.push_back(request.promote_mirror().promotion());
+    given(Kind::kPromoteMirror, promotions.size() < 3
+                                    ? "promote_mirror { promotion: 7 waiting_for: 't-0: lag' }"
+                                    : "promote_mirror { done: true topics: 2 active_groups: 'g' }");
+  };
+  EXPECT_EQ(run({"mirror", "promote", "m"}), 0);
+  EXPECT_THAT(promotions, ElementsAre(0, 7, 7));
+  EXPECT_EQ(out.str(), "promoted 2 topics of mirror m\n");
+  EXPECT_EQ(err.str().find("t-0: lag"), err.str().rfind("t-0: lag"));
+  EXPECT_THAT(err.str(), HasSubstr("members in the source: g"));
+  EXPECT_EQ(asked[Kind::kAlterMirror], 0);
+}
+
+TEST_F(MirrorVerbTest, PromoteEndsItsPromotionAtTheTimeout) {
+  given(Kind::kPromoteMirror, "promote_mirror { promotion: 7 waiting_for: 't-0: lag' }");
+  given(Kind::kAlterMirror, "alter_mirror {}");
+  EXPECT_EQ(run({"mirror", "promote", "m", "--timeout", "3s", "--format", "json"}),
+            code(ExitCode::kTimedOut));
+  EXPECT_THAT(Json::parse(err.str())["error"]["came_back"].get<std::string>(),
+              HasSubstr("t-0: lag"));
+  EXPECT_EQ(last.alter_mirror().ShortDebugString(), "name: \"m\"");
+}
+
+TEST_F(MirrorVerbTest, FailoverPreviewsTheChosenTopics) {
+  given_mirror(R"(topics { name: 'other' partitions { end: 0 source_end: 100 } }
+                  topics { name: 't' partitions { end: 4 source_end: 9 open_transactions: 1 }
+                                     partitions { index: 1 end: 4 source_end: -1 } })");
+  EXPECT_EQ(run({"mirror", "failover", "m", "--topic", "t", "--dry-run", "--format", "json"}), 0);
+  const Json json = Json::parse(out.str());
+  EXPECT_EQ(json["missing_records"].get<int>(), 5);
+  EXPECT_EQ(json["unknown_partitions"].get<int>(), 1);
+  EXPECT_EQ(json["open_transactions"].get<int>(), 1);
+  EXPECT_EQ(run({"mirror", "failover", "m", "--topic", "u", "--yes"}), code(ExitCode::kNotFound));
+  EXPECT_EQ(asked[Kind::kFailoverMirror], 0);
+}
+
+TEST_F(MirrorVerbTest, DeleteKeepsPromotedTopicsAndWaitsForLeaders) {
+  given_mirror("topics { name: 'a' id: '1' promoted: true } topics { name: 'b' id: '2' }");
+  given(Kind::kAlterMirror, "alter_mirror {}");
+  given(Kind::kDeleteTopics, "delete_topics { topics {} }");
+  std::vector<std::string> deleted;
+  on = [&](const proto::AdminRequest& request) {
+    for (const auto& topic : request.delete_topics().topics()) {
+      EXPECT_EQ(asked[Kind::kAlterMirror], 1);
+      deleted.push_back(topic.id());
+    }
+    given(Kind::kDeleteMirror,
+          asked[Kind::kDeleteMirror] < 3 ? "error { code: 5 }" : "delete_mirror {}");
+  };
+  EXPECT_EQ(run({"mirror", "delete", "m", "--delete-topics", "--yes"}), 0);
+  EXPECT_THAT(deleted, ElementsAre("2"));
+}
+
+TEST_F(MirrorVerbTest, ReversalKeepsOnlyWhatWasCopied) {
+  const auto plan = plan_with("delete");
+  ASSERT_TRUE(plan.ok()) << plan.problem().came_back;
+  EXPECT_THAT(kept_ends(plan.value()), ElementsAre(10, 10, 0));
+  const proto::ReversedTopic& topic = plan.value().request.reversed(0);
+  EXPECT_EQ(topic.id(), "old");
+  EXPECT_EQ(topic.source_id(), "new");
+  EXPECT_EQ(topic.partitions(0).kept_epoch(), 4);
+  EXPECT_EQ(topic.partitions(1).confirmed_end(), 14);
+  EXPECT_EQ(plan.value().partitions[1].truncated_records(), 4);
+  EXPECT_EQ(plan.value().partitions[2].truncated_records(), 3);
+  EXPECT_EQ(plan.value().request.settings().exclude(), "x");
+
+  EXPECT_THAT(kept_ends(plan_with("compact,delete").value()), ElementsAre(10, 0, 0));
+}
+
+TEST_F(MirrorVerbTest, ReversalNeedsAPromotedCopyOfThisCluster) {
+  for (const char* change :
+       {" state: 'running'", " settings { source_cluster_id: 'C' }", " settings { prefix: 'a.' }",
+        " topics { name: 'u' promoted: true partitions { end: -1 } }"}) {
+    const auto plan = plan_with("delete", change);
+    ASSERT_FALSE(plan.ok()) << change;
+    EXPECT_EQ(plan.problem().exit, ExitCode::kPrecondition);
+  }
+  EXPECT_FALSE(plan_with("delete", "", "id: 'old' partition_count: 4").ok());
+
+  const auto recreated = plan_with("delete", "", "id: 'another' partition_count: 3");
+  EXPECT_TRUE(recreated.value().request.reversed().empty());
+  EXPECT_EQ(recreated.value().warnings.size(), 1);
+}
+
+}  // namespace
+}  // namespace barnabas::cli
