@@ -64,6 +64,8 @@ Handler list_share_groups;
 Handler describe_share_group;
 Handler list_transactions;
 Handler list_moves;
+Handler list_mirrors;
+Handler describe_mirror;
 Handler list_users;
 Handler list_acls;
 Handler list_quotas;
@@ -92,6 +94,8 @@ inline constexpr Route kRoutes[] = {
     {"share-group", describe_share_group},
     {"transactions", list_transactions},
     {"moves", list_moves},
+    {"mirrors", list_mirrors},
+    {"mirror", describe_mirror},
     {"users", list_users},
     {"acls", list_acls},
     {"quotas", list_quotas},

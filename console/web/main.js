@@ -11,6 +11,7 @@ import { eventsPage } from "./pages/events.js";
 import { groupPage } from "./pages/group.js";
 import { groupsPage } from "./pages/groups.js";
 import { logIn } from "./pages/login.js";
+import { mirrorPage, mirrorsPage } from "./pages/mirrors.js";
 import { movesPage } from "./pages/moves.js";
 import { overviewPage } from "./pages/overview.js";
 import { quorumPage } from "./pages/quorum.js";
@@ -47,6 +48,7 @@ const SECTIONS = [
     item: shareGroupPage,
   },
   { group: "Data", path: "transactions", title: "Transactions", page: transactionsPage },
+  { group: "Data", path: "mirrors", title: "Mirrors", page: mirrorsPage, item: mirrorPage },
   { group: "Security", path: "users", title: "Users", page: usersPage },
   { group: "Security", path: "acls", title: "ACLs", page: aclsPage },
   { group: "Security", path: "quotas", title: "Quotas", page: quotasPage },

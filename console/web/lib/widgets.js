@@ -16,6 +16,8 @@ const STATE_TONES = new Map([
   ["active", "good"],
   ["Stable", "good"],
   ["CompleteCommit", "good"],
+  ["copying", "good"],
+  ["promoted", "plain"],
   ["down", "bad"],
   ["no quorum", "bad"],
   ["fenced", "bad"],

@@ -55,6 +55,18 @@ class Views(ConsoleTest):
         self.api.run("topic delete", {"topics": "paged-0"})
         self.api.call("topic", 404, topic="paged-0")
 
+    def test_mirrors_are_listed_with_their_problems(self):
+        self.api.call("mirror", 404, mirror="old")
+        # No broker has this file, so none connects to the source.
+        self.cluster.barnabas("mirror", "create", "old", "--from", self.cluster.bootstrap, "--no-check",
+                              "--source-config", "/missing/old.properties")
+        self.addCleanup(self.cluster.barnabas, "mirror", "delete", "old")
+        self.assertEqual([(row["name"], row["state"]) for row in self.api.call("mirrors")["rows"]],
+                         [("old", "running")])
+        problems = wait_until("a broker reports", lambda: self.api.call("mirror", mirror="old")["mirror"]["problems"])
+        self.assertIn("/missing/old.properties", problems[0])
+        self.api.run("mirror pause", {"mirror": "old"}, 400)
+
     def test_messages_are_found_by_position_and_by_content(self):
         self.create("seek", 3)
         sent = [f"value {i}".encode() for i in range(120)]

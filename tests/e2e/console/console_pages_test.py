@@ -22,7 +22,7 @@ class Pages(BrowserTest):
                            "quorum": "Controller 1", "events": "Broker registered", "moves": "No replicas are moving",
                            "topics": "No topics", "groups": "No consumer groups", "share-groups": "No share groups",
                            "transactions": "No transactions", "users": "No users", "acls": "No ACLs",
-                           "quotas": "No quotas", "settings": "min.insync.replicas",
+                           "quotas": "No quotas", "mirrors": "No mirrors", "settings": "min.insync.replicas",
                            "topics/none": "Could not describe topic none", "%": "no such page"}.items():
             self.open(path)
             expect(self.main).to_contain_text(text)
@@ -32,6 +32,17 @@ class Pages(BrowserTest):
         self.assertIn("Warning: a certificate expires", self.page.evaluate(
             "async (status) => (await import('./lib/status.js')).verdictBanner(status).textContent",
             {"verdict": "healthy", "reasons": [], "warnings": ["a certificate expires"]}))
+
+    def test_2_a_mirror_shows_its_problems_as_text(self):
+        # No broker has this file, so none connects to the source.
+        self.cluster.barnabas("mirror", "create", "old", "--from", self.cluster.bootstrap, "--no-check",
+                              "--source-config", "/" + MARKUP)
+        self.addCleanup(self.cluster.barnabas, "mirror", "delete", "old")
+        self.open("mirrors")
+        expect(self.rows).to_contain_text(["problem"])
+        self.main.get_by_role("link", name="old").click()
+        expect(self.main).to_contain_text(MARKUP)
+        expect(self.main.locator("img")).to_have_count(0)
 
     def test_2_a_topic_is_created_configured_and_deleted(self):
         self.open("topics")
