@@ -278,6 +278,14 @@ groups:
           summary: "{{ $labels.instance }} uploads tiered segments more slowly than they are written"
           description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
 
+      - alert: MirrorLagging
+        expr: max by (mirror) (barnabas_mirror_lag_seconds) > 300 unless max by (mirror) (barnabas_mirror_paused) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "mirror {{ $labels.mirror }} is more than five minutes behind its source"
+          description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
+
       - alert: MetadataBackupOld
         expr: time() - max(barnabas_quorum_last_backup_timestamp_seconds > 0) > 2 * 86400
         for: 1h

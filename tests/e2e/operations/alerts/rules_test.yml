@@ -440,6 +440,33 @@ tests:
               summary: "slow uploads tiered segments more slowly than they are written"
               description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
 
+  - name: one mirror loses its source, one is paused, and one catches up
+    interval: 1m
+    input_series:
+      - series: barnabas_mirror_lag_seconds{instance="b1", mirror="lost"}
+        values: 0+60x30
+      - series: barnabas_mirror_lag_seconds{instance="b2", mirror="lost"}
+        values: 0x30
+      - series: barnabas_mirror_paused{instance="b1", mirror="lost"}
+        values: 0x30
+      - series: barnabas_mirror_lag_seconds{instance="b1", mirror="paused"}
+        values: 0+60x30
+      - series: barnabas_mirror_paused{instance="b1", mirror="paused"}
+        values: 1x30
+      - series: barnabas_mirror_lag_seconds{instance="b1", mirror="brief"}
+        values: 0+60x15 0x14
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: MirrorLagging
+        exp_alerts: []
+      - eval_time: 25m
+        alertname: MirrorLagging
+        exp_alerts:
+          - exp_labels: { severity: warning, mirror: lost }
+            exp_annotations:
+              summary: "mirror lost is more than five minutes behind its source"
+              description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
+
   - name: the backup job stops after one hour
     interval: 5m
     input_series:
