@@ -58,6 +58,7 @@ def parse_options() -> argparse.Namespace:
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
     add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
     add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port; with an odd seed nodes log in too")
+    add("--mirror", action="store_true", help="copy all topics to a second cluster, compare them, and promote it")
     add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
     add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
     options = parser.parse_args()
@@ -90,12 +91,13 @@ def make_plan(options: argparse.Namespace) -> Plan:
     words += [word for config in options.topic_config for word in ("--topic-config", config)]
     words += ["--disks", options.disks] if options.disks else []
     words += ["--secure"] if options.secure else []
+    words += ["--mirror"] if options.mirror else []
     words += ["--bin", options.bin] if options.bin else []
     chosen = choose("fault", options.faults, faults.load())
     return Plan(options.minutes * 60, options.seed, chosen,
                 choose("workload", options.workloads, workloads.load()), options.rate,
                 dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)),
-                options.secure, options.disks or max(fault.min_disks for fault in chosen))
+                options.secure, options.disks or max(fault.min_disks for fault in chosen), options.mirror)
 
 
 def build_binaries(directory: Path) -> Path:

@@ -3,19 +3,21 @@
     run.json            the command, and each topic with its guarantee
     NAME.jsonl          rare events: faults, process exits, admin operations
     TOPIC.CLIENT.ops    one client's operations, 32 bytes each (OPERATION)
+    mirror/*            with --mirror: the final reads of both clusters, one MirrorRecord a line
 
 Times are nanoseconds of CLOCK_MONOTONIC, which all clients share. A client flushes SEND and
 COMMIT_SENT before it sends the request, so a killed client leaves no unexplained write.
 ChaosClient.java writes the same format.
 """
 
+import contextlib
 import dataclasses
 import json
 import struct
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 # kind, partition, detail, time, value, offset
 OPERATION = struct.Struct("<BxHiqqq")
@@ -94,6 +96,26 @@ class Writer:
         self.file.close()
 
 
+class MirrorRecord(NamedTuple):
+    offset: int
+    key: str
+    tombstone: bool
+    digest: str  # of the key, value, timestamp and headers
+
+
+def mirror_path(directory: Path, topic: str, partition: int, side: str, isolation: str) -> Path:
+    return directory / "mirror" / f"{topic}-{partition}.{side}.{isolation}"
+
+
+@contextlib.contextmanager
+def mirror_writer(directory: Path, topic: str, partition: int, side: str,
+                  isolation: str) -> Iterator[Callable[[MirrorRecord], object]]:
+    path = mirror_path(directory, topic, partition, side, isolation)
+    path.parent.mkdir(exist_ok=True)
+    with open(path, "w", encoding="ascii") as file:
+        yield lambda record: file.write(json.dumps(record) + "\n")
+
+
 def add_event(directory: Path, source: str, kind: str, **fields: Any) -> None:
     with open(directory / f"{source}.jsonl", "a", encoding="utf-8") as file:
         file.write(json.dumps({"kind": kind, "time": time.monotonic_ns(), **fields}) + "\n")
@@ -140,6 +162,10 @@ class History:
             if kind == TRIM_SENT:
                 highest[partition] = max(offset, highest.get(partition, 0))
         return highest
+
+    def mirror_records(self, topic: str, partition: int, side: str, isolation: str) -> Iterator[MirrorRecord]:
+        with open(mirror_path(self.directory, topic, partition, side, isolation), encoding="ascii") as file:
+            yield from (MirrorRecord(*json.loads(line)) for line in file)
 
     def seconds(self, at: int) -> float:
         return (at - self.start) / 1e9

@@ -2,7 +2,7 @@
 # Runs three controllers and three brokers under faults, and prints a verdict (docs/guide/chaos.md).
 #
 #   tests/chaos/run.sh [--minutes N] [--seed S] [--faults LIST|all] [--workloads LIST] [--bin DIR]
-#                      [--disks N] [--secure] [--report FILE.html]
+#                      [--disks N] [--secure] [--mirror] [--report FILE.html]
 #
 # Installs what is missing. Exits 0 when clean, 1 on a violation, and 2 when it could not run.
 set -euo pipefail

@@ -183,5 +183,18 @@ class AllFaultsSecured(SuiteTest):
         self.expect("--seed 2 --minutes 4 --faults all --secure", 0, "^CLEAN")
 
 
+class Mirrored(SuiteTest):
+    def expect_promoted(self, options):
+        output = self.expect(f"--mirror {options}", 0, "^CLEAN")
+        self.assertRegex(output, "(?s)mirror: killed.*mirror: read [1-9].* and promoted [1-9]")
+
+    def test_a_mirror_equals_a_source_that_had_all_faults(self):
+        self.expect_promoted("--seed 1 --minutes 4 --faults all")
+
+    def test_a_mirror_equals_a_secured_source(self):
+        self.expect_promoted("--seed 2 --minutes 0.5 --secure --faults kill-all,kill-leader,throttle,move-partitions "
+                             "--workloads idempotent,compacted,transactions,group")
+
+
 if __name__ == "__main__":
     harness.main()

@@ -15,6 +15,7 @@ from confluent_kafka import KafkaException
 from faults import Effect, Fault
 from host import CannotRun
 from kafka_clients import Context
+from mirror import Mirror
 from testbed import NODES_PER_ROLE, RECOVERY_SECONDS, NoTarget, Stuck, Testbed
 from workloads import Workload
 
@@ -36,6 +37,7 @@ class Plan:
     command: str
     secure: bool = False
     disks: int = 1
+    mirror: bool = False
 
 
 class Runner:
@@ -56,11 +58,17 @@ class Runner:
         if any(workload.registry for workload in plan.workloads):
             self.bed.registry_port = harness.free_ports(2 * NODES_PER_ROLE)  # with the spares
         self.clients = Clients(self.bed)
-        self.bed.on_poll = self.clients.note_exits
+        self.mirror = Mirror(self.bed, plan.seed, self.say) if plan.mirror else None
+        self.bed.on_poll = self.on_poll
         self.faults = [fault for fault in plan.faults if self.can_inject(fault)]
         self.workloads = [workload for workload in plan.workloads if self.can_start(workload)]
         if not self.faults or not self.workloads:
             raise CannotRun(f"every chosen {'workload' if self.faults else 'fault'} was skipped")
+
+    def on_poll(self) -> None:
+        self.clients.note_exits()
+        if self.mirror:
+            self.mirror.disturb()
 
     def say(self, text: str) -> None:
         print(f"{time.monotonic() - self.began:6.1f} s {self.clients.acknowledged:>10,} acked  {text}", flush=True)
@@ -101,6 +109,8 @@ class Runner:
                     break
         except Stuck as stuck:
             self.record_stuck(stuck)
+        if self.mirror:
+            self.mirror.heal()
         bed.record("healed")
         healed = time.monotonic_ns()
         self.say("waiting for every workload to make progress")
@@ -153,6 +163,9 @@ class Runner:
         self.wait_for_first_progress()
         for topic in final_state.INTERNAL_TOPICS:  # so that they are compacted; some workloads create none
             bed.barnabas("config", "set", "--topic", topic, "segment.ms=10000", check=False)
+        if self.mirror:
+            self.say("starting the mirror")
+            self.mirror.begin()
 
     def wait_for_first_progress(self) -> None:
         if not self.bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
@@ -214,6 +227,8 @@ class Runner:
             for workload in self.workloads:
                 if workload.finish:
                     workload.finish(Context(bed.history, bed.bootstrap, workload.name, history.Guarantee()))
+            if self.mirror and not self.stuck:
+                self.mirror.finish()
         except KafkaException as error:
             self.record_stuck(Stuck("the end state could not be read", str(error)))
         except Stuck as stuck:

@@ -2,7 +2,7 @@
 
 from history import History
 
-from checks import cluster, commits, records, replicas, schemas, shares, transactions, witness
+from checks import cluster, commits, mirror, records, replicas, schemas, shares, transactions, witness
 from checks.findings import Findings
 
 
@@ -19,6 +19,7 @@ def check(history: History) -> Findings:
     cluster.check_metadata(history, findings)
     cluster.check_recreated(history, findings)
     schemas.check(history, findings)
+    mirror.check(history, findings)
     cluster.check_processes(history, findings)
     witness.add_operations(history, findings)
     return findings
