@@ -1,5 +1,7 @@
 """Moves the message board from Apache Kafka to Barnabas and back. Checks that each group reads each post once."""
 
+import json
+
 from examples.scaffold.example import Example, Process, check, run, step
 from examples.scaffold.servers import ApacheKafka, Barnabas, Cluster, connect_worker
 
@@ -45,12 +47,12 @@ def demo(example: Example) -> None:
     board.post(kafka)
     reader = board.read(kafka, "readers")
     board.read(kafka, "archive").stop()
-    print("deleting the first 100 posts, as retention would, so that offsets differ between the clusters")
+    print("deleting the first 100 posts, as retention would, so that the logs do not start at offset 0")
     kafka.cli("topic", "trim", "board", "--before", "end")
     board.post(kafka)
     board.read(kafka, "archive").stop()
 
-    step("Start Barnabas and a Kafka Connect worker")
+    step("Start Barnabas, and a Kafka Connect worker for the way back")
     barnabas = Barnabas(example)
     port = example.free_ports()
     connect_worker(example, port, example.render("worker.properties", BOOTSTRAP=barnabas.bootstrap, REST_PORT=port))
@@ -64,24 +66,36 @@ def demo(example: Example) -> None:
         process.finish(code)
         return process
 
-    step("1. Copy the topics and their settings")
-    (example.directory / "topics.json").write_text(migrate("topics", kafka, None).out.read_text())
-    barnabas.show("topic", "apply", "-f", "topics.json")
-    for topic, key, value in (("board", "max.message.bytes", "65536"), ("board", "retention.ms", "2592000000"),
-                              ("profiles", "cleanup.policy", "compact")):
-        (setting,) = barnabas.json("config", "get", "--topic", topic, key)["configs"]
-        check(f"{topic} has {key}={value}", setting["value"], value)
+    step("1. Create the mirror")
+    create = ("mirror", "create", "old", "--from", kafka.bootstrap, "--topics", "|".join(TOPICS),
+              "--replication-factor", "3")
+    barnabas.show(*create, "--dry-run")
+    barnabas.show(*create)
 
-    step("2. Copy the records while the application runs")
-    migrate("start", kafka, barnabas)
+    step("2. Let it copy while the application runs")
     board.post(kafka)
-    refused = migrate("finish", kafka, barnabas, "--groups", *GROUPS, code=1)
-    check("the cutover is refused while a consumer runs", "stop the consumers of readers" in refused.err.read_text())
+    example.wait("the mirror has created the topics",
+                 lambda: set(TOPICS) <= {topic["name"] for topic in barnabas.json("topic", "list")["topics"]})
+    example.wait("the copy has caught up", lambda: sorted(barnabas.read("board")) == sorted(kafka.read("board")))
+    barnabas.show("mirror", "list")
+    refusal = barnabas.refusal("produce", "profiles", "-k", ":", lines=["user2:too early"], expected_code=8)
+    check("a mirrored topic refuses writes", "POLICY_VIOLATION" in refusal)
 
-    step("3. Cut over: stop the application, finish the copy, and start a copy in the other direction")
+    step("3. Cut over: stop the application, and promote the mirror")
     reader.stop()
     board.post(kafka)
-    print(*migrate("finish", kafka, barnabas, "--groups", *GROUPS).lines(), sep="\n")
+    barnabas.show("mirror", "promote", "old")
+    for topic in TOPICS:
+        records = [sorted(cluster.read(topic, "%p %o %T %k %v")) for cluster in (kafka, barnabas)]
+        check(f"the {len(records[0])} records of {topic} have the same offsets on both clusters", *records)
+    for group in GROUPS:
+        check(f"{group} has the same offsets", barnabas.committed(group), kafka.committed(group))
+    for described in json.loads(migrate("topics", kafka, None).out.read_text())["topics"]:
+        for key in sorted(described["configs"].keys() & {"cleanup.policy", "max.message.bytes", "retention.ms"}):
+            (setting,) = barnabas.json("config", "get", "--topic", described["name"], key)["configs"]
+            check(f"{described['name']} has {key}={setting['value']}", setting["value"], described["configs"][key])
+
+    step("Keep a way back: MirrorMaker 2 copies new records to Apache Kafka")
     migrate("start", barnabas, kafka, "--from-end")
 
     step("4. Run the application on Barnabas")
@@ -93,6 +107,8 @@ def demo(example: Example) -> None:
     barnabas.show("group", "lag", *GROUPS)
 
     step("5. Roll back: stop the application, finish the copy, and run it on Apache Kafka again")
+    refused = migrate("finish", barnabas, kafka, "--groups", *GROUPS, code=1)
+    check("the rollback is refused while a consumer runs", "stop the consumers of readers" in refused.err.read_text())
     reader.stop()
     print(*migrate("finish", barnabas, kafka, "--groups", *GROUPS).lines(), sep="\n")
     for topic in TOPICS:

@@ -1,4 +1,4 @@
-"""Moves topics and consumer groups from one cluster to another. docs/guide/migrating.md explains the steps."""
+"""Moves topics and consumer groups with MirrorMaker 2, as on the way back to Kafka. See docs/guide/migrating.md."""
 
 import argparse
 import json
