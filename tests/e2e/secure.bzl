@@ -21,6 +21,7 @@ NOT_SECURED = [
     "e2e/console/console_pages_test.py",
     "e2e/console/console_schemas_test.py",
     "e2e/limits/",
+    "e2e/mirror/mirror_security_test.py",
     "e2e/schemas/registry_security_test.py",
     "e2e/security/",
     # They start no cluster, or start it as a user does and not through the harness.
@@ -44,6 +45,7 @@ NOT_SECURED = [
     "e2e/faults/crowded_test.py",
     "e2e/faults/slow_clients_test.py",
     "e2e/faults/slow_disk_test.py",
+    "e2e/mirror/mirror_test.py",
     "e2e/operations/metrics_test.py",
     "e2e/operations/slow_dns_test.py",
     # They type the guide's commands as written.
