@@ -51,7 +51,7 @@ void GroupSync::tick() {
 
 void GroupSync::next_stage() {
   constexpr std::array kStages = {&GroupSync::find_groups, &GroupSync::check_topics,
-                                  &GroupSync::commit_groups};
+                                  &GroupSync::find_source_ends, &GroupSync::commit_groups};
   if (stage_ == kStages.size()) return finish();
   open_calls_ = 1;
   (this->*kStages[stage_++])();

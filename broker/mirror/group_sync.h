@@ -1,7 +1,8 @@
 // Copies the offsets of the source's groups that this broker coordinates (S60). One round:
 //
 //   the source's brokers --> their groups --> the groups' offsets --> the source's topic ids again
-//     --> the high watermarks of the copies --> compare and commit, group by group
+//     --> the high watermarks of the copies, and of the source if an offset lies beyond them
+//     --> compare and commit, group by group
 #pragma once
 
 #include <functional>
@@ -40,7 +41,10 @@ class GroupSync {
   struct Copy {
     metadata::TopicPartition id;
     LeaderEpoch first_epoch;
-    Offset end = kNoOffset;  // its high watermark
+    std::optional<Endpoint> source_leader = {};
+    LeaderEpoch source_epoch = kNoLeaderEpoch;
+    Offset end = kNoOffset;         // its high watermark
+    Offset source_end = kNoOffset;  // known only if an offset lies beyond `end`
   };
 
   // Each stage begins its calls, and the next one begins when all have ended.
@@ -70,7 +74,9 @@ class GroupSync {
 
   // group_sync_local.cc: this cluster.
   void find_ends(const SourceView& view);
-  void ask_leader(const Endpoint& leader, std::map<Place, LeaderEpoch> partitions);
+  void find_source_ends();
+  void ask_leader(const Endpoint& leader, const std::map<Place, LeaderEpoch>& partitions,
+                  bool in_source);
   void commit_groups();
   void commit(const std::string& name, const Group& group);
   void commit_changes(const std::string& name, const group::FetchOffsetsAnswer& local);

@@ -72,19 +72,44 @@ void GroupSync::find_ends(const SourceView& view) {
           capped_.insert(topic->id);
           continue;
         }
-        copies_.emplace(place, Copy{id, state->mirror->first_epoch});
+        Copy& copy = copies_[place] = {id, state->mirror->first_epoch};
+        if (place.second < std::ssize(source->second.partitions)) {
+          const SourceView::Leader& there =
+              source->second.partitions[static_cast<size_t>(place.second)];
+          if (view.brokers.contains(there.broker))
+            copy.source_leader = view.brokers.at(there.broker);
+          copy.source_epoch = there.epoch;
+        }
         by_leader[*at][place] = state->leader_epoch;
       }
     }
   });
-  for (auto& [leader, partitions] : by_leader) ask_leader(leader, std::move(partitions));
+  for (const auto& [leader, partitions] : by_leader) ask_leader(leader, partitions, false);
+}
+
+// Any number can be committed as an offset. A promotion must not wait for records that do not
+// exist.
+void GroupSync::find_source_ends() {
+  std::map<Endpoint, std::map<Place, LeaderEpoch>> by_leader;
+  for (const auto& [name, group] : groups_) {
+    for (const auto& [place, offset] : group.offsets) {
+      const auto copy = copies_.find(place);
+      if (copy == copies_.end() || offset.offset <= copy->second.end.value()) continue;
+      if (const auto& leader = copy->second.source_leader) {
+        by_leader[*leader][place] = copy->second.source_epoch;
+      }
+    }
+  }
+  for (const auto& [leader, partitions] : by_leader) ask_leader(leader, partitions, true);
 }
 
 // With the leader epochs, so that a partition that has been promoted meanwhile gives no offset.
-void GroupSync::ask_leader(const Endpoint& leader, std::map<Place, LeaderEpoch> partitions) {
+void GroupSync::ask_leader(const Endpoint& leader, const std::map<Place, LeaderEpoch>& partitions,
+                           bool in_source) {
+  const std::string prefix = in_source ? "" : context_.link.prefix;
   std::map<std::string, std::map<int32_t, LeaderEpoch>> by_name;
   for (const auto& [place, epoch] : partitions) {
-    by_name[context_.link.prefix + place.first][place.second] = epoch;
+    by_name[prefix + place.first][place.second] = epoch;
   }
   auto make = [by_name = std::move(by_name)](int16_t) {
     kafka::ListOffsetsRequest request;
@@ -100,22 +125,26 @@ void GroupSync::ask_leader(const Endpoint& leader, std::map<Place, LeaderEpoch> 
     }
     return request;
   };
-  const auto listed = [this](const absl::Status& status,
-                             const kafka::ListOffsetsResponse& response) {
+  const auto listed = [this, prefix, in_source](const absl::Status& status,
+                                                const kafka::ListOffsetsResponse& response) {
     if (!status.ok()) return fail(std::string(status.message()));
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        const Place place{std::string(topic.name.substr(context_.link.prefix.size())),
-                          partition.partition_index};
-        if (partition.error_code == 0) copies_.at(place).end = Offset{partition.offset};
-        if (partition.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
+        const auto copy = copies_.find(
+            {std::string(topic.name.substr(prefix.size())), partition.partition_index});
+        if (partition.error_code == 0 && copy != copies_.end()) {
+          (in_source ? copy->second.source_end : copy->second.end) = Offset{partition.offset};
+        }
+        if (!in_source &&
+            partition.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
           fail(absl::StrCat("the brokers of this cluster need the permission Describe on ",
                             std::string(topic.name)));
         }
       }
     }
   };
-  peers_.to(leader).call<kafka::ListOffsetsRequest>({5, 7}, std::move(make), awaited(listed));
+  (in_source ? context_.source->shared(leader) : peers_.to(leader))
+      .call<kafka::ListOffsetsRequest>({1, 7}, std::move(make), awaited(listed));
 }
 
 void GroupSync::commit_groups() {
@@ -123,8 +152,10 @@ void GroupSync::commit_groups() {
     std::erase_if(group.offsets, [&](const auto& entry) {
       const auto copy = copies_.find(entry.first);
       if (copy == copies_.end()) return true;
-      if (entry.second.offset > copy->second.end.value()) capped_.insert(copy->second.id.topic);
-      return copy->second.end == kNoOffset;
+      const Copy& here = copy->second;
+      const bool is_whole = here.source_end != kNoOffset && here.source_end <= here.end;
+      if (entry.second.offset > here.end.value() && !is_whole) capped_.insert(here.id.topic);
+      return here.end == kNoOffset;
     });
     if (group.offsets.empty()) continue;
     group.is_share ? commit_share(name, group) : commit(name, group);

@@ -16,6 +16,7 @@ class ProgressSum {
     sum_.set_partitions(sum_.partitions() + 1);
     if (!partition.cause().empty()) sum_.set_stopped(sum_.stopped() + 1);
     sum_.set_lag_ms(std::max(sum_.lag_ms(), partition.lag_ms()));
+    lacks_time_ |= partition.lag_ms() < 0;
     if (partition.source_end() < 0) return sum_.set_unknown(sum_.unknown() + 1);
     sum_.set_lag_records(sum_.lag_records() +
                          std::max<int64_t>(partition.source_end() - partition.end(), 0));
@@ -26,6 +27,7 @@ class ProgressSum {
     constexpr double kLongestEtaSeconds = 365 * 24 * 3600;
     proto::MirrorProgress out = sum_;
     const auto lag = static_cast<double>(sum_.lag_records());
+    if (lag > 0 && out.lag_ms() == 0 && lacks_time_) out.set_lag_ms(-1);
     const bool is_known = sum_.stopped() == 0 && sum_.unknown() == 0;
     if (!is_known || (lag > 0 && !(lag < gain_ * kLongestEtaSeconds))) {
       out.set_eta_ms(-1);
@@ -38,6 +40,7 @@ class ProgressSum {
  private:
   proto::MirrorProgress sum_;
   double gain_ = 0;
+  bool lacks_time_ = false;
 };
 
 class MirrorDescriber {

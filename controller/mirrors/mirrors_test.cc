@@ -13,6 +13,7 @@
 #include "controller/mirrors/promotion.h"
 #include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 namespace {

@@ -17,14 +17,14 @@ using testing::HasSubstr;
 // A leader whose appends commit at once.
 class PartitionCopyTest : public testing::Test {
  protected:
-  PartitionCopyTest() { local.mirror = metadata::MirrorState{.name = "m", .origin = Offset{0}}; }
+  PartitionCopyTest() { local.mirror = metadata::Mirror({.name = "m", .origin = Offset{0}}); }
 
   bool commit() {
     const metadata::MirrorState* proposed = copy.proposal(local);
     if (proposed == nullptr) return false;
     metadata::MirrorState next = *proposed;
     ++next.version;
-    local.mirror = next;
+    local.mirror = metadata::Mirror(next);
     return true;
   }
   PartitionCopy::Step respond(Fetched data) {

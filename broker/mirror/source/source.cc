@@ -52,6 +52,14 @@ void Source::tick() {
   if (loop_.now() >= reopen_at_) reopen();
 }
 
+// A request to silent hosts fails only after a time limit for each of them.
+std::string Source::problem() const {
+  constexpr Duration kOverdue = std::chrono::seconds(10);
+  if (!open_error_.empty()) return open_error_;
+  const bool is_overdue = loop_.now() - describing_since_.value_or(loop_.now()) >= kOverdue;
+  return describe_error_.empty() && is_overdue ? "the source does not respond" : describe_error_;
+}
+
 void Source::reopen() {
   if (std::exchange(is_opening_, true)) return;
   open_(link_, [this, &loop = loop_, alive = std::weak_ptr(alive_)](absl::StatusOr<Access> access) {
@@ -96,6 +104,7 @@ std::unique_ptr<Connection> Source::connect(const Endpoint& to) {
 void Source::describe(std::optional<std::vector<std::string>> topics, Described done) {
   constexpr size_t kBrokersTried = 2;
   std::vector<Endpoint> candidates;
+  describing_since_ = describing_since_.value_or(loop_.now());
   ++turn_;
   for (size_t i = 0; i < std::min(brokers_.size(), kBrokersTried); ++i) {
     candidates.push_back(brokers_[(turn_ + i) % brokers_.size()]);
@@ -131,6 +140,7 @@ void Source::describe_at(std::vector<Endpoint> candidates, const Names& topics, 
           return describe_at(std::move(candidates), topics, std::move(done));
         }
         describe_error_ = std::string(status.message());
+        describing_since_.reset();
         if (!status.ok()) {
           note_failure(status);
           return done(status);

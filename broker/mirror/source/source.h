@@ -60,8 +60,8 @@ class Source {
   // About once a second.
   void tick();
   bool is_open() const { return access_.transport != nullptr; }
-  // Why the settings cannot be read, or the last request for metadata has failed.
-  std::string problem() const { return open_error_.empty() ? describe_error_ : open_error_; }
+  // Why the settings cannot be read, or the last request for metadata has failed or is overdue.
+  std::string problem() const;
 
   // The rest needs is_open().
 
@@ -94,6 +94,7 @@ class Source {
   Instant opened_at_{};
   Instant reopen_at_{};
   std::string open_error_, describe_error_;
+  std::optional<Instant> describing_since_;
   std::vector<Endpoint> bootstrap_, brokers_;
   size_t turn_ = 0;
   Endpoint described_by_;
