@@ -28,17 +28,26 @@ TierOptions::Configs TierOptions::added_to(Configs own) const {
   return own;
 }
 
-Cluster::Cluster(uint64_t seed, ClusterOptions options)
-    : options_(std::move(options)),
-      simulation_(seed),
-      network_(simulation_, options_.network),
-      random_(seeded_random(seed)->fork("cluster")),
+Cluster::Cluster(uint64_t seed, const ClusterOptions& options)
+    : Cluster(std::make_shared<World>(seed, options.network), options, 1) {}
+
+Cluster::Cluster(Cluster& beside, const ClusterOptions& options)
+    : Cluster(beside.world_, options, kSecondFirstId) {}
+
+Cluster::Cluster(std::shared_ptr<World> world, const ClusterOptions& options, int first_id)
+    : options_(options),
+      world_(std::move(world)),
+      simulation_(world_->simulation),
+      network_(world_->network),
+      first_id_(first_id),
+      random_(
+          seeded_random(simulation_.seed())->fork(first_id == 1 ? "cluster" : "second cluster")),
       crashes_(random_->fork("crashes")),
       objects_(simulation_, random_->fork("objects"), options_.tier.faults,
                options_.broker.tier.late_put_limit) {
   const int controllers = options_.controllers + options_.spare_controllers;
-  for (int i = 1; i <= controllers; ++i) names_.push_back(controller_name(i));
-  for (int i = 1; i <= options_.brokers; ++i) names_.push_back(broker_name(i));
+  for (int i = 0; i < controllers; ++i) names_.push_back(controller_name(first_id + i));
+  for (int i = 0; i < options_.brokers; ++i) names_.push_back(broker_name(first_id + i));
   for (const std::string& name : names_) {
     Machine& machine = machines_[name];
     set_disk_count(name, is_broker(name) ? options_.directories : 1);
@@ -161,7 +170,7 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   ControllerProcess::Settings settings;
   settings.id = ControllerId(number(name));
   settings.quorum.emplace(settings.id, endpoint(name));
-  for (int i = 1; i <= options_.controllers; ++i) {
+  for (int i = first_id_; i < first_id_ + options_.controllers; ++i) {
     settings.quorum.emplace(ControllerId(i), endpoint(controller_name(i)));
   }
   settings.brokers = options_.liveness;

@@ -72,7 +72,11 @@ struct ClusterOptions {
 
 class Cluster {
  public:
-  Cluster(uint64_t seed, ClusterOptions options);
+  Cluster(uint64_t seed, const ClusterOptions& options);
+  // A second cluster, on the clock and the network of `beside`. Its nodes count from
+  // kSecondFirstId.
+  Cluster(Cluster& beside, const ClusterOptions& options);
+  static constexpr int kSecondFirstId = 101;
   ~Cluster();
 
   Simulation& simulation() { return simulation_; }
@@ -176,6 +180,14 @@ class Cluster {
     bool alive() const { return controller != nullptr || broker != nullptr; }
   };
 
+  struct World {
+    World(uint64_t seed, const NetworkOptions& options)
+        : simulation(seed), network(simulation, options) {}
+    Simulation simulation;
+    SimNetwork network;
+  };
+
+  Cluster(std::shared_ptr<World> world, const ClusterOptions& options, int first_id);
   const Machine& machine(const std::string& name) const { return machines_.at(name); }
   Machine& machine(const std::string& name) { return machines_.at(name); }
   Endpoint endpoint(const std::string& name) const;
@@ -189,8 +201,10 @@ class Cluster {
   void exited(const std::string& name, int start, absl::Status why);
 
   const ClusterOptions options_;
-  Simulation simulation_;
-  SimNetwork network_;
+  const std::shared_ptr<World> world_;
+  Simulation& simulation_;
+  SimNetwork& network_;
+  const int first_id_;
   std::unique_ptr<Random> random_;
   std::unique_ptr<Random> crashes_;
   SharedObjects objects_;

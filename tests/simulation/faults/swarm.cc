@@ -324,6 +324,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_directories(*seeded_random(seed)->fork("directories"), out);
   if (seeded_random(seed)->fork("schemas")->chance(25))
     cluster.broker.registry.listener = Endpoint();
+  out.has_mirror = seeded_random(seed)->fork("mirror")->chance(15);
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -356,6 +357,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   out.cluster.tier.enabled = false;
   out.cluster.directories = 1;
   out.cluster.broker.registry.listener.reset();
+  out.has_mirror = false;
   WorkloadOptions& work = out.workload;
   work.beyond_the_atlas = true;
   work.topics = 0;
@@ -395,11 +397,12 @@ std::string to_string(const SwarmOptions& options) {
   return absl::StrCat(
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,
       options.cluster.secure ? ", secure" : "", options.cluster.relay ? ", relay" : "",
-      options.cluster.broker.registry.listener ? ", schemas" : "", ", sync ",
-      options.cluster.sync_latency.count(), " us, latency to ", network.max_latency.count(),
-      " us, slow ", network.slow_percent, " %, breaks ", network.breaks_per_million_frames,
-      " per million, replica lag ", in_ms(options.cluster.broker.replica_lag_max),
-      " ms, flush lag ", in_ms(options.cluster.broker.flush_lag_max), " ms, snapshot after ",
+      options.cluster.broker.registry.listener ? ", schemas" : "",
+      options.has_mirror ? ", mirror" : "", ", sync ", options.cluster.sync_latency.count(),
+      " us, latency to ", network.max_latency.count(), " us, slow ", network.slow_percent,
+      " %, breaks ", network.breaks_per_million_frames, " per million, replica lag ",
+      in_ms(options.cluster.broker.replica_lag_max), " ms, flush lag ",
+      in_ms(options.cluster.broker.flush_lag_max), " ms, snapshot after ",
       options.cluster.snapshot_after_bytes, " bytes; topics ", options.workload.topics, " x ",
       options.workload.partitions, ", producers ", options.workload.producers, ", min ISR ",
       options.workload.min_in_sync, ", batch every ", in_ms(options.workload.pause_between_batches),

@@ -79,6 +79,7 @@ struct SwarmOptions {
   TransactionOptions transactions;
   ShareOptions shares;
   bool has_schema_work = true;          // if the brokers have a registry
+  bool has_mirror = false;              // in a second cluster
   std::vector<Fault> faults;            // which kinds this run has
   std::vector<Fault> directory_faults;  // more kinds, if brokers have several directories
   Duration between_faults = std::chrono::milliseconds(700);

@@ -28,6 +28,7 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   trial.options.cluster.tier.enabled = false;
   trial.options.cluster.directories = 1;
   trial.options.cluster.broker.registry.listener.reset();
+  trial.options.has_mirror = false;
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
   trial.mistake = mistake;
@@ -79,6 +80,7 @@ TEST(Canary, IsTold) {
   Trial trial;
   trial.options = draw(100);
   trial.options.faults.clear();
+  trial.options.has_mirror = false;
   trial.options.safety_phase = std::chrono::milliseconds(100);
   trial.options.calm_phase = Duration(0);
   trial.canary = true;

@@ -46,6 +46,7 @@ void Happenings::operator+=(const Happenings& other) {
   tier_commits += other.tier_commits;
   tier_reads += other.tier_reads;
   schemas += other.schemas;
+  mirrored += other.mirrored;
   simulated += other.simulated;
 }
 
@@ -59,11 +60,11 @@ std::string to_string(const Happenings& h) {
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
       "records deleted, %d majorities at work, %d transactions committed, "
       "%d share acknowledgements, %d manifests committed, %d reads of tiered records, "
-      "%d schemas registered",
+      "%d schemas registered, %d mirrored partitions compared",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
       h.records_deleted, h.majorities, h.transactions, h.share_acks, h.tier_commits, h.tier_reads,
-      h.schemas);
+      h.schemas, h.mirrored);
 }
 
 Run::Run(SwarmOptions options)
@@ -83,6 +84,7 @@ Run::Run(SwarmOptions options)
       tiering_(cluster_, findings_, std::bind_front(&Workload::is_behind, &workload_),
                [this] { return faults_.has_damaged(); }),
       schemas_(cluster_, findings_),
+      mirroring_(cluster_, findings_),
       leaderships_(findings_),
       images_(findings_),
       history_(findings_),
@@ -139,6 +141,7 @@ bool Run::form() {
   if (options_.has_schema_work &&
       (options_.cluster.level == 0 || level >= metadata::Level::kSchemaRegistry))
     schemas_.start();
+  if (options_.has_mirror) mirroring_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");
 }
@@ -172,7 +175,8 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
         "I25 after healing everything works again within a bound",
         absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
                      transactions_.unfinished(), risky_writer_.unfinished(), shares_.unfinished(),
-                     tiering_.unfinished(), schemas_.unfinished(), not_whole(), describe_quorum()));
+                     tiering_.unfinished(), schemas_.unfinished(), mirroring_.unfinished(),
+                     not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
@@ -184,6 +188,7 @@ bool Run::finish() {
   shares_.finish();
   tiering_.finish();
   schemas_.finish();
+  mirroring_.finish();
   const auto transactions_done = [this] { return transactions_.unfinished().empty(); };
   if (!until(
           [&] {
@@ -202,7 +207,11 @@ bool Run::finish() {
              options_.liveness_limit, "everything is read again")) {
     return false;
   }
-  if (!compare_replicas()) return false;
+  if (!compare_replicas() || !until([this] { return mirroring_.unfinished().empty(); },
+                                    options_.liveness_limit, "the mirror catches up")) {
+    return false;
+  }
+  mirroring_.judge();
   workload_.judge_records();
   transactions_.judge();
   shares_.judge();
@@ -433,6 +442,7 @@ void Run::count() {
   happened_.share_acks = shares_.ledger().confirmations();
   happened_.tier_commits = tiering_.ledger().commits();
   happened_.tier_reads = tiering_.reads().records + tiering_.reads().lookups;
+  happened_.mirrored = mirroring_.compared();
   happened_.schemas = schemas_.acknowledged();
   happened_.leaderships = leaderships_.count();
   happened_.images = images_.count();

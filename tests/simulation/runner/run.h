@@ -24,6 +24,7 @@
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/swarm.h"
+#include "tests/simulation/mirror/mirroring.h"
 #include "tests/simulation/schemas/schema_work.h"
 #include "tests/simulation/tier/tiering.h"
 #include "tests/simulation/transactions/risky_writer.h"
@@ -53,6 +54,7 @@ struct Happenings {
   uint64_t tier_commits = 0;      // of manifests
   uint64_t tier_reads = 0;        // records and timestamps that were compared with the tier
   uint64_t schemas = 0;           // whose registration was acknowledged
+  uint64_t mirrored = 0;          // partitions that were compared with their source
   Duration simulated{0};
   uint64_t all_faults() const;
   void operator+=(const Happenings& other);
@@ -120,6 +122,7 @@ class Run {
   FaultDriver faults_;
   Tiering tiering_;
   SchemaWork schemas_;
+  Mirroring mirroring_;
   Leaderships leaderships_;
   EqualImages images_;
   MetadataHistory history_;

@@ -93,6 +93,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) {
          o.cluster.broker.registry.listener = v != 0 ? std::optional(Endpoint()) : std::nullopt;
        })},
+      {"mirror", "1: a second cluster mirrors all topics",
+       number([](int64_t v, SwarmOptions& o) { o.has_mirror = v != 0; })},
       {"tier", "1: topics are tiered, unless they are compacted",
        number([](int64_t v, SwarmOptions& o) { o.cluster.tier.enabled = v != 0; })},
       {"tier_switch_ms", "between switches of one topic's tiering, about; 0: none",

@@ -185,6 +185,7 @@ TEST_F(LineageScenario, S13_P29_UnderFaultsElectionsAreCleanOrRecorded) {
   for (uint64_t seed = 1; seed <= 12; ++seed) {
     SwarmOptions options = draw(seed);
     options.cluster.directories = 1;
+    options.has_mirror = false;
     options.faults = {Fault::kThinOut, Fault::kPowerBroker, Fault::kKillBroker};
     options.between_faults = milliseconds(1500);
     options.safety_phase = seconds(15);
