@@ -19,7 +19,8 @@ INTRODUCTION = """\
 """
 
 # These appear only after the activity in exercise(), some of them a scrape later.
-LATE_METRICS = {"barnabas_errors_total", "barnabas_group_lag_seconds", "barnabas_group_state"}
+LATE_METRICS = {"barnabas_errors_total", "barnabas_group_lag_seconds", "barnabas_group_state",
+                "barnabas_mirror_partitions"}
 
 
 @dataclass
@@ -57,8 +58,8 @@ def scrape(address: str, path: str) -> Metrics:
         connection.close()
 
 
-def exercise(binaries: Path, controllers: str) -> None:
-    """Creates topics, a lagging group and a failed request, so that every metric has a sample."""
+def exercise(binaries: Path, controllers: str, bootstrap: str) -> None:
+    """Creates topics, a lagging group, a mirror and a failed request, so that every metric has a sample."""
     def run(command: str, stdin: str = "", check: bool = True) -> None:
         barnabas(binaries, *command.split(), "--controllers", controllers, "--timeout", "60s", stdin=stdin,
                  check=check)
@@ -68,6 +69,7 @@ def exercise(binaries: Path, controllers: str) -> None:
     run("produce sample", "record\n")
     run("produce sample", "x" * 2000 + "\n", check=False)
     run("group seek readers --topic sample --to start --execute")
+    run(f"mirror create sample --from {bootstrap} --no-check")  # copies nothing, because the source is this cluster
 
 
 def collect(binaries: Path, directory: str) -> tuple[Metrics, Metrics, Metrics]:
@@ -81,7 +83,7 @@ def collect(binaries: Path, directory: str) -> tuple[Metrics, Metrics, Metrics]:
     cluster.define(1, 1, port, port + 1)
     try:
         cluster.up()
-        exercise(binaries, cluster.controllers)
+        exercise(binaries, cluster.controllers, cluster.bootstrap)
         broker, controller = (cluster.metrics_of(cluster.node(role, 1)) for role in ("broker", "controller"))
         deadline = time.monotonic() + 60
         while missing := LATE_METRICS - set(default := scrape(broker, "/metrics")):

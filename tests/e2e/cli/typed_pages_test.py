@@ -145,6 +145,12 @@ class Cli(Page):
         self.filled["/var/lib/barnabas/broker"] = os.path.join(self.cluster.directory, "broker-1")
         self.filled["/etc/barnabas/controller.properties"] = os.path.join(
             self.cluster.directory, "controller-1.properties")
+        old = harness.Barnabas(1, 1)
+        self.addCleanup(lambda: [old.kill(node) for node in old.nodes])
+        old.up()
+        old.barnabas("topic", "create", "legacy")
+        old.barnabas("produce", "legacy", stdin="a\nb\nc\n")
+        self.filled.update({"old1:9092": old.bootstrap, "old1:9640": old.controllers})
         self.type_page("docs/guide/cli.md")
 
 

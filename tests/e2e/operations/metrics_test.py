@@ -196,6 +196,11 @@ class Metrics(Watched):
         wait_until("a group is shown", lambda: "kafka_consumergroup_lag_sum" in served(
             "/metrics/full"), 60)
         wait_until("a tier is shown", lambda: "barnabas_log_tiered_bytes" in served("/metrics/full"), 60)
+        # No broker has this file, so none connects to the source.
+        self.cluster.barnabas("mirror", "create", "named", "--from", self.cluster.bootstrap, "--no-check",
+                              "--source-config", "/missing/source.properties")
+        self.addCleanup(self.cluster.barnabas, "mirror", "delete", "named")
+        wait_until("a mirror is shown", lambda: "barnabas_mirror_paused" in served("/metrics"), 60)
         small, full = served("/metrics"), served("/metrics/full")
 
         def read(*path):
@@ -215,7 +220,7 @@ class Metrics(Watched):
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
-            "MetadataBackupOld", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
+            "MetadataBackupOld", "MirrorLagging", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
             "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
             "SchemaRequestsFailing", "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable",
             "TierUploadsBehind", "TransactionHanging",
