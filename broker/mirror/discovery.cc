@@ -1,5 +1,6 @@
 #include "broker/mirror/discovery.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
@@ -20,6 +21,12 @@ namespace {
 
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kSetOnTopic = 1;
+
+// A prefix without a separator could be part of any word.
+bool has_looped(const std::string& name, const std::string& prefix) {
+  return !prefix.empty() && !absl::ascii_isalnum(static_cast<unsigned char>(prefix.back())) &&
+         name.find(prefix) != name.rfind(prefix);
+}
 
 std::string inherited_value(const metadata::ConfigKey& key, const metadata::ConfigMap& defaults) {
   const auto found = defaults.find(std::string(key.broker_key));
@@ -83,6 +90,8 @@ void Discovery::select(const SourceView& view) {
         continue;
       if (local != nullptr && !is_own) {
         skip(name, absl::StrCat("this cluster has its own topic ", local->name));
+      } else if (local == nullptr && has_looped(name, context_.link.prefix)) {
+        skip(name, "it has this mirror's prefix twice, so two mirrors seem to copy each other");
       } else if (topic.error_code != 0 || topic.partitions.empty()) {
         add_pending(context_.link.prefix + name);
       } else if (!is_own || mirror->source_topic == topic.id || mirror->source_topic.is_none()) {
@@ -132,7 +141,8 @@ void Discovery::read_settings(const kafka::DescribeConfigsResponse& response) {
       constexpr size_t kMaxValueBytes = 100;
       settings[std::string(key->name)] = {
           readable_utf8(metadata::normalized_value(*key, config.value->substr(0, kMaxValueBytes))),
-          config.config_source == kSetOnTopic};
+          // A new default of this cluster must not start to compact the copy.
+          config.config_source == kSetOnTopic || key->name == "cleanup.policy"};
     }
   }
 }
@@ -207,17 +217,26 @@ void Discovery::describe_acls() {
 
 void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   const metadata::MirrorSelection selection(context_.link);
-  std::set<std::string> mirrored;
+  std::set<std::string> mirrored, promoted;
   std::set<acl::Acl> wanted, owned;
   std::shared_ptr<const acl::AclSet> existing;
   context_.with_image([&](const metadata::Image& image) {
     for (const metadata::TopicImage* topic : metadata::topics_of(image, context_.link)) {
       mirrored.insert(topic->name.substr(context_.link.prefix.size()));
+      if (!topic->is_mirrored()) promoted.insert(topic->name);
     }
     owned = metadata::owned_acls(image, context_.link.name);
     existing = image.acls();
   });
   for (const auto& [name, found] : found_) mirrored.insert(name);
+  // The ACLs that name a promoted topic stay as they are.
+  const auto is_settled = [&](const acl::Acl& acl) {
+    return acl.resource == acl::Resource::kTopic && acl.pattern == acl::Pattern::kLiteral &&
+           promoted.contains(acl.name);
+  };
+  for (const acl::Acl& acl : owned) {
+    if (is_settled(acl) && existing->contains(acl)) wanted.insert(acl);
+  }
   for (const auto& resource : response.resources) {
     for (const auto& entry : resource.acls) {
       if (!is_utf8(resource.resource_name) || !is_utf8(entry.principal) || !is_utf8(entry.host)) {
@@ -230,7 +249,7 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
            std::string(entry.host), acl::from_number<acl::Operation>(entry.operation),
            acl::from_number<acl::Effect>(entry.permission_type)},
           mirrored);
-      if (copy.has_value()) wanted.insert(*std::move(copy));
+      if (copy.has_value() && !is_settled(*copy)) wanted.insert(*std::move(copy));
     }
   }
   if (wanted.size() > metadata::kMaxMirroredAcls) {

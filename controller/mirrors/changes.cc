@@ -70,7 +70,7 @@ class MirrorChanger {
     adopt(std::move(created.decision), created.answer.topics());
     auto grown = decide_create_partitions(image_, grow, random, limits_, /*by_mirror=*/true);
     adopt(std::move(grown.decision), grown.answer.topics());
-    auto configured = decide_alter_configs(image_, configure, limits_);
+    auto configured = decide_alter_configs(image_, configure, limits_, /*by_mirror=*/true);
     adopt(std::move(configured.decision), configured.answer.resources());
   }
 

@@ -12,7 +12,10 @@ absl::Status TierRetention::look() {
   const metadata::TopicSettings& settings = replica_.settings();
   storage::RetentionRules total;
   if (settings.deletes) total = {settings.retention_ms, settings.retention_bytes};
-  ASSIGN_OR_RETURN(const Offset start, total_retention_start(total));
+  // S56: only the source moves the start of a mirrored log.
+  ASSIGN_OR_RETURN(const Offset start, total_retention_start(replica_.core().state().is_mirrored()
+                                                                 ? storage::RetentionRules()
+                                                                 : total));
   LOG_IF(INFO, start > std::max(wanted_start_, replica_.earliest()))
       << replica_.context() << ": tiered records " << replica_.earliest() << " to " << start
       << " are no longer kept (retention.ms=" << total.keep_ms

@@ -20,6 +20,7 @@
 #include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
+#include "metadata/mirrors.h"
 #include "metadata/move_settings.h"
 #include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
@@ -223,6 +224,24 @@ Failure check_setting_conflicts(const Image& image, const Resource& resource,
                      : Failure{ErrorCode::kInvalidConfig, std::string(status.message())};
 }
 
+// S61: until the mirror restores it, another cleanup.policy would delete copied records.
+Failure check_mirrored_keys(const Image& image, const Resource& resource, const ConfigMap& values) {
+  const metadata::TopicImage* topic =
+      resource.first == ResourceType::kTopic ? image.topic_by_name(resource.second) : nullptr;
+  if (topic == nullptr || !topic->is_mirrored()) return {};
+  for (const std::string_view name : metadata::mirrored_keys()) {
+    const std::string key(name);
+    const auto value_in = [&](const ConfigMap& map) {
+      return map.contains(key) ? std::optional(map.at(key)) : std::nullopt;
+    };
+    if (value_in(values) == value_in(current(image, resource))) continue;
+    return {ErrorCode::kPolicyViolation,
+            absl::StrCat("The mirror '", topic->partitions[0].mirror->name, "' copies ", key,
+                         " from its source. Change it there, or promote the topic first.")};
+  }
+  return {};
+}
+
 void add_difference(const Resource& resource, const ConfigMap& before, const ConfigMap& after,
                     proto::Decision& decision) {
   const auto type = static_cast<proto::ResourceType>(resource.first);
@@ -319,7 +338,7 @@ bool replace_file_values(const Image& image, const std::string& name, const Conf
 
 Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
                                                         const proto::AlterConfigsRequest& command,
-                                                        const Limits& limits) {
+                                                        const Limits& limits, bool by_mirror) {
   Decided<proto::AlterConfigsAnswer> out;
   std::map<Resource, ConfigMap> after;
   GroupConfigChecker groups(image);
@@ -334,6 +353,7 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
     }
     ConfigMap values = current(image, resource);
     if (!failure.failed()) failure = apply(image, asked, command.replace(), values);
+    if (!failure.failed() && !by_mirror) failure = check_mirrored_keys(image, resource, values);
     if (!failure.failed()) {
       failure = resource.first == ResourceType::kGroup
                     ? groups.admit(asked.name(), values)

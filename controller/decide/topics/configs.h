@@ -13,7 +13,8 @@ namespace barnabas::controller {
 
 Decided<proto::AlterConfigsAnswer> decide_alter_configs(const metadata::Image& image,
                                                         const proto::AlterConfigsRequest& command,
-                                                        const Limits& limits);
+                                                        const Limits& limits,
+                                                        bool by_mirror = false);
 
 // Adds the records that replace one node's published file values, and their consequences. Returns
 // false if they do not fit into one decision.

@@ -321,6 +321,18 @@ TEST_F(MirrorRules, ATopicOfThisClusterIsLeftAloneAndBlocksThePromotion) {
   EXPECT_EQ(b.promote(), "");
 }
 
+TEST_F(MirrorRules, TwoMirrorsThatCopyEachOtherStopCreatingTopics) {
+  a.create("t");
+  for (const auto& [from, to, prefix] : {std::tuple(&a, &b, "a."), std::tuple(&b, &a, "b.")}) {
+    proto::AdminRequest request = create_mirror_request(from->cluster);
+    request.mutable_create_mirror()->mutable_settings()->set_prefix(prefix);
+    to->change(request);
+  }
+  pass(seconds(60));
+  EXPECT_EQ(b.view().mirrored_topics(), 2);
+  EXPECT_THAT(b.view().DebugString(), HasSubstr("copy each other"));
+}
+
 TEST_F(MirrorRules, AFailoverReportsTheLastKnownLagWithoutTheSource) {
   mirror_records(1);
   b.alter([](auto& request) { request.set_throttle(10); });
