@@ -154,6 +154,15 @@ TEST_F(MirrorVerbTest, ReversalKeepsOnlyWhatWasCopied) {
   EXPECT_THAT(kept_ends(plan_with("compact,delete").value()), ElementsAre(10, 0, 0));
 }
 
+TEST_F(MirrorVerbTest, ReversalRewindsTheOffsetsInTheTruncatedRecords) {
+  brokers.groups["ahead"] = brokers.groups["behind"] = {};
+  brokers.offsets_of["ahead"][{"t", 1}].offset = 13;
+  brokers.offsets_of["behind"][{"t", 1}].offset = 10;
+  const auto plan = plan_with("delete");
+  ASSERT_EQ(plan.value().rewound.size(), 1);
+  EXPECT_EQ(plan.value().rewound.at("ahead").at({"t", 1}), 10);
+}
+
 TEST_F(MirrorVerbTest, ReversalNeedsAPromotedCopyOfThisCluster) {
   for (const char* change :
        {" state: 'running'", " settings { source_cluster_id: 'C' }", " settings { prefix: 'a.' }",

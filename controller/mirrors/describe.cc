@@ -160,6 +160,7 @@ class MirrorDescriber {
     }
     if (mirror.is_stopped()) {
       out.set_problem(mirror.stop_detail);
+      out.set_source_end(-1);  // nothing asks the source any more
     } else if (state.leader == kNoBroker) {
       out.set_problem("it has no leader in this cluster");
     } else if (is_current) {

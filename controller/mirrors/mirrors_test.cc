@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "controller/decide/testing/cluster.h"
+#include "controller/decide/topics/configs.h"
 #include "controller/mirrors/changes.h"
 #include "controller/mirrors/links.h"
 #include "controller/mirrors/promotion.h"
@@ -160,6 +161,34 @@ TEST_F(MirrorsTest, S61_AMirrorDeletesOnlyTheAclsThatItCreated) {
   EXPECT_THAT(readers(), ElementsAre("User:both", "User:copied", "User:local"));
   want({});
   EXPECT_THAT(readers(), ElementsAre("User:both", "User:local"));
+}
+
+TEST_F(MirrorsTest, S61_OnlyTheMirrorChangesTheSettingsThatItCopies) {
+  discover("t");
+  const auto refusal = [&](const char* key, const char* value) {
+    proto::AlterConfigsRequest request;
+    proto::ConfigResource& resource = *request.add_resources();
+    resource.set_type(proto::RESOURCE_TOPIC);
+    resource.set_name("t");
+    resource.add_changes()->set_key(key);
+    resource.mutable_changes(0)->set_value(value);
+    const auto decided = decide_alter_configs(cluster.image(), request, cluster.limits);
+    return decided.answer.resources(0).error().message();
+  };
+  EXPECT_THAT(refusal("cleanup.policy", "compact"), HasSubstr("mirror 'm'"));
+  EXPECT_EQ(refusal("min.insync.replicas", "1"), "");
+}
+
+TEST_F(MirrorsTest, AFailoverAfterARecoveryDoesNotVouchForTheEndOfTheCopy) {
+  discover("t");
+  proto::ChangeMirror stop = stop_of("t");
+  stop.mutable_partitions(0)->mutable_next()->set_stop_cause(metadata::kMetadataRecovered);
+  change(stop);
+  proto::FailoverMirrorRequest request;
+  request.set_name("m");
+  commit(decide_failover(cluster.image(), request, reports, cluster.limits));
+  EXPECT_EQ(cluster.partition("t", 0).mirror->synced_ms, -1);
+  EXPECT_EQ(cluster.partition("t", 1).mirror->synced_ms, 0);
 }
 
 TEST_F(MirrorsTest, OneInvalidAclKeepsAllOthersOut) {

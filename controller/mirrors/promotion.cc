@@ -50,6 +50,8 @@ bool promote_topics(const metadata::Image& image, Chosen& chosen, const Limits& 
       const metadata::PartitionImage& now = topic->partitions[i];
       metadata::MirrorState next = *now.mirror;
       next.promoted_epoch = now.leader_epoch.next();
+      // The log may hold this cluster's own records already, so no reversal may rely on its end.
+      if (next.stop_cause == metadata::kMetadataRecovered) next.synced_ms = -1;
       next.stop_cause.clear();
       next.stop_detail.clear();
       end_leader_epoch(now, set_mirror_state(*topic, i, std::move(next), decision));
@@ -213,7 +215,8 @@ DecidedOrRefused<proto::FailoverMirrorAnswer> decide_failover(
   for (const TopicImage* topic : chosen.topics) {
     for (int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
       const MirrorReports::Row* row = reports.row(chosen.link, {topic->id, PartitionIndex{i}});
-      if (row == nullptr || row->reported.source_end() < 0) {
+      if (row == nullptr || row->reported.source_end() < 0 ||
+          topic->partitions[static_cast<size_t>(i)].mirror->is_stopped()) {
         answer.set_unknown_partitions(answer.unknown_partitions() + 1);
       }
       if (row == nullptr) continue;

@@ -55,6 +55,12 @@ class MirrorPromotion {
       warnings.push_back("these groups still have members in the source: " +
                          absl::StrJoin(active_groups_, ", "));
     }
+    if (local_groups_ > 0) {
+      warnings.push_back(absl::StrCat(
+          "the offsets of ", counted(local_groups_, "group", "groups"),
+          " were not copied, because they consume in this cluster; check them with barnabas group "
+          "describe"));
+    }
     await_writable(context_, name_, topics_, warnings);
     context_.output.succeed(
         {{"name", name_},
@@ -98,6 +104,9 @@ class MirrorPromotion {
                           "not done within " + text_of(context_.common.timeout));
       }
       context_.patience.wait(kInterval);
+      // A promoted mirror no longer reports this.
+      const auto views = client::describe_mirrors(context_.client, name_, MirrorDetail::kSummary);
+      if (views.ok()) local_groups_ = views.value().front().local_groups();
     }
   }
 
@@ -139,6 +148,7 @@ class MirrorPromotion {
   const std::string tried_;
   int64_t promotion_ = 0;
   int64_t promoted_ = 0;
+  int64_t local_groups_ = 0;
   std::string waiting_for_;
   std::set<std::string> active_groups_;
 };

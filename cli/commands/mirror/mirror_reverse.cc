@@ -107,6 +107,25 @@ struct Truncation {
                {"note"}}};
 };
 
+// Before the truncation: a crash in between then repeats records, and skips none.
+std::optional<Problem> rewind_groups(const Context& context, const ReversePlan& plan,
+                                     const std::string& tried) {
+  for (const auto& [group, offsets] : plan.rewound) {
+    const auto codes = context.brokers.commit(group, offsets);
+    if (!codes.ok()) return codes.problem();
+    for (const auto& [partition, code] : codes.value()) {
+      if (code == 0) continue;
+      return Problem{ExitCode::kPrecondition, tried,
+                     absl::StrCat("error ", code, " for the offset of group ", group, " in ",
+                                  partition.topic, "-", partition.partition),
+                     "the offset points into the truncated records, and cannot be moved while the "
+                     "group has members",
+                     "stop the group's consumers, and run this again"};
+    }
+  }
+  return std::nullopt;
+}
+
 int mirror_reverse(const Context& context, const std::string& name, const ReverseOptions& options) {
   const Output& output = context.output;
   const auto promoted = read_promoted_mirror(context, name, options);
@@ -138,6 +157,9 @@ int mirror_reverse(const Context& context, const std::string& name, const Revers
           output, absl::StrCat("make ", counted(create.reversed_size(), "topic", "topics"),
                                " of this cluster read-only, and truncate ", truncation.text()));
       if (refusal.has_value()) return output.fail(*refusal);
+    }
+    if (const auto problem = rewind_groups(context, plan.value(), "reverse mirror " + name)) {
+      return output.fail(*problem);
     }
     if (const auto created = send(false); !created.ok()) return output.fail(created.problem());
     for (std::string& report : first_mirror_reports(context, name)) {

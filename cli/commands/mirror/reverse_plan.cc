@@ -6,9 +6,11 @@
 #include <algorithm>
 
 #include "cli/output/problem_text.h"
+#include "client/kafka_admin/transaction_port.h"
 #include "client/operations/mirrors.h"
 #include "client/operations/settings.h"
 #include "client/operations/topics.h"
+#include "client/text/words.h"
 
 namespace barnabas::cli {
 namespace {
@@ -23,12 +25,13 @@ class ReversePlanner {
 
   Result<ReversePlan> plan() {
     for (const auto step : {&ReversePlanner::check_promoted, &ReversePlanner::match_topics,
-                            &ReversePlanner::read_offsets}) {
+                            &ReversePlanner::read_offsets, &ReversePlanner::check_transactions}) {
       if (auto problem = (this->*step)()) return *std::move(problem);
     }
     for (const proto::MirroredTopic* copy : copies_) {
       if (auto problem = add_topic(*copy)) return *std::move(problem);
     }
+    if (auto problem = find_offsets_to_rewind()) return *std::move(problem);
     plan_.request.set_name(promoted_.name());
     proto::MirrorSettings& settings = *plan_.request.mutable_settings();
     settings.set_topics(promoted_.settings().topics());
@@ -100,6 +103,14 @@ class ReversePlanner {
             absl::StrCat("save the records that you need, then: barnabas topic delete ",
                          copy.name(), "; the reversed mirror copies it again"));
       }
+      const auto has_no_known_end = [](const auto& one) { return one.synced_ms() < 0; };
+      if (std::ranges::any_of(copy.partitions(), has_no_known_end)) {
+        return refuse(
+            absl::StrCat("the other cluster does not know where its copy of ", copy.name(), " ends"),
+            "it failed over after its quorum was recovered",
+            absl::StrCat("save the records that you need, then: barnabas topic delete ",
+                         copy.name(), "; the reversed mirror copies it again"));
+      }
       copies_.push_back(&copy);
     }
     return std::nullopt;
@@ -122,6 +133,56 @@ class ReversePlanner {
                           absl::StrCat(one.topic, "-", one.partition, " reports no offsets"),
                           tried_, one.topic);
       }
+    }
+    return std::nullopt;
+  }
+
+  // The coordinator would still commit such a transaction, although its records are gone. One that
+  // begins later makes the log longer than was confirmed.
+  std::optional<Problem> check_transactions() {
+    std::set<TopicPartition> partitions;
+    for (const auto& [one, end] : ends_) partitions.insert(one);
+    const auto found = brokers_.transactions().producers(partitions, std::nullopt);
+    if (!found.ok()) return found.problem();
+    for (const auto& [one, state] : found.value()) {
+      const std::string name = absl::StrCat(one.topic, "-", one.partition);
+      if (state.code != 0) {
+        return problem_of(state.code, name + " reports no producers", tried_, one.topic);
+      }
+      const auto is_open = [](const auto& producer) { return producer.transaction_start >= 0; };
+      if (std::ranges::none_of(state.producers, is_open)) continue;
+      return refuse("a transaction is open in " + name,
+                    "its producer could commit it after its records are truncated",
+                    "barnabas txn list, then: barnabas txn abort ID");
+    }
+    return std::nullopt;
+  }
+
+  // The other cluster's records take those offsets, and the group has not read them.
+  std::optional<Problem> find_offsets_to_rewind() {
+    std::map<TopicPartition, int64_t> limits;
+    for (const ReversedPartition& one : plan_.partitions) {
+      if (one.end > one.copied_end) limits[one.partition] = one.copied_end;
+    }
+    if (limits.empty()) return std::nullopt;
+    const auto groups = brokers_.list_groups();
+    if (!groups.ok()) return groups.problem();
+    std::set<std::string> names;
+    for (const client::GroupListing& group : groups.value()) {
+      if (group.type != "share") names.insert(group.id);
+    }
+    const auto committed = brokers_.committed_by_group(names);
+    if (!committed.ok()) return committed.problem();
+    for (const auto& [group, offsets] : committed.value()) {
+      for (const auto& [one, at] : offsets) {
+        const auto limit = limits.find(one);
+        if (limit != limits.end() && at.offset > limit->second) plan_.rewound[group].insert(*limit);
+      }
+    }
+    if (!plan_.rewound.empty()) {
+      plan_.warnings.push_back(absl::StrCat(
+          "the offsets of ", counted(std::ssize(plan_.rewound), "group", "groups"),
+          " point into the truncated records, and go back to the end of the copy"));
     }
     return std::nullopt;
   }

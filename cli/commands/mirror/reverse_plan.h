@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ struct ReversedPartition {
 struct ReversePlan {
   proto::CreateMirrorRequest request;  // without the source's address, file and cluster id
   std::vector<ReversedPartition> partitions;
+  // By group: the offsets that point into the truncated records, and where they must go.
+  std::map<std::string, std::map<TopicPartition, int64_t>> rewound;
   std::vector<std::string> warnings;
 };
 
