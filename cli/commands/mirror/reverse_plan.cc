@@ -105,11 +105,11 @@ class ReversePlanner {
       }
       const auto has_no_known_end = [](const auto& one) { return one.synced_ms() < 0; };
       if (std::ranges::any_of(copy.partitions(), has_no_known_end)) {
-        return refuse(
-            absl::StrCat("the other cluster does not know where its copy of ", copy.name(), " ends"),
-            "it failed over after its quorum was recovered",
-            absl::StrCat("save the records that you need, then: barnabas topic delete ",
-                         copy.name(), "; the reversed mirror copies it again"));
+        return refuse(absl::StrCat("the other cluster does not know where its copy of ",
+                                   copy.name(), " ends"),
+                      "it failed over after its quorum was recovered",
+                      absl::StrCat("save the records that you need, then: barnabas topic delete ",
+                                   copy.name(), "; the reversed mirror copies it again"));
       }
       copies_.push_back(&copy);
     }
@@ -180,9 +180,9 @@ class ReversePlanner {
       }
     }
     if (!plan_.rewound.empty()) {
-      plan_.warnings.push_back(absl::StrCat(
-          "the offsets of ", counted(std::ssize(plan_.rewound), "group", "groups"),
-          " point into the truncated records, and go back to the end of the copy"));
+      plan_.warnings.push_back(
+          absl::StrCat("the offsets of ", counted(std::ssize(plan_.rewound), "group", "groups"),
+                       " point into the truncated records, and go back to the end of the copy"));
     }
     return std::nullopt;
   }
