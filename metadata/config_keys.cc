@@ -12,11 +12,13 @@
 
 #include "common/nearest.h"
 #include "common/status.h"
+#include "metadata/client_metrics.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/group_settings.h"
 #include "metadata/key_tables.h"
 #include "metadata/move_settings.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::metadata {
 
@@ -132,7 +134,8 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
     case KeyType::kDouble: {
       double number = 0;
       if (!absl::SimpleAtod(absl_view(value), &number) ||
-          !(number >= static_cast<double>(key.min) && number <= static_cast<double>(key.max))) {
+          !(number >= static_cast<double>(key.min) &&
+            (key.max == INT64_MAX || number <= static_cast<double>(key.max)))) {
         return bad_value(key, value,
                          absl::StrCat("a number from ", key.min, " to ", key.max, " is expected"));
       }
@@ -265,6 +268,9 @@ absl::Span<const ConfigKey> broker_keys() {
 
 const ConfigKey* find_topic_key(std::string_view name) { return find(topic_keys(), name); }
 const ConfigKey* find_group_key(std::string_view name) { return find(group_keys(), name); }
+const ConfigKey* find_client_metrics_key(std::string_view name) {
+  return find(client_metrics_keys(), name);
+}
 const ConfigKey* find_broker_key(std::string_view name) { return find(broker_keys(), name); }
 const ConfigKey* find_static_broker_key(std::string_view name) {
   return find(static_broker_keys(), name);
@@ -299,7 +305,29 @@ absl::Status check_group_config(std::string_view key, std::string_view value) {
   return check_value(*found, value);
 }
 
+absl::Status check_client_metrics_config(std::string_view key, std::string_view value) {
+  const ConfigKey* found = find_client_metrics_key(key);
+  if (found == nullptr) return unknown_key(client_metrics_keys(), "client metrics", key);
+  if (value.size() > kMaxClientMetricsValueBytes) {
+    return bad_value(*found, value,
+                     absl::StrCat("it exceeds ", kMaxClientMetricsValueBytes, " bytes"));
+  }
+  if (key == kClientMatchKey) RETURN_IF_ERROR(parse_client_match(value).status());
+  return check_value(*found, value);
+}
+
 absl::Status check_broker_config(std::string_view key, std::string_view value) {
+  if (const ConfigKey* runtime = find_runtime_key(key)) {
+    if (runtime->name != key && runtime->has_effect) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("'", absl_view(key), "' is each broker's own: set it for one broker."));
+    }
+    RETURN_IF_ERROR(check_value(*runtime, value));
+    return check_runtime_value(key, value);
+  }
+  if (const std::string why = why_not_at_runtime(key); !why.empty()) {
+    return absl::FailedPreconditionError(why);
+  }
   if (const ConfigKey* of_file = find_static_broker_key(key)) {
     if (of_file->change == KeyChange::kBroker) {
       return absl::FailedPreconditionError(
@@ -320,6 +348,10 @@ absl::Status check_broker_config(std::string_view key, std::string_view value) {
 absl::Status check_one_broker_config(std::string_view key, std::string_view value) {
   const ConfigKey* of_file = find_static_broker_key(key);
   if (of_file != nullptr && of_file->change == KeyChange::kBroker) return absl::OkStatus();
+  if (const ConfigKey* runtime = find_runtime_key(key)) {
+    RETURN_IF_ERROR(check_value(*runtime, value));
+    return check_runtime_value(key, value);
+  }
   RETURN_IF_ERROR(check_broker_config(key, value));
   if (find_broker_key(key)->change != KeyChange::kCluster) return absl::OkStatus();
   return absl::FailedPreconditionError(

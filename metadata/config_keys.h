@@ -23,7 +23,8 @@ enum class KeyType { kBool, kString, kInt, kLong, kDouble, kList, kPassword };  
 enum class KeyChange {
   kFile,     // none: a broker reads the key from its file at startup
   kCluster,  // for all brokers, or for a topic
-  kBroker,   // also for one broker
+  kBroker,   // also for one broker; a key of the file only for one broker
+  kRuntime,  // a key of the file, for all brokers or for one (runtime_keys.h)
 };
 
 struct ConfigKey {
@@ -53,10 +54,15 @@ const ConfigKey* find_topic_key(std::string_view name);
 // An error names the key, the value and the allowed values, or suggests the nearest known key.
 absl::Status check_topic_config(std::string_view key, std::string_view value);
 
-// The keys of consumer groups and share groups. See group_settings.h.
+// The keys of consumer, share and streams groups. See group_settings.h.
 absl::Span<const ConfigKey> group_keys();
 const ConfigKey* find_group_key(std::string_view name);
 absl::Status check_group_config(std::string_view key, std::string_view value);
+
+// The keys of a subscription to client metrics. See client_metrics.h.
+absl::Span<const ConfigKey> client_metrics_keys();
+const ConfigKey* find_client_metrics_key(std::string_view name);
+absl::Status check_client_metrics_config(std::string_view key, std::string_view value);
 
 // Dynamic cluster-wide defaults (resource type broker, name ""): the broker-level synonyms of topic
 // and group keys, and broker-only keys such as num.partitions.

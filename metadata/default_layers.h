@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -30,6 +31,17 @@ bool is_shared_key(std::string_view key);
 // The settings of one resource; empty if it has none.
 const ConfigMap& configs_of(const ConfigResources& configs, ResourceType type,
                             std::string_view name);
+
+// The resources of one type, in the order of their names.
+inline auto resources_of(const ConfigResources& configs, ResourceType type) {
+  const auto next = static_cast<ResourceType>(static_cast<int>(type) + 1);
+  return std::ranges::subrange(configs.lower_bound({type, ""}), configs.lower_bound({next, ""}));
+}
+// Whether a resource of this type may have changed.
+inline bool affects(const Delta& delta, ResourceType type) {
+  const auto first = delta.configs.lower_bound({type, ""});
+  return delta.whole || (first != delta.configs.end() && first->first == type);
+}
 
 // The shared keys that brokers' files set.
 ConfigMap shared_file_values(const ConfigResources& configs);

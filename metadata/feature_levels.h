@@ -35,6 +35,13 @@ enum class Level : int32_t {
   kSchemaRegistry = 9,
   // Mirrors copy topics from other clusters.
   kMirrors = 9,
+  // Groups use the streams protocol.
+  kStreamsGroups = 9,
+  // The quorum stores delegation tokens and subscriptions to client metrics.
+  kDelegationTokens = 9,
+  kClientMetrics = 9,
+  // Brokers apply the keys of runtime_keys.h while they run.
+  kRuntimeSettings = 9,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

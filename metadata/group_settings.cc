@@ -20,6 +20,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int64_t kMaxResetDurationMs = int64_t{100} * 365 * 86'400'000;
+constexpr char kStandbysKey[] = "streams.num.standby.replicas";
+constexpr char kMaxStandbysKey[] = "group.streams.max.standby.replicas";
 
 // "share.session.timeout.ms" has the bounds "group.share.min.session.timeout.ms" and "...max...".
 std::string bound_key(std::string_view key, const char* side) {
@@ -186,6 +188,24 @@ ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& d
   return settings;
 }
 
+StreamsGroupSettings streams_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
+  const GroupValues values(own, defaults);
+  StreamsGroupSettings settings;
+  values.read_timeouts("streams", settings);
+  settings.assignment_interval = values.time("streams.assignment.interval.ms");
+  settings.initial_rebalance_delay = values.time("streams.initial.rebalance.delay.ms");
+  settings.standby_replicas =
+      std::min(values.number(kStandbysKey), values.broker_number(kMaxStandbysKey));
+  settings.max_size = values.broker_number("group.streams.max.size");
+  return settings;
+}
+
+StreamsGroupSettings streams_group_settings(const Image& image, std::string_view group,
+                                            BrokerId broker, const ConfigMap& file) {
+  return streams_group_settings(configs_of(image.all_configs(), ResourceType::kGroup, group),
+                                broker_defaults(image.all_configs(), broker, file));
+}
+
 ConsumerGroupSettings consumer_group_settings(const Image& image, std::string_view group,
                                               BrokerId broker, const ConfigMap& file) {
   return consumer_group_settings(configs_of(image.all_configs(), ResourceType::kGroup, group),
@@ -219,10 +239,13 @@ absl::Status check_dead_letter_topic(const Image& image, std::string_view topic)
 }
 
 absl::Status check_group_feature_key_allowed(const Image& image, std::string_view key) {
-  const bool is_new = key.starts_with("group.") || key.starts_with("errors.deadletterqueue.");
-  if (!is_new || is_finalized(image, Level::kConsumerGroups)) return absl::OkStatus();
+  const bool of_streams = key.starts_with("streams.") || key.starts_with("group.streams.");
+  const Level level = of_streams ? Level::kStreamsGroups : Level::kConsumerGroups;
+  const bool is_new =
+      of_streams || key.starts_with("group.") || key.starts_with("errors.deadletterqueue.");
+  if (!is_new || is_finalized(image, level)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(std::string(key), " needs metadata.version ",
-                                                    static_cast<int32_t>(Level::kConsumerGroups),
+                                                    static_cast<int32_t>(level),
                                                     "; run 'barnabas upgrade finalize' first."));
 }
 
@@ -241,7 +264,13 @@ absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& afte
         "Invalid value '", value, "' for '", key, "': it must lie between ", range->first, " (",
         bound_key(key, "min"), ") and ", range->second, " (", bound_key(key, "max"), ")."));
   }
-  for (const char* protocol : {"consumer", "share"}) {
+  if (is_new(kStandbysKey) && values.number(kStandbysKey) > values.broker_number(kMaxStandbysKey)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("Invalid value '", after.at(kStandbysKey), "' for '", kStandbysKey,
+                     "': it must be at most ", values.broker_number(kMaxStandbysKey), " (",
+                     kMaxStandbysKey, ")."));
+  }
+  for (const char* protocol : {"consumer", "share", "streams"}) {
     const std::string session = absl::StrCat(protocol, ".session.timeout.ms");
     const std::string heartbeat = absl::StrCat(protocol, ".heartbeat.interval.ms");
     if (!is_new(session) && !is_new(heartbeat)) continue;

@@ -1,4 +1,4 @@
-// The effective settings of a consumer group or a share group: its own (Kafka's GROUP config
+// The effective settings of a consumer, share or streams group: its own (Kafka's GROUP config
 // resource), else the broker-level default (default_layers.h). A group's own value is clamped to
 // the group.*.min.* and group.*.max.* bounds. Settings may exist before and after their group.
 //
@@ -41,6 +41,17 @@ struct ConsumerGroupSettings {
   bool may_downgrade = true;  // and back to it
 
   bool operator==(const ConsumerGroupSettings&) const = default;
+};
+
+struct StreamsGroupSettings {
+  std::chrono::milliseconds session_timeout{45'000};
+  std::chrono::milliseconds heartbeat_interval{5000};  // less than session_timeout
+  std::chrono::milliseconds assignment_interval{1000};
+  std::chrono::milliseconds initial_rebalance_delay{3000};
+  int32_t standby_replicas = 0;
+  int32_t max_size = INT32_MAX;  // group.streams.max.size
+
+  bool operator==(const StreamsGroupSettings&) const = default;
 };
 
 // share.auto.offset.reset
@@ -90,9 +101,12 @@ ConsumerGroupSettings consumer_group_settings(const Image& image, std::string_vi
                                               BrokerId broker, const ConfigMap& file);
 ShareGroupSettings share_group_settings(const Image& image, std::string_view group, BrokerId broker,
                                         const ConfigMap& file);
+StreamsGroupSettings streams_group_settings(const Image& image, std::string_view group,
+                                            BrokerId broker, const ConfigMap& file);
 // `own` is the kGroup resource, and `defaults` comes from broker_defaults().
 ConsumerGroupSettings consumer_group_settings(const ConfigMap& own, const ConfigMap& defaults);
 ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& defaults);
+StreamsGroupSettings streams_group_settings(const ConfigMap& own, const ConfigMap& defaults);
 
 // Whether the settings of any group may have changed.
 bool affects_group_settings(const Delta& delta);
@@ -104,7 +118,7 @@ absl::Status check_dead_letter_topic(const Image& image, std::string_view topic)
 // "earliest", "latest" or "by_duration:PnDTnHnMn.nS".
 std::optional<ShareOffsetReset> parse_share_offset_reset(std::string_view text);
 
-// Checks that the level which this topic or broker key needs is finalized.
+// Checks that the level which this topic, group or broker key needs is finalized.
 absl::Status check_group_feature_key_allowed(const Image& image, std::string_view key);
 // Checks the values that differ from `before` against the bounds in `defaults`, and each other.
 absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& after,

@@ -103,17 +103,19 @@ struct TopicImage {
   friend bool operator==(const TopicImage&, const TopicImage&) = default;
 };
 
-// The first three are numbered as Kafka's config resources. See proto::ResourceType.
+// The first four are numbered as Kafka's config resources. See proto::ResourceType.
 enum class ResourceType {
   kTopic = 2,
   kBroker = 4,
+  kClientMetrics = 16,
   kGroup = 32,
   kBrokerFile = 100,
   kClientQuota = 101,
   kRetiredBroker = 104,
   kTieredStore = 105,
   kMirror = 106,
-  kMirrorAcls = 107
+  kMirrorAcls = 107,
+  kDelegationToken = 108
 };
 using ConfigMap = std::map<std::string, std::string>;
 

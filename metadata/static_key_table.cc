@@ -25,6 +25,12 @@ constexpr ConfigKey of_one_broker(ConfigKey key) {
   return key;
 }
 
+// Marks one that can be changed at runtime for one broker or for all.
+constexpr ConfigKey at_runtime(ConfigKey key) {
+  key.change = KeyChange::kRuntime;
+  return key;
+}
+
 constexpr ConfigKey kStaticKeys[] = {
     of_one_broker(key("advertised.listeners", KeyType::kList, "auto",
                       "Addresses given to clients, one per listener; auto gives each client the "
@@ -78,6 +84,13 @@ constexpr ConfigKey kStaticKeys[] = {
         "cordoned.log.dirs", KeyType::kList, kNone,
         "Entries of log.dirs that get no new replicas; * is all of them. A value set at runtime "
         "overrides the file.")),
+    key("delegation.token.expiry.time.ms", KeyType::kLong, "86400000",
+        "How long a delegation token is valid after its creation or renewal.", 1),
+    key("delegation.token.max.lifetime.ms", KeyType::kLong, "604800000",
+        "How long after its creation a delegation token can be renewed.", 1),
+    key("delegation.token.secret.key", KeyType::kPassword, kNone,
+        "Enables delegation tokens, whose passwords are derived from it. It must be the same on "
+        "all brokers."),
     key("delete.topic.enable", KeyType::kBool, "true", "Whether topics can be deleted."),
     key("fetch.max.bytes", KeyType::kInt, "57671680", "Maximum size of a fetch response.", 1024,
         kStaticIntMax),
@@ -105,16 +118,17 @@ constexpr ConfigKey kStaticKeys[] = {
         "Security protocol of each listener name."),
     key("listeners", KeyType::kList, "PLAINTEXT://127.0.0.1:9092",
         "The addresses that the broker listens on, as NAME://host:port."),
-    key("log.cleaner.backoff.ms", KeyType::kLong, "15000",
-        "Interval between checks for logs to compact.", 1, kYear),
-    key("log.cleaner.dedupe.buffer.size", KeyType::kLong, "134217728",
-        "Memory for keys in one compaction pass.", 1 << 20, int64_t{1} << 40),
+    at_runtime(key("log.cleaner.backoff.ms", KeyType::kLong, "15000",
+                   "Interval between checks for logs to compact.", 1, kYear)),
+    at_runtime(key("log.cleaner.dedupe.buffer.size", KeyType::kLong, "134217728",
+                   "Memory for keys in one compaction pass.", 1 << 20, int64_t{1} << 40)),
     key("log.cleaner.enable", KeyType::kBool, "true",
         "Enables compaction on this broker; if false, __consumer_offsets is not compacted either."),
-    key("log.cleaner.io.max.bytes.per.second", KeyType::kDouble, "1.7976931348623157E308",
+    at_runtime(key(
+        "log.cleaner.io.max.bytes.per.second", KeyType::kDouble, "1.7976931348623157E308",
         "Average rate of compaction's reads and writes. Compaction pauses between partitions, not "
         "within one.",
-        1),
+        1)),
     key("log.dir", KeyType::kString, kNone, "An older name of log.dirs."),
     key("log.dirs", KeyType::kList, kNone, "Data directories, one for each disk."),
     key("log.dirs.free.min.bytes", KeyType::kLong, "-1",
@@ -132,15 +146,17 @@ constexpr ConfigKey kStaticKeys[] = {
         int64_t{1} << 40),
     key("log.scrub.interval.ms", KeyType::kLong, "30000",
         "Pause between two passes of the scrubber over all replicas.", 100, kYear),
-    key("max.connections", KeyType::kInt, "2147483647",
+    at_runtime(key(
+        "max.connections", KeyType::kInt, "2147483647",
         "Maximum number of connections; ulimit -Hn also applies. A separate inter-broker listener "
         "has a reserve beyond this limit.",
-        1, kStaticIntMax),
-    key("max.connections.per.ip", KeyType::kInt, "2147483647",
-        "Maximum number of connections from one address.", 0, kStaticIntMax),
-    key("max.connections.per.ip.overrides", KeyType::kString, "",
+        1, kStaticIntMax)),
+    at_runtime(key("max.connections.per.ip", KeyType::kInt, "2147483647",
+                   "Maximum number of connections from one address.", 0, kStaticIntMax)),
+    at_runtime(key(
+        "max.connections.per.ip.overrides", KeyType::kString, "",
         "HOST:COUNT pairs that replace max.connections.per.ip for those hosts. Names are resolved "
-        "at startup."),
+        "once.")),
     key("max.incremental.fetch.session.cache.slots", KeyType::kInt, "1000",
         "How many incremental fetch sessions are kept.", 0, 1'000'000),
     key("max.unauthenticated.connections", KeyType::kInt, "1024",
@@ -176,8 +192,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "Segment size of __consumer_offsets at creation.", 1 << 20, kStaticIntMax),
     key("process.roles", KeyType::kList, kNone, "In a broker's file: broker, or unset.", INT64_MIN,
         INT64_MAX, "broker,controller"),
-    key("producer.id.expiration.ms", KeyType::kInt, "86400000",
-        "Idle time after which a producer's state expires.", 1000, kYear),
+    at_runtime(key("producer.id.expiration.ms", KeyType::kInt, "86400000",
+                   "Idle time after which a producer's state expires.", 1000, kYear)),
     key("queued.max.request.bytes", KeyType::kLong, "1073741824",
         "Memory for partly received large requests, over all connections; further requests wait. "
         "-1: no limit. If unset, it is at most an eighth of client.memory.max.bytes.",
@@ -189,8 +205,9 @@ constexpr ConfigKey kStaticKeys[] = {
     key("quota.window.size.seconds", KeyType::kInt, "1", "Length of one quota window.", 1, 3600),
     key("remote.log.manager.copier.thread.pool.size", KeyType::kInt, "4",
         "Threads that upload and delete tiered objects. Each holds up to 32 MiB.", 1, 64),
-    key("remote.log.manager.copy.max.bytes.per.second", KeyType::kLong, "9223372036854775807",
-        "Limit on this broker's uploads, as an average over whole objects.", 1),
+    at_runtime(key("remote.log.manager.copy.max.bytes.per.second", KeyType::kLong,
+                   "9223372036854775807",
+                   "Limit on this broker's uploads, as an average over whole objects.", 1)),
     key("remote.log.reader.threads", KeyType::kInt, "8", "Threads that read tiered objects.", 1,
         256),
     key("remote.log.storage.system.enable", KeyType::kBool, "false",
@@ -231,10 +248,17 @@ constexpr ConfigKey kStaticKeys[] = {
         "RackAwareReplicaSelector sends consumers to a replica in their client.rack; if unset, "
         "they read from the leader."),
     key("sasl.enabled.mechanisms", KeyType::kList, "SCRAM-SHA-256,SCRAM-SHA-512",
-        "Mechanisms of SASL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER."),
+        "Mechanisms of SASL listeners: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER and "
+        "GSSAPI."),
     key("sasl.jaas.config", KeyType::kPassword, kNone,
         "A PlainLoginModule line with user_NAME=PASSWORD options. Without such users, PLAIN checks "
-        "the stored SCRAM credentials."),
+        "the stored SCRAM credentials. For GSSAPI, a Krb5LoginModule line with keyTab and "
+        "principal."),
+    key("sasl.kerberos.principal.to.local.rules", KeyType::kList, "DEFAULT",
+        "Rules that map a Kerberos principal to a user name, as in "
+        "RULE:[1:$1@$0](.*@EXAMPLE.COM)s/@.*//,DEFAULT."),
+    key("sasl.kerberos.service.name", KeyType::kString, kNone,
+        "If set, the broker's Kerberos principal must begin with it."),
     key("sasl.mechanism.controller.protocol", KeyType::kString, kNone,
         "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512: how nodes without node certificates log in at "
         "controllers, with the username and password of the controller listener's "
@@ -350,6 +374,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "PEM, PKCS12 or JKS; the format is detected from the file."),
     key("super.users", KeyType::kString, kNone,
         "Principals that need no ACLs, separated by semicolons. Controllers read it too."),
+    key("telemetry.max.bytes", KeyType::kInt, "1048576",
+        "Largest push of client metrics, before and after decompression.", 1, kStaticIntMax),
     key("transaction.max.partitions", KeyType::kInt, "50000",
         "Most partitions in one transaction; more get POLICY_VIOLATION.", 1, kStaticIntMax),
     key("transaction.max.timeout.ms", KeyType::kInt, "900000",

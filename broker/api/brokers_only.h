@@ -27,7 +27,8 @@ bool may_act_as_some_broker(const Services& services, const ConnectionFacts& con
 // Whether the SASL login counts as a broker: the brokers' own user or a super user (decision 0048).
 inline bool is_broker_login(const Options& options, const ConnectionFacts& connection) {
   const Options::BrokerLogins& logins = options.broker_logins;
-  if (!logins.enabled || !uses_sasl(connection.protocol)) return false;
+  if (!logins.enabled || !uses_sasl(connection.protocol) || connection.has_delegation_token)
+    return false;
   const std::string& name = connection.principal.name;
   return (name == logins.principal && connection.listener == logins.listener) ||
          options.access.super_users.contains(name);

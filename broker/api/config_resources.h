@@ -17,6 +17,8 @@ enum class ConfigSource : int8_t {
   kBrokerDefault = 3,  // changed at run time, for all brokers
   kFile = 4,
   kDefault = 5,
+  kLogger = 6,
+  kClientMetrics = 7,
   kGroup = 8,
 };
 

@@ -11,6 +11,7 @@
 
 #include "common/config/foreign_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/runtime_keys.h"
 #include "metadata/schema_settings.h"
 #include "metadata/throttle_rates.h"
 
@@ -167,7 +168,7 @@ void add_file_key_default(const ConfigKey& key, const Options& options, ConfigVi
 ConfigView file_view(const ConfigKey& key, const Image& image, const Options& options) {
   ConfigView view(key);
   view.read_only = key.change == metadata::KeyChange::kFile;
-  if (!view.read_only) {
+  if (key.change == metadata::KeyChange::kBroker) {
     const std::string self = std::to_string(options.self.value());
     add_if_set(image.configs(ResourceType::kBroker, self), key.name, ConfigSource::kBroker, view);
   }
@@ -205,6 +206,30 @@ void add_foreign_views(const Options& options, std::vector<ConfigView>& views) {
     view.read_only = true;
     view.synonyms.insert(view.synonyms.begin(), {name, value, ConfigSource::kFile});
     views.push_back(std::move(view));
+  }
+}
+
+// Puts the values of metadata/runtime_keys.h in front of the file's.
+void add_runtime_values(const Image& image, const Options& options,
+                        std::vector<ConfigView>& views) {
+  const std::pair<std::string, ConfigSource> layers[] = {
+      {"", ConfigSource::kBrokerDefault},
+      {std::to_string(options.self.value()), ConfigSource::kBroker}};
+  for (const auto& [resource, source] : layers) {
+    for (const auto& [name, value] :
+         metadata::configs_of(image.all_configs(), ResourceType::kBroker, resource)) {
+      const ConfigKey* const key = metadata::find_runtime_key(name);
+      if (key == nullptr) continue;
+      auto view = std::ranges::find(views, name, &ConfigView::name);
+      if (view == views.end()) view = views.emplace(views.end(), *key);
+      view->name = name;
+      view->synonyms.insert(view->synonyms.begin(), {name, value, source});
+      settle(*view);
+    }
+  }
+  for (ConfigView& view : views) {
+    const ConfigKey* const key = metadata::find_runtime_key(view.name);
+    if (key != nullptr && key->has_effect) view.read_only = false;
   }
 }
 
@@ -259,6 +284,32 @@ std::vector<ConfigView> broker_configs(const Image& image, const Options& option
   }
   for (const OtherUnit& unit : kOtherUnits) out.push_back(other_unit_view(unit, defaults));
   add_foreign_views(options, out);
+  add_runtime_values(image, options, out);
+  return out;
+}
+
+std::vector<ConfigView> client_metrics_configs(const Image& image, std::string_view name) {
+  std::vector<ConfigView> out;
+  for (const ConfigKey& key : metadata::client_metrics_keys()) {
+    ConfigView& view = out.emplace_back(key);
+    view.value = key.default_value;
+    add_if_set(image.configs(ResourceType::kClientMetrics, name), key.name,
+               ConfigSource::kClientMetrics, view);
+    settle(view);
+  }
+  return out;
+}
+
+std::vector<ConfigView> logger_configs(const LogLevels& levels) {
+  static constexpr ConfigKey kLogger = {"", metadata::KeyType::kString, "INFO",
+                                        "The level of this logger, until the broker restarts.", ""};
+  std::vector<ConfigView> out;
+  for (const auto& [name, level] : levels.list()) {
+    ConfigView& view = out.emplace_back(kLogger);
+    view.name = name;
+    view.value = level;
+    view.source = ConfigSource::kLogger;
+  }
   return out;
 }
 
@@ -268,9 +319,11 @@ std::vector<ConfigView> cluster_configs(const Image& image) {
   if (all == nullptr) return out;
   for (const auto& [name, value] : *all) {
     const ConfigKey* key = metadata::find_broker_key(name);
+    if (key == nullptr) key = metadata::find_runtime_key(name);
     if (key == nullptr) continue;  // a key from a newer release
     ConfigView& view = out.emplace_back(*key);
-    view.synonyms.push_back({key->name, value, ConfigSource::kBrokerDefault});
+    view.name = name;
+    view.synonyms.push_back({name, value, ConfigSource::kBrokerDefault});
     view.value = value;
     view.source = ConfigSource::kBrokerDefault;
   }

@@ -6,10 +6,11 @@
 //   a broker's key   changed for this broker > changed for all > files > built in
 //   a file's key     this broker's file > built in                               (read only)
 //   advertised.listeners   changed for this broker > this broker's file > built in
+//   a runtime key    changed for this broker > changed for all > this broker's file > built in
 //
 // metadata/default_layers.h says how the files of several nodes combine.
 //
-// Names are borrowed from static tables and from the options.
+// Names are borrowed from static tables, the options and the image.
 
 #pragma once
 
@@ -59,6 +60,8 @@ std::vector<ConfigView> topic_configs(const metadata::Image& image, std::string_
 std::vector<ConfigView> group_configs(const metadata::Image& image, std::string_view group,
                                       const Options& options);
 std::vector<ConfigView> broker_configs(const metadata::Image& image, const Options& options);
+std::vector<ConfigView> client_metrics_configs(const metadata::Image& image, std::string_view name);
+std::vector<ConfigView> logger_configs(const LogLevels& levels);
 // Only the cluster-wide defaults that were set at run time.
 std::vector<ConfigView> cluster_configs(const metadata::Image& image);
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/api/access_of.h"
+#include "broker/api/client_identity.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replicas.h"
 #include "broker/group/coordinator.h"
@@ -63,9 +64,12 @@ Command heartbeat_command(const Request& request, const Message& message) {
   command.member_id = message.member_id;
   command.member_epoch = message.member_epoch;
   command.rack = message.rack_id;
-  if (const auto& names = message.subscribed_topic_names) {
-    command.topics.emplace(names->begin(), names->end());
+  if constexpr (requires { message.subscribed_topic_names; }) {
+    if (const auto& names = message.subscribed_topic_names) {
+      command.topics.emplace(names->begin(), names->end());
+    }
   }
+  count_group_use(request, message.group_id, message.member_epoch == group::kJoinEpoch);
   command.client_id = request.client_id;
   command.client_host = "/" + request.connection->peer.host;  // as Java prints an address
   command.user = request.connection->user();
@@ -95,6 +99,7 @@ group::CommitOffsetsCommand commit_command(const Services& services, const Reque
                                            typename Message::ResponseType& response,
                                            std::vector<int16_t*>& error_codes) {
   group::CommitOffsetsCommand command;
+  count_group_use(request, message.group_id, /*joins=*/false);
   command.group = message.group_id;
   command.user = request.connection->user();
   command.generation = message.generation_id_or_member_epoch;

@@ -19,6 +19,9 @@ inline constexpr std::string_view kTransactionVersion = "transaction.version";
 // Level 1: share groups (KIP-932).
 inline constexpr std::string_view kShareVersion = "share.version";
 
+// Level 1: streams groups (KIP-1071).
+inline constexpr std::string_view kStreamsVersion = "streams.version";
+
 // Level 1 means that the consumer protocol (KIP-848) is enabled.
 inline constexpr std::string_view kGroupVersion = "group.version";
 
@@ -33,6 +36,9 @@ inline int16_t kafka_feature_level(const metadata::Image& image, std::string_vie
   }
   if (name == kShareVersion) {
     return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 1 : 0;
+  }
+  if (name == kStreamsVersion) {
+    return metadata::is_finalized(image, metadata::Level::kStreamsGroups) ? 1 : 0;
   }
   return static_cast<int16_t>(image.feature_level(name));
 }

@@ -29,6 +29,10 @@
 #include "kafka/messages/headers.h"
 #include "kafka/wire/message_writer.h"
 
+namespace barnabas::clients {
+class Account;
+}
+
 namespace barnabas::quota {
 class ClientThrottle;
 }
@@ -71,6 +75,13 @@ struct ConnectionFacts {
   mutable bool is_broker = false;
   // Expires when the connection closes. Any thread.
   std::weak_ptr<const void> while_open;
+  // A login of this connection has used a delegation token.
+  bool has_delegation_token = false;
+  // From ApiVersions; empty if the client did not say.
+  mutable std::string software;
+  mutable std::string software_version;
+  // Null for a broker, and until the first request after ApiVersions and the login. On `loop` only.
+  mutable std::shared_ptr<clients::Account> account;
 
   std::string user() const { return user_of(principal.name, peer.host); }
 };

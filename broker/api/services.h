@@ -5,10 +5,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "broker/api/log_levels.h"
 #include "broker/api/networks.h"
 #include "broker/api/request_metrics.h"
 #include "broker/api/unreached_clients.h"
@@ -34,6 +36,11 @@ class MemoryBudget;
 namespace barnabas::acl {
 class Authorizer;
 }
+
+namespace barnabas::clients {
+class ClientTable;
+class Telemetry;
+}  // namespace barnabas::clients
 
 namespace barnabas::group {
 class Coordinator;
@@ -126,7 +133,13 @@ struct Services {
   share::StateAdmin* share_states = nullptr;     // set together with `shares`
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
   FairRunner* worker = nullptr;  // for long work; nullptr: network threads do it themselves
-  registry::Service* registry = nullptr;  // nullptr: no topic validates schemas
+  registry::Service* registry = nullptr;         // nullptr: no topic validates schemas
+  clients::ClientTable* client_table = nullptr;  // nullptr: requests are not counted by client
+  clients::Telemetry* telemetry = nullptr;       // set together with `client_table`
+  std::shared_ptr<LogLevels> log_levels = std::make_shared<LogLevels>();
+  // Whether this broker could use these metadata::runtime_values(). It may read key stores.
+  std::function<absl::Status(const metadata::ConfigMap&)> check_runtime_values =
+      [](const metadata::ConfigMap&) { return absl::OkStatus(); };
 };
 
 // The loops on which handlers run: `network_loops`, and the worker's.

@@ -35,7 +35,7 @@ struct Api {
   int16_t advertised_min;
   int16_t max;         // the newest version, served and advertised
   int16_t served_min;  // above advertised_min if old clients look for versions they never send
-  bool advertised;     // false: between brokers only
+  bool advertised;     // false: between brokers only, or telemetry while it is off
   Handler handle;
 };
 
@@ -121,5 +121,13 @@ void handle_delete_share_group_state(Services&, Request, Responder);
 void handle_read_share_group_state_summary(Services&, Request, Responder);
 void handle_durable_report(Services&, Request, Responder);
 void handle_schema_log(Services&, Request, Responder);
+void handle_create_delegation_token(Services&, Request, Responder);
+void handle_renew_delegation_token(Services&, Request, Responder);
+void handle_expire_delegation_token(Services&, Request, Responder);
+void handle_describe_delegation_token(Services&, Request, Responder);
+void handle_get_telemetry_subscriptions(Services&, Request, Responder);
+void handle_push_telemetry(Services&, Request, Responder);
+void handle_streams_group_heartbeat(Services&, Request, Responder);
+void handle_streams_group_describe(Services&, Request, Responder);
 
 }  // namespace barnabas::api

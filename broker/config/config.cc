@@ -171,6 +171,7 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   out.receive_buffer_bytes =
       static_cast<int>(reader.number("socket.receive.buffer.bytes", -1, -1, INT32_MAX));
   reader.read_number("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);
+  reader.read_number("telemetry.max.bytes", out.telemetry_max_bytes, 1, INT32_MAX);
   reader.read_number("max.incremental.fetch.session.cache.slots", out.fetch_session_slots, 0,
                      1'000'000);
   reader.read_ms("replica.lag.time.max.ms", out.replica_lag_max, 100, kMillisecondsMax);

@@ -89,6 +89,7 @@ struct BrokerConfig {
   int receive_buffer_bytes = -1;
   size_t fetch_max_bytes = 57'671'680;
   size_t fetch_session_slots = 1'000;
+  size_t telemetry_max_bytes = 1'048'576;
   bool rack_aware_fetch = false;  // replica.selector.class
 
   Duration replica_lag_max{std::chrono::seconds(30)};

@@ -111,6 +111,7 @@ constexpr std::string_view kEffective[] = {
     "socket.request.receive.timeout.ms",
     "socket.response.send.timeout.ms",
     "super.users",
+    "telemetry.max.bytes",
     "transaction.max.partitions",
     "transaction.max.timeout.ms",
     "transaction.remove.expired.transaction.cleanup.interval.ms",

@@ -232,15 +232,16 @@ void read_sasl(ConfigReader& reader, BrokerConfig& out) {
   for (const ListenerConfig& listener : out.listeners) {
     if (listener.protocol != SecurityProtocol::kSaslPlaintext || out.allow_insecure_listener ||
         is_loopback_address(listener.bind.host) ||
-        std::ranges::all_of(out.sasl.listeners[listener.name].mechanisms,
-                            [](sasl::Mechanism one) { return sasl::hash_of(one).has_value(); })) {
+        std::ranges::all_of(out.sasl.listeners[listener.name].mechanisms, [](sasl::Mechanism one) {
+          return sasl::hash_of(one).has_value() || one == sasl::Mechanism::kGssapi;
+        })) {
       continue;
     }
     reader.fail(
         "listeners",
-        absl::StrCat("PLAIN and OAUTHBEARER would send secrets unencrypted to the listener ",
-                     listener.name,
-                     ". Use SASL_SSL or only SCRAM, or write allow.insecure.listener=true"));
+        absl::StrCat(
+            "PLAIN and OAUTHBEARER would send secrets unencrypted to the listener ", listener.name,
+            ". Use SASL_SSL or only SCRAM and GSSAPI, or write allow.insecure.listener=true"));
   }
 }
 

@@ -20,14 +20,20 @@ std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image&
   proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
   resource.set_type(static_cast<int32_t>(type));
   resource.set_name(name);
-  for (const auto& [key, value] : config.topic_defaults) {
+  metadata::ConfigMap values = config.topic_defaults;
+  if (!metadata::is_finalized(image, metadata::Level::kStreamsGroups)) {
+    // A controller of an earlier release would refuse these keys, and all others with them.
+    std::erase_if(values,
+                  [](const auto& line) { return line.first.starts_with("group.streams."); });
+  }
+  for (const auto& [key, value] : values) {
     if (!finalized && (!metadata::is_shared_key(key) || stored.contains(key))) continue;
     proto::ConfigChange& change = *resource.add_changes();
     change.set_key(key);
     change.set_value(value);
     change.set_operation(finalized ? proto::ConfigChange::SET : proto::ConfigChange::OFFER);
   }
-  if (finalized ? stored == config.topic_defaults : resource.changes().empty()) return std::nullopt;
+  if (finalized ? stored == values : resource.changes().empty()) return std::nullopt;
   return request;
 }
 

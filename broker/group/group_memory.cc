@@ -54,9 +54,19 @@ Growth growth_of(GroupTable& table, const CommitOffsetsCommand& command) {
   return {bytes, &command.user, ErrorCode::kInvalidCommitOffsetSize};
 }
 
-// The heartbeat of any modern group.
+Growth growth_of(GroupTable& /*table*/, const StreamsHeartbeatCommand& command) {
+  if (command.member_epoch < kJoinEpoch) return {};
+  size_t bytes = command.detail_bytes();
+  if (command.topology.has_value()) {
+    bytes += kMemberBytes + command.member_id.size() + command.client_id.size() +
+             command.topology->bytes();
+  }
+  return {bytes, &command.user};
+}
+
+// The heartbeat of a consumer or share group.
 template <class Heartbeat>
-  requires requires(Heartbeat command) { command.rack; }
+  requires requires(Heartbeat command) { command.rack, command.topics; }
 Growth growth_of(GroupTable& /*table*/, const Heartbeat& command) {
   if (command.member_epoch < kJoinEpoch) return {};
   size_t bytes = text_bytes(command.rack);

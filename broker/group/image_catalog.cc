@@ -69,4 +69,12 @@ metadata::ShareGroupSettings ImageCatalog::share_settings(std::string_view group
   return settings;
 }
 
+metadata::StreamsGroupSettings ImageCatalog::streams_settings(std::string_view group) const {
+  metadata::StreamsGroupSettings settings;
+  session_.with_image([&](const metadata::Image& image) {
+    settings = metadata::streams_group_settings(image, group, self_, file_);
+  });
+  return settings;
+}
+
 }  // namespace barnabas::group

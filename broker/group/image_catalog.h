@@ -28,6 +28,7 @@ class ImageCatalog final : public Catalog {
   bool offsets_have_topic_ids() const override;
   metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const override;
   metadata::ShareGroupSettings share_settings(std::string_view group) const override;
+  metadata::StreamsGroupSettings streams_settings(std::string_view group) const override;
 
  private:
   const broker::ControllerSession& session_;

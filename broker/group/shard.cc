@@ -13,6 +13,7 @@
 #include "broker/group/group_memory.h"
 #include "broker/group/offsets/offset_commands.h"
 #include "broker/group/share/share_groups.h"
+#include "broker/group/streams/streams_protocol.h"
 #include "common/escape.h"
 #include "common/probe.h"
 #include "common/status.h"
@@ -27,6 +28,7 @@ namespace {
 // request that reaches it and erases the groups that are still unused after a load.
 void add_kinds(GroupTable& table, Membership& classic, Random& random) {
   table.kinds.push_back(std::make_unique<ConsumerProtocol>(table, classic, random));
+  table.kinds.push_back(std::make_unique<StreamsProtocol>(table, classic));
   table.kinds.push_back(std::make_unique<ClassicGroups>(table, classic));
   table.kinds.push_back(std::make_unique<ShareGroups>(table));
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/clients/exposition.h"
 #include "broker/metrics/metrics_quotas.h"
 #include "broker/metrics/metrics_shares.h"
 #include "broker/metrics/metrics_transactions.h"
@@ -31,6 +32,9 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
   show_disk(into);
   show_log_dirs(into);
   if (sources_.quotas != nullptr) show_quotas(*sources_.quotas, into);
+  if (sources_.client_table != nullptr) {
+    clients::collect_clients(*sources_.client_table, *sources_.telemetry, into);
+  }
 }
 
 void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) const {

@@ -34,6 +34,8 @@ struct MetricsSources {
   const quota::Quotas* quotas = nullptr;
   transaction::Coordinator* transactions = nullptr;
   share::Service* shares = nullptr;
+  clients::ClientTable* client_table = nullptr;
+  const clients::Telemetry* telemetry = nullptr;  // set together with `client_table`
 };
 
 // A copy of state that only the metadata loop may access, from the last BrokerObservation::look().

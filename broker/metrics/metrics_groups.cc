@@ -15,7 +15,8 @@ constexpr GroupState kStates[] = {GroupState::kEmpty,
                                   GroupState::kStable,
                                   GroupState::kDead,
                                   GroupState::kAssigning,
-                                  GroupState::kReconciling};
+                                  GroupState::kReconciling,
+                                  GroupState::kNotReady};
 
 void show_sums(const group::Statistics& sums, Exposition& into) {
   for (const GroupState state : kStates) {
@@ -40,10 +41,10 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
   into.counter("barnabas_group_rebalances_completed_total", "Rebalances completed",
                sums.completed_rebalances);
   into.counter("barnabas_group_target_assignments_total",
-               "Target assignments computed for groups of the consumer protocol",
+               "Target assignments computed for consumer, share and streams groups",
                sums.target_assignments);
   into.counter("barnabas_group_fenced_heartbeats_total",
-               "Heartbeats of the consumer protocol refused with FENCED_MEMBER_EPOCH",
+               "Heartbeats of consumer, share and streams groups refused with FENCED_MEMBER_EPOCH",
                sums.fenced_members);
   for (const bool up : {true, false}) {
     into.counter("barnabas_group_migrations_total", "Groups with members that changed protocol",

@@ -7,8 +7,11 @@
 
 #include "broker/api/addresses.h"
 #include "broker/api/brokers_only.h"
+#include "broker/api/client_identity.h"
 #include "broker/api/table.h"
+#include "broker/clients/client_table.h"
 #include "broker/network/sasl_gate.h"
+#include "common/escape.h"
 #include "common/log_limit.h"
 #include "security/acl/authorizer.h"
 
@@ -92,6 +95,15 @@ void Connection::notice(const api::Request& request) {
                   "cannot reach what advertised.listeners tells it; run barnabas doctor there";
 }
 
+void Connection::identify(const api::Request& request) {
+  if (facts_->is_broker) return facts_->account.reset();
+  const std::string_view client_id = request.client_id.substr(0, clients::kMaxClientTextBytes);
+  if (facts_->account != nullptr && client_id == client_id_) return;
+  if (services_.client_table == nullptr || request.api_key == api::kApiVersionsKey) return;
+  client_id_ = client_id;
+  facts_->account = services_.client_table->open(api::identity_of(request), facts_->listener);
+}
+
 void Connection::frame(Buffer bytes) {
   if (closing_) return;
   if (sasl_ != nullptr && sasl_->expects_raw_frame()) {
@@ -147,6 +159,7 @@ void Connection::frame(Buffer bytes) {
   }
   if (!sent_non_metadata_request_) notice(request);
   if (!facts_->is_broker) facts_->is_broker = api::is_from_broker(services_, request);
+  identify(request);
   if (!memory_->admits(request)) {
     return close_because(absl::StrCat("a request of ", request.frame.size(),
                                       " bytes does not fit into client.memory.max.bytes, or into "
@@ -171,7 +184,31 @@ Connection::Slot* Connection::find(uint64_t slot) {
 void Connection::count_answer(const Slot& slot, size_t bytes, int16_t error) {
   const Instant now = loop_.now();
   const Duration waited = slot.handled == Instant{} ? Duration::zero() : now - slot.handled;
-  services_.metrics.answered(slot.api_key, bytes, error, now - slot.received, waited);
+  const Duration took = now - slot.received;
+  services_.metrics.answered(slot.api_key, bytes, error, took, waited);
+  if (facts_->account != nullptr) {
+    facts_->account->answered(slot.api_key, slot.request_bytes + 4, bytes, error, took, now);
+  }
+  if (!services_.log_levels->logs_requests()) [[likely]] {
+    return;
+  }
+  // A line for every request of a busy broker would stall it.
+  static LogLimit limit(std::chrono::milliseconds(1));
+  const auto held_back = limit.admit(now);
+  LOG_IF(INFO, held_back.has_value())
+      << "completed " << api::find_api(slot.api_key)->name << " of "
+      << escape_text(facts_->principal.name) << " at " << facts_->peer << ", client id "
+      << escape_text(client_id_) << ": " << slot.request_bytes << " bytes in, " << bytes
+      << " out, error " << error << ", " << took.count() << " us, of which " << waited.count()
+      << " waiting (" << *held_back << " not shown before it)";
+}
+
+int32_t Connection::charge_response(int16_t api_key, size_t bytes) {
+  const int32_t throttle_ms = quotas_->charge_response(api_key, bytes);
+  if (throttle_ms > 0 && facts_->account != nullptr) {
+    facts_->account->throttled(throttle_ms, loop_.now());
+  }
+  return throttle_ms;
 }
 
 void Connection::respond(uint64_t slot, BufferChain response, int16_t error) {
@@ -264,6 +301,7 @@ void Connection::closed(Close why) {
   quotas_->stop();
   memory_->stop();
   slots_.clear();
+  facts_->account.reset();
   if (facts_->on_close != nullptr) facts_->on_close();
   if (gone_) gone_(this);
 }

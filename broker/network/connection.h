@@ -75,9 +75,7 @@ class Connection final : public LinkSink,
   void respond_nothing(uint64_t slot) override;
   void keep(uint64_t slot, std::shared_ptr<void> parked) override;
   void close_because(std::string_view reason) override;
-  int32_t charge_response(int16_t api_key, size_t bytes) override {
-    return quotas_->charge_response(api_key, bytes);
-  }
+  int32_t charge_response(int16_t api_key, size_t bytes) override;
   void decoded(uint64_t slot, size_t entries) override;
   void hold_records(uint64_t slot, size_t bytes) override;
   api::RecordsRoom records_room(uint64_t slot) override;
@@ -111,6 +109,8 @@ class Connection final : public LinkSink,
   void evict();
   // Detects a client that cannot reach the advertised addresses.
   void notice(const api::Request& request);
+  // Opens the account of the request's client, or closes it once the peer proves to be a broker.
+  void identify(const api::Request& request);
   void send_ready_responses();
   void set_mute();
   void count_answer(const Slot& slot, size_t bytes, int16_t error);
@@ -129,6 +129,7 @@ class Connection final : public LinkSink,
   std::unique_ptr<MemoryGate> memory_;
   std::shared_ptr<const void> while_open_ = std::make_shared<char>();
   std::optional<Delayed> delayed_;
+  std::string client_id_;  // of facts_->account, cut to clients::kMaxClientTextBytes
   std::deque<Slot> slots_;
   uint64_t first_slot_ = 0;  // number of slots_.front()
   size_t held_back_bytes_ = 0;

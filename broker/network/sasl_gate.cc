@@ -92,10 +92,12 @@ bool SaslGate::admit_slowly(const api::Request& request, api::Responder& respond
 void SaslGate::refuse_request(const api::Request& request) {
   if (session_.is_logged_in()) {
     authenticator_.metrics().count_drop(sasl::Drop::kSessionExpired);
-    return connection_.close_because(absl::StrCat(
-        "the SASL session of user ", sasl::quote_peer_text(session_.user()),
-        grant_.is_withdrawn() ? " has ended: the user was deleted, or its token's key was withdrawn"
-                              : " expired, and the client did not re-authenticate"));
+    return connection_.close_because(
+        absl::StrCat("the SASL session of user ", sasl::quote_peer_text(session_.user()),
+                     grant_.is_withdrawn()
+                         ? " has ended: the user was deleted, its delegation token has ended, or "
+                           "its token's key was withdrawn"
+                         : " expired, and the client did not re-authenticate"));
   }
   const char* const name = api::find_api(request.api_key)->name;
   const std::string reason =
@@ -151,12 +153,13 @@ void SaslGate::take(sasl::Step step) {
       break;
   }
   waiting_ = true;
-  authenticator_.check(settings_, facts_.peer.host, std::move(step.secret),
-                       [self = weak_from_this(), loop = facts_.loop](sasl::Verdict verdict) {
-                         loop->post([self, verdict = std::move(verdict)] {
-                           if (const auto gate = self.lock()) gate->checked(verdict);
-                         });
-                       });
+  auto done = [self = weak_from_this(), loop = facts_.loop](sasl::Verdict verdict) {
+    loop->post([self, verdict = std::move(verdict)] {
+      if (const auto gate = self.lock()) gate->checked(verdict);
+    });
+  };
+  if (step.check) return authenticator_.check(facts_.peer.host, std::move(step.check), done);
+  authenticator_.check(settings_, facts_.peer.host, std::move(step.secret), done);
 }
 
 void SaslGate::checked(const sasl::Verdict& verdict) {
@@ -174,7 +177,9 @@ void SaslGate::checked(const sasl::Verdict& verdict) {
 void SaslGate::logged_in() {
   facts_.loop->cancel(std::exchange(timer_, 0));
   raw_ = false;
-  if (sasl::hash_of(*session_.mechanism()).has_value()) {
+  if (session_.has_delegation_token()) {
+    facts_.has_delegation_token = true;
+  } else if (sasl::hash_of(*session_.mechanism()).has_value()) {
     grant_ = authenticator_.grant_of(session_.user());
   }
   authenticator_.metrics().count_success(sasl::login_kind(session_.mechanism()));

@@ -25,6 +25,10 @@ class WorkerCall final : public api::ResponseSink {
     facts->protocol = original.protocol;
     facts->is_broker = original.is_broker;
     facts->while_open = original.while_open;
+    facts->has_delegation_token = original.has_delegation_token;
+    facts->software = original.software;
+    facts->software_version = original.software_version;
+    facts->account = original.account;
     if (original.throttle != nullptr) {
       facts->throttle = std::make_shared<quota::ClientThrottle>(*original.throttle);
     }

@@ -32,9 +32,19 @@ struct CompactionScheduler::Round {
   }
 };
 
+// By the current settings, so that a change shortens a pause that has begun.
+bool CompactionScheduler::is_due(Instant now) const {
+  if (!last_.has_value()) return true;
+  const UpkeepSettings& settings = *options_.environment.upkeep;
+  constexpr std::chrono::seconds kLongestThrottle = std::chrono::hours(24 * 365);
+  const std::chrono::seconds throttle(last_->io_bytes / settings.compaction_bytes_per_second);
+  const Duration pause = next_ == 0 ? settings.compaction_pause.load() : Duration::zero();
+  return now >= last_->ended + pause && now >= last_->began + std::min(throttle, kLongestThrottle);
+}
+
 void CompactionScheduler::tick(Shells here, Instant now) {
-  if (options_.background == nullptr || !due_.has_value() || now < *due_) return;
-  due_.reset();
+  if (options_.background == nullptr || is_running_ || !is_due(now)) return;
+  is_running_ = true;
   if (skipped_.has_value()) {
     auto others = std::make_shared<std::vector<Shell>>(*here);
     std::erase_if(*others, [this](const Shell& shell) { return shell->id() == skipped_; });
@@ -45,17 +55,14 @@ void CompactionScheduler::tick(Shells here, Instant now) {
     loop.post([this, now, alive, next, io_bytes] {
       if (alive.lock() == nullptr) return;
       next_ = next;
-      constexpr std::chrono::seconds kLongestThrottle = std::chrono::hours(24 * 365);
-      const std::chrono::seconds throttle(
-          io_bytes / static_cast<uint64_t>(options_.compaction_bytes_per_second));
-      const Duration pause = next == 0 ? options_.compaction_pause : Duration::zero();
-      due_ = std::max<Instant>(options_.environment.clock.now() + pause,
-                               now + std::min(throttle, kLongestThrottle));
+      is_running_ = false;
+      last_ = {now, options_.environment.clock.now(), io_bytes};
     });
   };
+  const UpkeepSettings& settings = *options_.environment.upkeep;
   Round::go_on(std::make_shared<Round>(
-      Round{std::move(here), stopped_, options_.compaction_keys_bytes, disk_, *options_.background,
-            std::move(done), static_cast<uint64_t>(options_.compaction_bytes_per_second), next_}));
+      Round{std::move(here), stopped_, settings.compaction_keys_bytes, disk_, *options_.background,
+            std::move(done), settings.compaction_bytes_per_second, next_}));
 }
 
 }  // namespace barnabas::partition

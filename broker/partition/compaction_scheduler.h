@@ -22,10 +22,18 @@ class CompactionScheduler {
  private:
   struct Round;  // owns the state of the background thread
 
+  bool is_due(Instant now) const;
+
   const PartitionsOptions& options_;
   storage::Disk& disk_;
   Executor& loop_;
-  std::optional<Instant> due_ = Instant();  // nullopt: a round is running
+  struct LastRound {
+    Instant began;
+    Instant ended;
+    uint64_t io_bytes = 0;
+  };
+  bool is_running_ = false;
+  std::optional<LastRound> last_;
   std::optional<TopicPartition> skipped_;
   size_t next_ = 0;  // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();

@@ -62,12 +62,9 @@ struct PartitionsOptions {
   size_t quiet_rechecks = replication::kQuietRechecks;
   // Runs compaction, which blocks on file I/O; nullptr: nothing is compacted.
   Executor* background = nullptr;
-  Duration compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms
-  int64_t compaction_bytes_per_second = INT64_MAX;      // log.cleaner.io.max.bytes.per.second
-  size_t compaction_keys_bytes = size_t{128} << 20;     // log.cleaner.dedupe.buffer.size
-  replication::LostLeaders* lost_leaders = nullptr;     // told of leaders whose connection breaks
-  metadata::ConfigMap topic_defaults = {};              // from this broker's config file
-  RecoveryProgress* recovery = nullptr;                 // counts the recovered partitions
+  replication::LostLeaders* lost_leaders = nullptr;  // told of leaders whose connection breaks
+  metadata::ConfigMap topic_defaults = {};           // from this broker's config file
+  RecoveryProgress* recovery = nullptr;              // counts the recovered partitions
   // Threads that wait for the disk in place of the metadata loop; nullptr: the loop does the work.
   Executor* files = nullptr;   // creates and retires replicas, writes checkpoints and log starts
   Executor* upkeep = nullptr;  // ticks replicas: rolls, retention, removal of deleted files

@@ -17,6 +17,8 @@
 #include "common/status.h"
 #include "kafka/errors.h"
 #include "metadata/advertised.h"
+#include "metadata/default_layers.h"
+#include "metadata/delegation_tokens.h"
 #include "metadata/retired_brokers.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator.h"
@@ -177,12 +179,28 @@ void Broker::controllers_changed(const std::vector<Endpoint>& controllers) {
   }
 }
 
+void Broker::update_logins(const metadata::Image& image, const metadata::Delta& delta) {
+  sasl::TokenStore& tokens = seams_.authenticator->delegation_tokens();
+  if (delta.whole || !image_has_registration_) {
+    seams_.authenticator->replace_users(image.users(), options_.cluster_id);
+    tokens.replace(metadata::all_tokens(image));
+  } else {
+    seams_.authenticator->update_users(image.users(), delta.users);
+    for (const auto& [type, id] : delta.configs) {
+      if (type != metadata::ResourceType::kDelegationToken) continue;
+      tokens.update(id, metadata::find_token(image, id));
+    }
+  }
+  tokens.expire(seams_.metadata_loop.clock().wall());
+}
+
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
   if (phase_ == Phase::kEnded) return;
-  if (own && seams_.authenticator != nullptr) {
-    delta.whole || !image_has_registration_
-        ? seams_.authenticator->replace_users(image.users(), options_.cluster_id)
-        : seams_.authenticator->update_users(image.users(), delta.users);
+  if (own && seams_.authenticator != nullptr) update_logins(image, delta);
+  runtime_->image_changed(image, delta);
+  tier_->set_copy_rate(runtime_->current().tier.copy_bytes_per_second);
+  if (metadata::affects(delta, metadata::ResourceType::kClientMetrics)) {
+    telemetry_->set_subscriptions(metadata::client_metrics_subscriptions(image));
   }
   image_has_registration_ = own;
   // An image from before this registration may lack ACLs.
@@ -354,6 +372,11 @@ void Broker::tick() {
   partitions_->tick();
   shares_->tick();
   tier_->tick();
+  runtime_->tick();
+  telemetry_->expire(now);
+  if (seams_.authenticator != nullptr) {
+    seams_.authenticator->delegation_tokens().expire(seams_.metadata_loop.clock().wall());
+  }
   for (Volume* volume : volumes_.online()) volume->maintain();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });
 }

@@ -27,6 +27,8 @@
 #include "broker/api/producer_ids.h"
 #include "broker/api/reader_pool.h"
 #include "broker/api/services.h"
+#include "broker/clients/client_table.h"
+#include "broker/clients/telemetry.h"
 #include "broker/config/config.h"
 #include "broker/group/coordinator.h"
 #include "broker/metrics/remote_offsets.h"
@@ -34,6 +36,7 @@
 #include "broker/network/server.h"
 #include "broker/partition/partitions.h"
 #include "broker/server/log_reporter.h"
+#include "broker/server/runtime_settings.h"
 #include "broker/server/volumes.h"
 #include "broker/session/session.h"
 #include "broker/tier/service.h"
@@ -92,6 +95,7 @@ struct BrokerSeams {
   std::function<Executor&()> start_mirror_loop{};
   // Empty: mirrors reach their sources over `transport`, without a login.
   mirror::OpenAccess open_source{};
+  NetworkSeams network{};
 };
 
 struct BrokerEvents {
@@ -125,6 +129,8 @@ class Broker final : public SessionEvents {
   registry::Service& registry() { return *registry_; }
   const mirror::Service& mirrors() const { return *mirrors_; }
   const tier::Service& tier() const { return *tier_; }
+  clients::ClientTable& client_table() { return *client_table_; }
+  const clients::Telemetry& telemetry() const { return *telemetry_; }
   RemoteOffsets& remote_offsets() { return *remote_offsets_; }
   const Volumes& volumes() const { return volumes_; }
   bool is_serving() const { return phase_ == Phase::kServing; }
@@ -150,6 +156,7 @@ class Broker final : public SessionEvents {
   void make_registry();
   void make_mirrors();
   void epoch_written(const absl::Status& status);
+  void update_logins(const metadata::Image& image, const metadata::Delta& delta);
 
   absl::Status registered(const std::string& cluster_id, BrokerEpoch epoch) override;
   void controllers_changed(const std::vector<Endpoint>& controllers) override;
@@ -194,6 +201,9 @@ class Broker final : public SessionEvents {
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   LogReporter log_reporter_{config_.node};
 
+  std::unique_ptr<RuntimeSettings> runtime_;
+  std::shared_ptr<clients::ClientTable> client_table_;
+  std::unique_ptr<clients::Telemetry> telemetry_;
   // Before the parts that use it, so that it outlives them and their jobs.
   Volumes volumes_{config_, seams_.metadata_loop, *seams_.conditions, seams_.give_up_disk};
   std::unique_ptr<Session> session_;

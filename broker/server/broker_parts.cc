@@ -107,7 +107,7 @@ void Broker::make_session() {
 void Broker::make_replicas() {
   // The limits on descriptors, memory and rates hold for all directories together.
   const auto count = static_cast<int>(volumes_.online().size());
-  const auto options = [this, count, resources = std::make_shared<storage::LogResources>(),
+  const auto options = [this, resources = std::make_shared<storage::LogResources>(),
                         throttles = std::make_shared<partition::Throttles>(config_.node),
                         sizes = std::make_shared<partition::SizeReporter>(count)](
                            storage::FlushScheduler& flusher, partition::Proposer& proposer) {
@@ -118,7 +118,7 @@ void Broker::make_replicas() {
     partitions.environment.replica_lag_max = config_.replica_lag_max;
     partitions.environment.flush_lag_max = config_.flush_lag_max;
     partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
-    partitions.environment.producer_expiry = config_.producer_expiry;
+    partitions.environment.upkeep = runtime_->upkeep();
     partitions.environment.tier_loader = &tier_->loader();
     partitions.environment.tier_starts = tier_.get();
     partitions.environment.rescan_bytes =
@@ -133,10 +133,6 @@ void Broker::make_replicas() {
     partitions.retention_check = config_.retention_check;
     partitions.topic_defaults = config_.topic_defaults;
     partitions.stray_keep = config_.stray_keep;
-    partitions.compaction_pause = config_.compaction_pause;
-    partitions.compaction_bytes_per_second =
-        std::max<int64_t>(config_.compaction_bytes_per_second / count, 1);
-    partitions.compaction_keys_bytes = config_.compaction_keys_bytes / static_cast<size_t>(count);
     partitions.lost_leaders = &lost_leaders_;
     partitions.conditions = seams_.conditions;
     partitions.recovery = seams_.recovery;
@@ -201,6 +197,8 @@ void Broker::make_mirrors() {
 // The parts depend on each other in a cycle: replicas propose ISR changes through the session,
 // and the session's image updates the replicas. Only this file wires that cycle.
 void Broker::make_parts() {
+  runtime_ = std::make_unique<RuntimeSettings>(config_, seams_.network, *seams_.conditions,
+                                               volumes_.online().size());
   make_session();
   tier_ = std::make_unique<tier::Service>(
       tier::Service::Parts{
@@ -231,6 +229,12 @@ void Broker::make_parts() {
   services_->registry = registry_.get();
   services_->audit = seams_.audit;
   services_->memory = seams_.memory;
+  services_->check_runtime_values = std::bind_front(&RuntimeSettings::check, runtime_.get());
+  client_table_ = std::make_shared<clients::ClientTable>(seams_.metadata_loop.clock());
+  telemetry_ =
+      std::make_unique<clients::Telemetry>(config_.telemetry_max_bytes, random_->fork("telemetry"));
+  services_->client_table = client_table_.get();
+  services_->telemetry = telemetry_.get();
   if (seams_.worker_loop != nullptr) {
     worker_ = std::make_shared<FairRunner>(*seams_.worker_loop, FairRunner::Pace::kAllOfTheLoop);
     services_->worker = worker_.get();

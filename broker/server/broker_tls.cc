@@ -65,6 +65,30 @@ absl::Status BrokerTls::load(const BrokerConfig& config, AuditLog& audit) {
   return absl::OkStatus();
 }
 
+absl::Status BrokerTls::use_stores(const BrokerConfig& config, bool validate_only) const {
+  absl::Status status;
+  const auto use = [&](tls::Context* context, const TlsSettings& settings, bool accepts_nodes) {
+    if (context == nullptr) return;
+    const tls::Stores stores{settings.keystore, settings.truststore, accepts_nodes};
+    status.Update(annotate(context->replace_stores(stores, validate_only),
+                           "TLS of listener " + context->usage().name));
+  };
+  const auto inter_broker =
+      std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
+  for (const ListenerConfig& listener : config.listeners) {
+    if (!uses_tls(listener.protocol)) continue;
+    tls::Context& context = *listeners_.at(listener.name);
+    // As in load(): a listener that gets CAs of its own no longer accepts brokers.
+    use(&context, listener.tls,
+        inter_broker_ == nullptr || listener.tls.truststore == context.settings().truststore ||
+            listener.tls.truststore == inter_broker->tls.truststore);
+  }
+  use(controllers_.get(), config.controller_tls.value_or(TlsSettings()), true);
+  use(metrics_.get(), config.metrics_tls.value_or(TlsSettings()), true);
+  use(registry_.get(), config.registry.tls, true);
+  return status;
+}
+
 void BrokerTls::raise_conditions(Conditions::Raise raise) const {
   if (inter_broker_ == nullptr || !inter_broker_->usage().dials_nodes.has_value() ||
       inter_broker_->loaded()->is_node) {

@@ -28,6 +28,8 @@ class BrokerTls {
   const std::shared_ptr<tls::Context>& metrics() const { return metrics_; }
   const std::shared_ptr<tls::Context>& registry() const { return registry_; }
   const tls::ContextSet& contexts() const { return contexts_; }
+  // Gives each context the key store and trust store that `config` has for it. Any thread.
+  absl::Status use_stores(const BrokerConfig& config, bool validate_only) const;
   // Whether the settings ask for logins between nodes, although a certificate names this node.
   bool overrides_logins() const { return overrides_logins_; }
   bool logs_in_at_controllers() const { return logs_in_at_controllers_; }

@@ -48,6 +48,9 @@ absl::StatusOr<sasl::ClientSecurity> read_source_security(const metadata::Mirror
   std::vector<std::pair<std::string, std::string>> properties;
   for (const auto& [key, entry] : file->entries()) properties.emplace_back(key, entry.value);
   RETURN_IF_ERROR(sasl::take_client_security(properties, security));
+  if (security.sasl.mechanism == sasl::Mechanism::kGssapi || security.sasl.is_delegation_token) {
+    return absl::InvalidArgumentError("a mirror cannot log in with Kerberos or a delegation token");
+  }
   return security;
 }
 

@@ -30,7 +30,8 @@ void BrokerObservation::show(Broker& broker) {
         MetricsSources{self_, broker.metrics(), volumes_->state(), broker.session(),
                        broker.partitions(), volumes_->replicas(), volumes_->flushes(),
                        broker.groups(), broker.remote_offsets(), &broker.quotas(),
-                       &broker.transactions(), &broker.shares()},
+                       &broker.transactions(), &broker.shares(), &broker.client_table(),
+                       &broker.telemetry()},
         std::move(io_threads));
   }
   look();

@@ -111,8 +111,9 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   for (size_t i = 0; i < paths.size() && status.ok(); ++i) {
     status = storage::check_formats(disks_[i].disk, paths[i], metadata::kNewestMetadataVersion);
   }
-  if (status.ok() && (!config.sasl.listeners.empty() || config.metrics_tls.has_value() ||
-                      config.registry.reads_logins())) {
+  if (status.ok() &&
+      (!config.sasl.listeners.empty() || config.metrics_tls.has_value() ||
+       config.registry.reads_logins() || !config.sasl.delegation.secret_key.empty())) {
     status = logins_.start(config.sasl, *audit_);
   }
   if (status.ok() && config.tier.enabled()) status = open_store(config.tier);
@@ -267,6 +268,13 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
     Executor& files = mirror_files_thread_->loop();
     files.post([&files, link, done = std::move(done)]() mutable {
       done(open_mirror_access(link, files));
+    });
+  };
+  seams.network.use_stores = std::bind_front(&BrokerTls::use_stores, &tls_);
+  seams.network.limit_connections = [this](const BrokerConfig& changed) {
+    // Not on the metadata loop, because it looks up host names.
+    worker_.loop().post([this, changed] {
+      transport_.tcp().set_connection_limits(tcp_options(changed, *memory_, *conditions_));
     });
   };
   // Flush rounds begin and end on the network threads.

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/config/host_limits.h"
 #include "common/net/socket_address.h"
 
 namespace barnabas::broker {
@@ -14,14 +15,17 @@ void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp, Conditions
                                         : tcp.max_unfinished_bytes / 2;
   tcp.receive_timeout = limits.receive_timeout;
   tcp.send_timeout = limits.send_timeout;
+  conditions.set(Condition::kSettingNotEnforced, kHostLimitsKey, "");
   for (const auto& [host, count] : limits.connections_by_host) {
     const auto addresses = look_up_addresses({host, 0});
     if (!addresses.ok()) {
       const std::string warning =
-          "an entry of max.connections.per.ip.overrides is NOT ENFORCED until the next start: " +
+          "an entry of max.connections.per.ip.overrides is NOT ENFORCED until it changes or the "
+          "broker "
+          "restarts: " +
           std::string(addresses.status().message());
       LOG(WARNING) << warning;
-      conditions.set_setting_warnings({warning});
+      conditions.set(Condition::kSettingNotEnforced, kHostLimitsKey, warning);
       continue;
     }
     for (const SocketAddress& address : *addresses) {

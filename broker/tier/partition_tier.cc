@@ -157,7 +157,7 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
     context_.next_upload_at =
         std::max(context_.next_upload_at, context_.clock.now()) +
         std::chrono::microseconds(expected * 1'000'000 /
-                                  static_cast<uint64_t>(context_.settings.copy_bytes_per_second));
+                                  static_cast<uint64_t>(context_.copy_bytes_per_second));
     write(next_manifest(now, folder),
           [=, &settings = context_.settings, replica = now.replica](const auto& next) {
             return upload(*store, settings, *replica, *previous, next, end);

@@ -31,6 +31,7 @@ struct TierContext {
   // Called when a job of the partition has ended.
   std::function<void(const TopicPartition&)> finished;
   Instant next_upload_at = Instant::min();  // by the limit on the rate
+  int64_t copy_bytes_per_second = settings.copy_bytes_per_second;
 };
 
 class PartitionTier : public std::enable_shared_from_this<PartitionTier> {

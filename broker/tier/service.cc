@@ -39,6 +39,12 @@ Service::Service(Parts parts, Random& random)
   keeper_.emplace(parts_.self, parts_.settings, *store_, copiers_, parts_.loop.clock(), *random_);
 }
 
+void Service::set_copy_rate(int64_t bytes_per_second) {
+  if (bytes_per_second > std::exchange(context_.copy_bytes_per_second, bytes_per_second)) {
+    context_.next_upload_at = Instant::min();
+  }
+}
+
 void Service::stop() {
   image_ = nullptr;
   copiers_.stop();

@@ -53,6 +53,7 @@ class Service final : public partition::LogStarts {
   // stay in place.
   void image_changed(partition::Partitions& partitions, const metadata::Image& image,
                      const metadata::Delta& delta);
+  void set_copy_rate(int64_t bytes_per_second);
   // Once a second.
   void tick();
   void stop();

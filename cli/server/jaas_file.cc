@@ -40,6 +40,8 @@ absl::Status add_jaas_entry(const std::string& section, const std::string& entry
   if (parsed.module == sasl::LoginModule::kPlain) {
     out.emplace_back(prefix.empty() ? "sasl.jaas.config" : prefix + "plain.sasl.jaas.config",
                      sasl::format_jaas(parsed));
+  } else if (parsed.module == sasl::LoginModule::kKerberos) {
+    out.emplace_back(prefix + sasl::kKerberosJaasKey, sasl::format_jaas(parsed));
   } else if (parsed.module == sasl::LoginModule::kScram && !parsed.option("username").empty()) {
     out.emplace_back(prefix + kScramLogin, sasl::format_jaas(parsed));
   }

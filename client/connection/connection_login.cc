@@ -13,6 +13,7 @@
 #include "kafka/messages/sasl_handshake.h"
 #include "security/sasl/client_config.h"
 #include "security/sasl/client_exchange.h"
+#include "security/sasl/kerberos.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
 
@@ -54,6 +55,16 @@ absl::Status login_error(const std::string& message, const sasl::ClientSettings&
                        "the broker expects",
                        "the broker's log and audit log name the reason");
   }
+  if (login.mechanism == sasl::Mechanism::kGssapi) {
+    return with_advice(status,
+                       "there is no valid ticket, the KDC does not know the broker under this host "
+                       "name, or no rule of the broker maps the principal",
+                       "check klist, sasl.kerberos.service.name and the broker's log");
+  }
+  if (login.is_delegation_token) {
+    return with_advice(status, "the delegation token has expired, or its id or HMAC is wrong",
+                       "the broker's log and audit log name the reason");
+  }
   return with_advice(
       status,
       absl::StrCat("wrong user name or password, or the user ", escape_text(login.username),
@@ -61,6 +72,24 @@ absl::Status login_error(const std::string& message, const sasl::ClientSettings&
       "the broker's log names the reason; an administrator can run barnabas user list and barnabas "
       "user passwd " +
           shell_quote(login.username));
+}
+
+// Every mechanism, in the form of Kerberos: the first reply is empty.
+absl::StatusOr<sasl::KerberosClient> begin_exchange(const sasl::ClientSettings& login,
+                                                    std::string secret, const Endpoint& peer) {
+  if (login.mechanism == sasl::Mechanism::kGssapi) {
+    return sasl::initiate_kerberos(login.kerberos, peer.host);
+  }
+  std::map<std::string, std::string> extensions = login.token.extensions;
+  if (login.is_delegation_token) extensions["tokenauth"] = "true";
+  sasl::ClientExchange exchange(*login.mechanism, login.username, std::move(secret),
+                                sasl::random_text(), std::move(extensions));
+  return sasl::KerberosClient(
+      [exchange = std::move(exchange), has_begun = false](
+          std::string_view reply) mutable -> absl::StatusOr<std::optional<std::string>> {
+        if (std::exchange(has_begun, true)) return exchange.next_message(reply);
+        return std::optional(exchange.first_message());
+      });
 }
 
 }  // namespace
@@ -82,22 +111,24 @@ absl::Status Connection::log_in(Deadline deadline) {
     return handshake_error(offer.body, sasl::name_of(*login.mechanism), peer_,
                            uses_tls(settings_.protocol));
   }
-  sasl::ClientExchange login_exchange(*login.mechanism, login.username, *std::move(secret),
-                                      sasl::random_text(), login.token.extensions);
-  std::optional<std::string> message = login_exchange.first_message();
+  const auto next_message = begin_exchange(login, *std::move(secret), peer_);
+  if (!next_message.ok()) {
+    return login_error(std::string(next_message.status().message()), login, peer_);
+  }
   std::chrono::milliseconds lifetime{0};
-  while (message.has_value()) {
+  for (std::string challenge;;) {
+    const absl::StatusOr<std::optional<std::string>> message = (*next_message)(challenge);
+    if (!message.ok()) return login_error(std::string(message.status().message()), login, peer_);
+    if (!message->has_value()) break;
     kafka::SaslAuthenticateRequest request;
-    request.auth_bytes = *message;
+    request.auth_bytes = **message;
     ASSIGN_OR_RETURN(const auto reply, call<kafka::SaslAuthenticateResponse>(request, deadline));
     if (reply.body.error_code != 0) {
       return login_error(absl::StrCat(code_text(reply.body.error_code), ": ",
                                       std::string(reply.body.error_message.value_or(""))),
                          login, peer_);
     }
-    auto next = login_exchange.next_message(reply.body.auth_bytes);
-    if (!next.ok()) return login_error(std::string(next.status().message()), login, peer_);
-    message = *std::move(next);
+    challenge = reply.body.auth_bytes;
     lifetime =
         std::chrono::milliseconds(std::min<int64_t>(reply.body.session_lifetime_ms, INT32_MAX));
   }

@@ -11,7 +11,7 @@ constexpr std::string_view kTieringIsBuiltIn =
     "has no effect: tiered storage is built in and needs no plugin. See "
     "docs/guide/tiered-storage.md for its settings";
 constexpr std::string_view kAllGroupProtocols =
-    "has no effect: the classic, consumer and share protocols are always enabled";
+    "has no effect: the classic, consumer, share and streams protocols are always enabled";
 constexpr std::string_view kNoReporters =
     "has no effect: Barnabas cannot load Java plugins. Set metrics.address and scrape it with "
     "Prometheus";
@@ -62,7 +62,7 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"group.coordinator.rebalance.protocols", kAllGroupProtocols},
     {"group.share.enable", kAllGroupProtocols},
     {"group.share.*", kNotTunable},
-    {"group.streams.*", "has no effect: streams groups are not supported"},
+    {"group.streams.*", kNotTunable},
     {"initial.broker.registration.timeout.ms",
      "has no effect: a broker waits until the controllers respond"},
     {"inter.broker.protocol.version", "has no effect: see `barnabas upgrade status`"},
@@ -117,7 +117,6 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
     {"socket.connection.setup.timeout.max.ms", kNotTunable},
     {"socket.connection.setup.timeout.ms", kNotTunable},
     {"socket.listen.backlog.size", kNotTunable},
-    {"telemetry.max.bytes", "has no effect: client telemetry is not supported"},
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms",
      "has no effect: each transaction is aborted as soon as its timeout ends"},
     {"transaction.partition.verification.enable", "has no effect: partitions are always verified"},

@@ -20,12 +20,19 @@ namespace barnabas {
 class Admission : public std::enable_shared_from_this<Admission> {
  public:
   explicit Admission(const TcpOptions& options)
-      : max_(options.max_connections),
-        max_per_ip_(options.max_connections_per_ip),
-        max_by_ip_(options.max_connections_by_ip),
-        reserved_(options.reserved_connections),
+      : reserved_(options.reserved_connections),
         max_logins_(options.max_unauthenticated),
-        frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip) {}
+        frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip) {
+    set_limits(options);
+  }
+
+  // Open connections stay.
+  void set_limits(const TcpOptions& options) {
+    MutexLock lock(mutex_);
+    max_ = options.max_connections;
+    max_per_ip_ = options.max_connections_per_ip;
+    max_by_ip_ = options.max_connections_by_ip;
+  }
 
   class Ticket {
    public:
@@ -108,13 +115,13 @@ class Admission : public std::enable_shared_from_this<Admission> {
     if (--found->second == 0) by_ip_.erase(found);
   }
 
-  const size_t max_;
-  const size_t max_per_ip_;
-  const std::map<std::string, size_t> max_by_ip_;
   const size_t reserved_;
   const size_t max_logins_;
   FrameMemory frames_;
   Mutex mutex_;
+  size_t max_ GUARDED_BY(mutex_) = 0;
+  size_t max_per_ip_ GUARDED_BY(mutex_) = 0;
+  std::map<std::string, size_t> max_by_ip_ GUARDED_BY(mutex_);
   TcpStats stats_ GUARDED_BY(mutex_);
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);

@@ -39,6 +39,9 @@ TcpTransport::TcpTransport(TcpOptions options)
     : shared_(std::make_unique<Shared>(std::move(options))) {}
 TcpTransport::~TcpTransport() = default;
 
+void TcpTransport::set_connection_limits(const TcpOptions& options) {
+  shared_->admission->set_limits(options);
+}
 size_t TcpTransport::connections() const { return shared_->admission->count(); }
 TcpStats TcpTransport::stats() const { return shared_->admission->stats(); }
 

@@ -94,6 +94,8 @@ class TcpTransport final : public Transport {
   LinkPtr dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) override;
   void probe(const Endpoint& to, Executor& loop, ProbeDone done) override;
 
+  // Takes the three max_connections* fields, for links that are accepted from now on.
+  void set_connection_limits(const TcpOptions& options);
   // Accepted links that are open now.
   size_t connections() const;
   TcpStats stats() const;

@@ -9,6 +9,7 @@
 
 #include "common/uuid.h"
 #include "metadata/config_keys.h"
+#include "metadata/runtime_keys.h"
 #include "security/audit/audit_line.h"
 
 namespace barnabas::controller {
@@ -25,6 +26,8 @@ bool is_public_setting(const Message& entry) {
   if (key == nullptr) key = metadata::find_group_key(name);
   if (key == nullptr) key = metadata::find_broker_key(name);
   if (key == nullptr) key = metadata::find_static_broker_key(name);
+  if (key == nullptr) key = metadata::find_runtime_key(name);
+  if (key == nullptr) key = metadata::find_client_metrics_key(name);
   return key != nullptr && key->type != metadata::KeyType::kPassword;
 }
 

@@ -55,6 +55,7 @@ inline constexpr OperationPermission kRows[] = {
     {Kind::kDecommissionBrokers, kAlter},
     {Kind::kDescribeUsers, kDescribe},
     {Kind::kAlterUsers, kAlter},
+    {Kind::kAlterToken, kAlter},  // like a password, a token can be made for any user
     {Kind::kCreateAcls, kAlter},
     {Kind::kDeleteAcls, kAlter},
     {Kind::kDescribeAcls, kDescribe},

@@ -12,6 +12,7 @@
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::controller {
 
@@ -29,7 +30,9 @@ void add_entries(const metadata::ConfigMap* values,
   for (const auto& [key, value] : *values) {
     proto::ConfigEntry* entry = to->Add();
     entry->set_key(key);
-    entry->set_value(value);
+    const metadata::ConfigKey* const runtime = metadata::find_runtime_key(key);
+    if (runtime == nullptr || runtime->type != metadata::KeyType::kPassword)
+      entry->set_value(value);
   }
 }
 
@@ -188,7 +191,8 @@ proto::DescribeConfigsAnswer describe_configs(const Image& image,
           metadata::configs_of(image.all_configs(), ResourceType::kBrokerFile, broker));
       add_entries(&values, resource->mutable_entries());
     } else if (!topic && asked.type() != proto::RESOURCE_BROKER &&
-               asked.type() != proto::RESOURCE_GROUP) {
+               asked.type() != proto::RESOURCE_GROUP &&
+               asked.type() != proto::RESOURCE_CLIENT_METRICS) {
       set_error(resource->mutable_error(), ErrorCode::kInvalidRequest,
                 absl::StrCat("Unknown resource type ", asked.type(), "."));
     } else if (topic && image.topic_by_name(asked.name()) == nullptr) {

@@ -94,6 +94,7 @@ QueryHandler handle_describe_topics;
 QueryHandler handle_describe_cluster;
 QueryHandler handle_describe_configs;
 ChangeHandler handle_alter_users;
+ChangeHandler handle_alter_token;
 QueryHandler handle_describe_users;
 ChangeHandler handle_alter_quotas;
 QueryHandler handle_describe_quotas;
@@ -126,6 +127,7 @@ inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kListEvents, .query = handle_list_events},
     {.kind = proto::AdminRequest::kBackupMetadata, .query = handle_backup_metadata},
     {.kind = proto::AdminRequest::kAlterUsers, .change = handle_alter_users},
+    {.kind = proto::AdminRequest::kAlterToken, .change = handle_alter_token},
     {.kind = proto::AdminRequest::kAlterQuotas, .change = handle_alter_quotas},
     {.kind = proto::AdminRequest::kDescribeQuotas, .query = handle_describe_quotas},
     {.kind = proto::AdminRequest::kDescribeUsers, .query = handle_describe_users},

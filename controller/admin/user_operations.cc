@@ -1,4 +1,4 @@
-// Lists users, and sets or removes their SCRAM credentials.
+// Lists users, and changes their SCRAM credentials and delegation tokens.
 
 #include <absl/strings/str_cat.h>
 
@@ -6,6 +6,7 @@
 #include <set>
 
 #include "controller/admin/operations.h"
+#include "controller/decide/tokens.h"
 #include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/mechanism.h"
@@ -111,6 +112,7 @@ DecidedOrRefused<proto::AlterUsersAnswer> decide_alter_users(
   std::map<std::string_view, int> mentions;
   for (const proto::UserChange& change : request.users()) ++mentions[change.name()];
   size_t user_count = image.users().size();
+  std::set<std::string> deleted;
   for (const proto::UserChange& change : request.users()) {
     const auto found = image.users().find(change.name());
     const ScramUser before = found == image.users().end() ? ScramUser() : found->second;
@@ -128,9 +130,11 @@ DecidedOrRefused<proto::AlterUsersAnswer> decide_alter_users(
     if (failure.failed()) {
       set_error(result.mutable_error(), failure);
     } else {
+      if (!before.empty() && after.empty()) deleted.insert("User:" + change.name());
       add_user_records(change.name(), before, std::move(after), out.decision);
     }
   }
+  end_tokens_of(image, deleted, out.decision);
   return out;
 }
 
@@ -152,6 +156,12 @@ proto::Decision handle_alter_users(const ChangeContext& context, const proto::Ad
                                    proto::AdminAnswer& answer) {
   return context.finish(decide_alter_users(context.image, request.alter_users()),
                         answer.mutable_alter_users(), answer);
+}
+
+proto::Decision handle_alter_token(const ChangeContext& context, const proto::AdminRequest& request,
+                                   proto::AdminAnswer& answer) {
+  return context.finish(decide_alter_token(context.image, request.alter_token()),
+                        answer.mutable_alter_token(), answer);
 }
 
 void handle_describe_users(const QueryContext& context, const proto::AdminRequest& request,

@@ -113,6 +113,8 @@ class RecordDescriber {
                        config.name()));
     } else if (config.type() == proto::RESOURCE_GROUP) {
       add("config_changed", absl::StrCat(what, " for a group"));
+    } else if (config.type() == proto::RESOURCE_CLIENT_METRICS) {
+      add("config_changed", absl::StrCat(what, " for client metrics"));
     } else if (config.type() == proto::RESOURCE_BROKER_FILE) {
       if (config.name() == metadata::kRecoveryResource) add("cluster_resumed");
     } else if (config.type() == proto::RESOURCE_CLIENT_QUOTA) {

@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 
 #include "common/log_limit.h"
+#include "security/sasl/kerberos.h"
 #include "security/sasl/scram.h"
 #include "security/sasl/text.h"
 
@@ -54,8 +55,11 @@ void Authenticator::collect(const Authenticator* authenticator, Exposition& into
   static const LoginMetrics kNoLogins;
   size_t keys = 0;
   bool failing = false;
+  size_t tokens = 0;
   (authenticator == nullptr ? kNoLogins : authenticator->metrics_).collect(into);
   if (authenticator != nullptr) {
+    tokens =
+        authenticator->delegation_tokens_.count(authenticator->seams_.checks.clock().wall()).usable;
     for (const auto& [source, cache] : authenticator->key_caches_) {
       keys += cache->keys()->size();
       failing |= !cache->trouble().empty();
@@ -64,6 +68,7 @@ void Authenticator::collect(const Authenticator* authenticator, Exposition& into
   into.gauge("barnabas_jwks_keys", "Keys that verify OAUTHBEARER tokens", keys);
   into.gauge("barnabas_jwks_refresh_failing", "1 if the last attempt to read a JWKS failed",
              failing ? 1 : 0);
+  into.gauge("barnabas_delegation_tokens", "Delegation tokens that this broker accepts", tokens);
 }
 
 void Authenticator::replace_users(const ScramUsers& users, const std::string& cluster_id) {
@@ -101,6 +106,29 @@ void Authenticator::raise_conditions(Conditions::Raise raise) const {
       raise(Condition::kJwksUnavailable, std::move(why));
     }
   }
+  if (const size_t count = delegation_tokens_.count(seams_.checks.clock().wall()).of_other_keys) {
+    raise(Condition::kTokenKeyDiffers,
+          absl::StrCat("tokens that were made with another key: ", count));
+  }
+  const MutexLock lock(mutex_);
+  for (const auto& [listener, why] : keytab_errors_) {
+    raise(Condition::kKerberosFailing, absl::StrCat(listener, ": ", why));
+  }
+}
+
+void Authenticator::watch_keytabs() {
+  constexpr std::chrono::seconds kKeytabCheckInterval{5};
+  std::map<std::string, std::string> errors;
+  bool has_keytab = false;
+  for (const auto& [name, listener] : settings_.listeners) {
+    if (listener.kerberos.keytab.empty()) continue;
+    has_keytab = true;
+    const absl::Status status = check_keytab(listener.kerberos);
+    if (!status.ok()) errors[name] = std::string(status.message());
+  }
+  if (has_keytab) seams_.checks.after(kKeytabCheckInterval, [this] { watch_keytabs(); });
+  const MutexLock lock(mutex_);
+  keytab_errors_ = std::move(errors);
 }
 
 ScramCredential Authenticator::find_credential(ScramHash hash, const std::string& user) const {
@@ -113,9 +141,21 @@ ScramCredential Authenticator::find_credential(ScramHash hash, const std::string
 }
 
 ServerSession Authenticator::begin_session(const ListenerSettings& listener) {
-  return {listener,
-          {[this](ScramHash hash, const std::string& user) { return find_credential(hash, user); },
-           random_text}};
+  ServerSession::Seams seams{std::bind_front(&Authenticator::find_credential, this), random_text,
+                             accept_kerberos};
+  if (delegation_tokens_.is_enabled()) {
+    seams.token_salt = std::bind_front(&TokenStore::salt_of, &delegation_tokens_);
+    seams.check_token = [this](const TokenProof& proof) {
+      return delegation_tokens_.check(proof, seams_.checks.clock().wall());
+    };
+  }
+  return {listener, std::move(seams)};
+}
+
+void Authenticator::check(const std::string& host, SlowCheck slow, Checked done) {
+  queue_.add(host, [slow = std::move(slow), done = std::move(done)](bool run) mutable {
+    done(run ? slow() : unavailable(kTooManyChecks));
+  });
 }
 
 void Authenticator::check(const ListenerSettings& listener, const std::string& host, Secret secret,

@@ -22,6 +22,7 @@
 #include "common/metrics/conditions.h"
 #include "common/mutex.h"
 #include "security/sasl/check_queue.h"
+#include "security/sasl/delegation_tokens.h"
 #include "security/sasl/key_cache.h"
 #include "security/sasl/login_metrics.h"
 #include "security/sasl/server_session.h"
@@ -41,6 +42,7 @@ class Authenticator {
 
   const ServerSettings& settings() const { return settings_; }
   LoginMetrics& metrics() { return metrics_; }
+  TokenStore& delegation_tokens() { return delegation_tokens_; }
   // `authenticator` may be null: a node has the same metrics with and without one.
   static void collect(const Authenticator* authenticator, Exposition& into);
 
@@ -52,6 +54,8 @@ class Authenticator {
   // For a user that has logged in with a stored credential.
   Grant grant_of(const std::string& user) const;
   void raise_conditions(Conditions::Raise raise) const;
+  // On the thread for checks. Reads the keytabs now and periodically, for raise_conditions().
+  void watch_keytabs();
 
   // A decoy if the user has none.
   ScramCredential find_credential(ScramHash hash, const std::string& user) const;
@@ -62,6 +66,8 @@ class Authenticator {
   using Checked = absl::AnyInvocable<void(Verdict)>;
   void check(const ListenerSettings& listener, const std::string& host, Secret secret,
              Checked done);
+  // Likewise, for Step::check.
+  void check(const std::string& host, SlowCheck slow, Checked done);
 
   // Counts a failed login and writes it to the audit log. `user` is the claimed name, or empty.
   void report_failure(LoginKind kind, const std::string& user, AuditSource source,
@@ -99,12 +105,14 @@ class Authenticator {
   CheckQueue queue_;
   std::map<KeySource, std::unique_ptr<KeyCache>> key_caches_;
   LoginMetrics metrics_;
+  TokenStore delegation_tokens_{settings_.delegation};
 
   mutable Mutex mutex_;
   bool users_loaded_ GUARDED_BY(mutex_) = false;
   ScramUsers users_ GUARDED_BY(mutex_);
   std::map<std::string, GrantSource> grants_ GUARDED_BY(mutex_);  // of each of users_
   std::string cluster_id_ GUARDED_BY(mutex_);
+  std::map<std::string, std::string> keytab_errors_ GUARDED_BY(mutex_);  // by listener
   // Keyed digests of (stored key, password) that matched. A new password has a new stored key, so
   // the old entry stops matching.
   absl::flat_hash_set<std::string> verified_ GUARDED_BY(mutex_);

@@ -2,6 +2,7 @@
 
 #include "common/status.h"
 #include "security/sasl/fetch_url.h"
+#include "security/sasl/kerberos.h"
 
 namespace barnabas::sasl {
 namespace {
@@ -27,6 +28,10 @@ absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLo
     const absl::Status status = text.ok() ? annotate(check_jwks(*text), url) : text.status();
     RETURN_IF_ERROR(annotate(status, "sasl.oauthbearer.jwks.endpoint.url"));
   }
+  for (const auto& [name, listener] : settings.listeners) {
+    if (listener.kerberos.keytab.empty()) continue;
+    RETURN_IF_ERROR(annotate(check_keytab(listener.kerberos), "GSSAPI on the listener " + name));
+  }
   checks_.emplace("logins");
   if (!jwks_urls(settings).empty()) fetches_.emplace("jwks");
   const auto fetch_keys = [this](const TokenSettings& tokens) {
@@ -36,6 +41,7 @@ absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLo
   LoopThread& fetches = fetches_.has_value() ? *fetches_ : *checks_;
   authenticator_.emplace(settings,
                          Authenticator::Seams{checks_->loop(), fetches.loop(), fetch_keys, audit});
+  checks_->loop().post([this] { authenticator_->watch_keytabs(); });
   return absl::OkStatus();
 }
 

@@ -16,7 +16,8 @@ class AuthenticatorThreads {
  public:
   ~AuthenticatorThreads() { stop(); }
 
-  // Fails if a JWKS file is not usable. A JWKS server that does not respond is tried again later.
+  // Fails if a keytab or a JWKS file is not usable. A JWKS server that does not respond is tried
+  // again later.
   absl::Status start(const ServerSettings& settings, AuditLog& audit);
   // Call it before the loops that get results are destroyed. Pending checks never complete.
   void stop();

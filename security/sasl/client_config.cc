@@ -159,6 +159,19 @@ absl::StatusOr<std::string> recent_token(const TokenSource& source) {
   return recent.token;
 }
 
+KerberosSettings read_kerberos_client(const ClientProperties& properties, const JaasEntry& jaas) {
+  KerberosSettings out;
+  const bool uses_keytab = absl::EqualsIgnoreCase(jaas.option("useKeyTab"), "true");
+  out.keytab =
+      first_value(properties, {"sasl.kerberos.keytab"}, uses_keytab ? jaas.option("keyTab") : "");
+  out.principal = first_value(properties, {"sasl.kerberos.principal"}, jaas.option("principal"));
+  out.ticket_cache = jaas.option("ticketCache");
+  const std::string service =
+      first_value(properties, {"sasl.kerberos.service.name"}, jaas.option("serviceName"));
+  if (!service.empty()) out.service = service;
+  return out;
+}
+
 }  // namespace
 
 absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& properties) {
@@ -170,14 +183,15 @@ absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& prop
     if (!parsed.ok()) return annotate(parsed.status(), "sasl.jaas.config");
     jaas = *std::move(parsed);
   }
-  if (absl::EqualsIgnoreCase(jaas.option("tokenauth"), "true")) {
-    return annotate(absl::InvalidArgumentError(kNoDelegationTokens), "sasl.jaas.config");
-  }
-  const std::string name = absl::AsciiStrToUpper(
-      absl::StripAsciiWhitespace(first_value(properties, {"sasl.mechanism", "sasl.mechanisms"})));
+  // GSSAPI is the default of Kafka's clients, so their files for Kerberos often do not name it.
+  const bool names_kerberos =
+      jaas.module == LoginModule::kKerberos || properties.contains("sasl.kerberos.service.name");
+  const std::string name = absl::AsciiStrToUpper(absl::StripAsciiWhitespace(first_value(
+      properties, {"sasl.mechanism", "sasl.mechanisms"}, names_kerberos ? "GSSAPI" : "")));
   if (name.empty()) {
     return absl::InvalidArgumentError(
-        "sasl.mechanism is missing: set PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
+        "sasl.mechanism is missing: set PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or "
+        "GSSAPI");
   }
   const absl::StatusOr<Mechanism> mechanism = parse_mechanism(name);
   if (!mechanism.ok()) return annotate(mechanism.status(), "sasl.mechanism");
@@ -186,6 +200,14 @@ absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& prop
   if (*mechanism == Mechanism::kOAuthBearer) {
     ASSIGN_OR_RETURN(out.token, read_token_source(properties, jaas));
     return out;
+  }
+  if (*mechanism == Mechanism::kGssapi) {
+    out.kerberos = read_kerberos_client(properties, jaas);
+    return out;
+  }
+  out.is_delegation_token = absl::EqualsIgnoreCase(jaas.option("tokenauth"), "true");
+  if (out.is_delegation_token && !hash_of(*mechanism).has_value()) {
+    return absl::InvalidArgumentError("a delegation token (tokenauth) needs a SCRAM mechanism");
   }
   out.username = first_value(properties, {"sasl.username"}, jaas.option("username"));
   out.password = first_value(properties, {"sasl.password"}, jaas.option("password"));
@@ -206,6 +228,10 @@ absl::StatusOr<std::string> client_secret(const ClientSettings& settings) {
 }
 
 absl::StatusOr<std::string> authorization_header(const ClientSettings& settings) {
+  if (!has_header(settings)) {
+    return absl::FailedPreconditionError(
+        "Kerberos and delegation tokens work only on the brokers' Kafka listeners");
+  }
   ASSIGN_OR_RETURN(const std::string secret, client_secret(settings));
   if (settings.mechanism == Mechanism::kOAuthBearer) return "Bearer " + secret;
   if (settings.username.find(':') != std::string::npos) {

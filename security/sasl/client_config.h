@@ -21,6 +21,10 @@ absl::StatusOr<ClientSettings> read_client_settings(
 // The password, or for OAUTHBEARER a token from the settings' URL. Blocks while it fetches one.
 absl::StatusOr<std::string> client_secret(const ClientSettings& settings);
 
+// Whether the login can also be sent in an `authorization` header.
+inline bool has_header(const ClientSettings& settings) {
+  return settings.mechanism != Mechanism::kGssapi && !settings.is_delegation_token;
+}
 // The `authorization` header for gRPC and HTTP calls. Send it over TLS only.
 absl::StatusOr<std::string> authorization_header(const ClientSettings& settings);
 

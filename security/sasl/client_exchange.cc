@@ -12,7 +12,9 @@
 namespace barnabas::sasl {
 
 std::string ClientExchange::scram_bare() const {
-  return absl::StrCat("n=", escape_sasl_name(user_), ",r=", nonce_);
+  std::string bare = absl::StrCat("n=", escape_sasl_name(user_), ",r=", nonce_);
+  for (const auto& [name, value] : extensions_) absl::StrAppend(&bare, ",", name, "=", value);
+  return bare;
 }
 
 std::string ClientExchange::first_message() const {

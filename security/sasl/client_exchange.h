@@ -1,4 +1,4 @@
-// The client's side of one SASL login. Pure: the caller moves the bytes.
+// The client's side of one SASL login. Pure: the caller moves the bytes. GSSAPI is in kerberos.h.
 
 #pragma once
 
@@ -36,7 +36,7 @@ class ClientExchange {
   const std::string user_;
   const std::string secret_;
   const std::string nonce_;
-  const std::map<std::string, std::string> extensions_;  // of a token
+  const std::map<std::string, std::string> extensions_;  // of OAUTHBEARER, or of SCRAM
   std::string server_signature_;                         // expected; empty before the final message
 };
 

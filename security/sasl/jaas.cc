@@ -10,7 +10,6 @@
 #include "common/config/text_file.h"
 #include "common/status.h"
 #include "common/utf8.h"
-#include "security/sasl/mechanism.h"
 
 namespace barnabas::sasl {
 namespace {
@@ -101,10 +100,10 @@ absl::StatusOr<LoginModule> parse_login_module(std::string_view name) {
   for (LoginModule module : {LoginModule::kPlain, LoginModule::kScram, LoginModule::kOAuthBearer}) {
     if (name.ends_with(class_of(module))) return module;
   }
-  if (name.ends_with("Krb5LoginModule")) return absl::InvalidArgumentError(kNoKerberos);
+  if (name.ends_with("Krb5LoginModule")) return LoginModule::kKerberos;
   return jaas_error(
       "the login module is not Kafka's PlainLoginModule, ScramLoginModule or "
-      "OAuthBearerLoginModule, and Java classes cannot be loaded");
+      "OAuthBearerLoginModule, nor Krb5LoginModule, and Java classes cannot be loaded");
 }
 
 bool is_control_flag(const std::string& word) {
@@ -142,6 +141,7 @@ absl::StatusOr<JaasEntry> parse_jaas(std::string_view text) {
 
 LoginModule module_of(Mechanism mechanism) {
   if (mechanism == Mechanism::kPlain) return LoginModule::kPlain;
+  if (mechanism == Mechanism::kGssapi) return LoginModule::kKerberos;
   return mechanism == Mechanism::kOAuthBearer ? LoginModule::kOAuthBearer : LoginModule::kScram;
 }
 
@@ -151,6 +151,8 @@ const char* class_of(LoginModule module) {
       return "org.apache.kafka.common.security.plain.PlainLoginModule";
     case LoginModule::kScram:
       return "org.apache.kafka.common.security.scram.ScramLoginModule";
+    case LoginModule::kKerberos:
+      return "com.sun.security.auth.module.Krb5LoginModule";
     case LoginModule::kOAuthBearer:
       break;
   }

@@ -16,7 +16,11 @@ namespace barnabas::sasl {
 
 inline constexpr size_t kMaxJaasBytes = 1 << 20;
 
-enum class LoginModule { kPlain, kScram, kOAuthBearer };
+// The Krb5LoginModule line of every listener that has none of its own. It can stand beside a
+// sasl.jaas.config for PLAIN, as both modules can in a JAAS file.
+inline constexpr char kKerberosJaasKey[] = "gssapi.sasl.jaas.config";
+
+enum class LoginModule { kPlain, kScram, kOAuthBearer, kKerberos };
 
 struct JaasEntry {
   LoginModule module = LoginModule::kPlain;

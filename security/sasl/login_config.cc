@@ -39,7 +39,8 @@ absl::StatusOr<Login> usable_controller_login(const ConfigReader& reader,
 
 absl::StatusOr<Mechanism> read_login_mechanism(const ConfigReader& reader, const char* key) {
   const auto mechanism = parse_mechanism(absl::AsciiStrToUpper(reader.text(key, "")));
-  if (mechanism.ok() && *mechanism != Mechanism::kOAuthBearer) return *mechanism;
+  if (mechanism.ok() && *mechanism != Mechanism::kOAuthBearer && *mechanism != Mechanism::kGssapi)
+    return *mechanism;
   return absl::InvalidArgumentError(
       absl::StrCat(key, " must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"));
 }

@@ -4,8 +4,7 @@
 
 namespace barnabas::sasl {
 
-static_assert(static_cast<int>(LoginKind::kOAuthBearer) ==
-              static_cast<int>(Mechanism::kOAuthBearer));
+static_assert(static_cast<int>(LoginKind::kGssapi) == static_cast<int>(Mechanism::kGssapi));
 
 const char* name_of(LoginKind kind) {
   if (kind == LoginKind::kHeader) return "header";

@@ -13,7 +13,7 @@
 namespace barnabas::sasl {
 
 // The mechanisms, in the order of their enum, and then the other ways to attempt a login.
-enum class LoginKind { kPlain, kScramSha256, kScramSha512, kOAuthBearer, kHeader, kNone };
+enum class LoginKind { kPlain, kScramSha256, kScramSha512, kOAuthBearer, kGssapi, kHeader, kNone };
 inline LoginKind login_kind(std::optional<Mechanism> mechanism) {
   return mechanism.has_value() ? static_cast<LoginKind>(*mechanism) : LoginKind::kNone;
 }

@@ -14,6 +14,8 @@ const char* name_of(Mechanism mechanism) {
       return "SCRAM-SHA-256";
     case Mechanism::kScramSha512:
       return "SCRAM-SHA-512";
+    case Mechanism::kGssapi:
+      return "GSSAPI";
     case Mechanism::kOAuthBearer:
       break;
   }
@@ -34,7 +36,6 @@ absl::StatusOr<Mechanism> parse_mechanism(std::string_view name) {
   for (Mechanism mechanism : kMechanisms) {
     if (name == name_of(mechanism)) return mechanism;
   }
-  if (name == "GSSAPI") return absl::InvalidArgumentError(kNoKerberos);
   return absl::InvalidArgumentError(
       absl::StrCat(quote_peer_text(name), " is not a SASL mechanism. Use one of ",
                    join_names({std::begin(kMechanisms), std::end(kMechanisms)})));

@@ -15,13 +15,9 @@
 namespace barnabas::sasl {
 
 inline constexpr Mechanism kMechanisms[] = {Mechanism::kPlain, Mechanism::kScramSha256,
-                                            Mechanism::kScramSha512, Mechanism::kOAuthBearer};
+                                            Mechanism::kScramSha512, Mechanism::kOAuthBearer,
+                                            Mechanism::kGssapi};
 inline constexpr ScramHash kScramHashes[] = {ScramHash::kSha256, ScramHash::kSha512};
-
-inline constexpr char kNoKerberos[] =
-    "Kerberos (GSSAPI) is not supported. Use SCRAM-SHA-512, OAUTHBEARER or client certificates";
-inline constexpr char kNoDelegationTokens[] =
-    "delegation tokens are not supported. Use SCRAM-SHA-512 or OAUTHBEARER";
 
 const char* name_of(Mechanism mechanism);
 const char* name_of(ScramHash hash);

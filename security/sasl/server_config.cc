@@ -10,6 +10,7 @@
 #include "common/config/listener_keys.h"
 #include "security/sasl/fetch_url.h"
 #include "security/sasl/jaas.h"
+#include "security/sasl/kerberos_rules.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
@@ -31,12 +32,18 @@ constexpr char kIssuerKey[] = "sasl.oauthbearer.expected.issuer";
 constexpr char kAudienceKey[] = "sasl.oauthbearer.expected.audience";
 constexpr char kSubjectKey[] = "sasl.oauthbearer.sub.claim.name";
 constexpr char kClockSkewKey[] = "sasl.oauthbearer.clock.skew.seconds";
+constexpr char kNameRulesKey[] = "sasl.kerberos.principal.to.local.rules";
+constexpr char kServiceKey[] = "sasl.kerberos.service.name";
+constexpr char kTokenSecretKey[] = "delegation.token.secret.key";
+constexpr char kTokenExpiryKey[] = "delegation.token.expiry.time.ms";
+constexpr char kTokenLifetimeKey[] = "delegation.token.max.lifetime.ms";
 
 const std::vector<std::string>& effective_server_keys() {
   static const std::vector<std::string> kKeys = {
-      kMechanismsKey,  kJaasKey,     kReauthKey,  kFailureDelayKey, kLoginTimeoutKey,
-      kReceiveSizeKey, kHandlerKey,  kJwksUrlKey, kJwksCaKey,       kJwksRefreshKey,
-      kIssuerKey,      kAudienceKey, kSubjectKey, kClockSkewKey};
+      kMechanismsKey,  kJaasKey,        kReauthKey,      kFailureDelayKey,  kLoginTimeoutKey,
+      kReceiveSizeKey, kHandlerKey,     kJwksUrlKey,     kJwksCaKey,        kJwksRefreshKey,
+      kIssuerKey,      kAudienceKey,    kSubjectKey,     kClockSkewKey,     kNameRulesKey,
+      kServiceKey,     kTokenSecretKey, kTokenExpiryKey, kTokenLifetimeKey, kKerberosJaasKey};
   return kKeys;
 }
 
@@ -47,7 +54,11 @@ struct IgnoredKey {
 constexpr char kNodesLogInOtherwise[] =
     "has no effect: nodes log in to each other with PLAIN or SCRAM";
 constexpr IgnoredKey kIgnoredKeys[] = {
+    {"delegation.token.expiry.check.interval.ms", "has no effect: a token ends when it expires"},
     {"sasl.client.callback.handler.class", kNodesLogInOtherwise},
+    {"sasl.kerberos.kinit.cmd", kNodesLogInOtherwise},
+    {"sasl.kerberos.min.time.before.relogin", kNodesLogInOtherwise},
+    {"sasl.kerberos.ticket.renew.", kNodesLogInOtherwise},
     {"sasl.login.", kNodesLogInOtherwise},
     {"sasl.mechanism.", kNodesLogInOtherwise},
     {"sasl.oauthbearer.assertion.", kNodesLogInOtherwise},
@@ -87,6 +98,15 @@ class ServerReader {
     reader_.read_number(use(kReceiveSizeKey), out.max_request_bytes, 1024, INT32_MAX);
   }
 
+  // Only brokers use them. A controller may share its file with one.
+  DelegationSettings read_delegation() {
+    DelegationSettings out;
+    out.secret_key = reader_.text(use(kTokenSecretKey), "");
+    reader_.read_number(use(kTokenExpiryKey), out.expiry_ms, 1, INT64_MAX);
+    reader_.read_number(use(kTokenLifetimeKey), out.max_lifetime_ms, 1, INT64_MAX);
+    return out;
+  }
+
   ListenerSettings read_listener(const std::string& name) {
     listener_ = name;
     ListenerSettings out;
@@ -102,7 +122,8 @@ class ServerReader {
     }
     if (reader_.has(key) && reader_.list(key).empty()) fail(key, "name at least one mechanism");
     for (Mechanism mechanism : out.mechanisms) {
-      read_jaas(mechanism, out);
+      mechanism == Mechanism::kGssapi ? read_kerberos(key, out.kerberos)
+                                      : read_jaas(mechanism, out);
       check_handler(mechanism);
       const Duration limit = read_ms(find(mechanism, kReauthKey), Duration::zero(), 0, INT64_MAX);
       if (limit > Duration::zero()) out.max_session[mechanism] = limit;
@@ -175,6 +196,35 @@ class ServerReader {
     }
   }
 
+  void read_kerberos(const std::string& mechanisms_key, KerberosSettings& out) {
+    constexpr Mechanism kGssapi = Mechanism::kGssapi;
+    const bool has_own_line = reader_.has(jaas_key(listener_, kGssapi));
+    const std::string key = !has_own_line && reader_.has(kKerberosJaasKey)
+                                ? use(kKerberosJaasKey)
+                                : find(kGssapi, kJaasKey);
+    const absl::StatusOr<JaasEntry> entry = parse_jaas(reader_.text(key, ""));
+    if (reader_.has(key) && !entry.ok()) return fail(key, std::string(entry.status().message()));
+    if (!entry.ok() || entry->module != LoginModule::kKerberos || entry->option("keyTab").empty() ||
+        entry->option("principal").empty()) {
+      return fail(reader_.has(key) && has_own_line ? key : mechanisms_key,
+                  absl::StrCat("GSSAPI needs ", jaas_key(listener_, kGssapi), "=",
+                               class_of(LoginModule::kKerberos),
+                               R"( required keyTab="FILE" principal="kafka/HOST@REALM";)"));
+    }
+    out.keytab = entry->option("keyTab");
+    out.principal = entry->option("principal") == "*" ? "" : entry->option("principal");
+    const std::string service_key = find(kGssapi, kServiceKey);
+    const std::string service = reader_.text(service_key, "");
+    if (!service.empty() && !out.principal.empty() && !out.principal.starts_with(service + "/")) {
+      fail(service_key, absl::StrCat("the principal ", out.principal, " is not of this service"));
+    }
+    const std::string rules_key = find(kGssapi, kNameRulesKey);
+    out.name_rules = reader_.text(rules_key, out.name_rules);
+    if (const auto rules = KerberosRules::parse(out.name_rules); !rules.ok()) {
+      fail(rules_key, std::string(rules.status().message()));
+    }
+  }
+
   void check_handler(Mechanism mechanism) {
     const std::string key = find(mechanism, kHandlerKey);
     const std::string name = reader_.text(key, "");
@@ -214,10 +264,6 @@ class ServerReader {
   void report_other_key(const std::string& key) {
     if (key == kBrokerMechanismKey || key == kControllerMechanismKey) return;  // login_config.h
     const std::string base(base_key(key));
-    if (base.starts_with("sasl.kerberos.") || base.starts_with("gssapi.")) {
-      return fail(key, kNoKerberos);
-    }
-    if (base.starts_with("delegation.token.")) return fail(key, kNoDelegationTokens);
     if (base == "sasl.oauthbearer.jwt.validator.class") {
       return fail(key, "Java classes cannot be loaded. Remove the line to use the built-in check");
     }
@@ -258,6 +304,7 @@ ServerSettings read_server_settings(ConfigReader& reader, const std::vector<std:
   ServerReader server(reader);
   ServerSettings out;
   if (reads_header || !listeners.empty()) server.read_limits(out);
+  out.delegation = server.read_delegation();
   if (reads_header && listeners.empty()) out.header = server.read_header_only();
   for (const std::string& name : listeners) {
     const ListenerSettings& listener = out.listeners[name] = server.read_listener(name);

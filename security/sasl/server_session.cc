@@ -38,6 +38,12 @@ Step ServerSession::handshake(std::string_view name) {
   if (logins_ > 0 && mechanism_ != *mechanism) {
     return refuse(Step::Error::kIllegalState, "re-authentication cannot change the mechanism");
   }
+  if (*mechanism == Mechanism::kGssapi) {
+    if (!seams_.begin_kerberos) {
+      return refuse(Step::Error::kUnsupportedMechanism, "nodes do not log in with GSSAPI");
+    }
+    kerberos_ = seams_.begin_kerberos(settings_.kerberos);
+  }
   mechanism_ = *mechanism;
   state_ = State::kFirstMessage;
   return {};
@@ -48,6 +54,7 @@ Step ServerSession::receive(std::string_view message, Instant now) {
   if (state_ != State::kFirstMessage) {
     return refuse(Step::Error::kIllegalState, "SaslAuthenticate arrived without a SaslHandshake");
   }
+  if (mechanism_ == Mechanism::kGssapi) return continue_kerberos(message);
   if (const auto hash = hash_of(*mechanism_)) return begin_scram(*hash, message);
   return begin_check(mechanism_ == Mechanism::kPlain ? parse_plain(message)
                                                      : parse_oauthbearer(message));
@@ -60,21 +67,41 @@ Step ServerSession::begin_check(absl::StatusOr<Secret> secret) {
   return {.kind = Step::Kind::kCheck, .secret = *std::move(secret)};
 }
 
+Step ServerSession::begin_check(SlowCheck check) {
+  state_ = State::kChecking;
+  return {.kind = Step::Kind::kCheck, .check = std::move(check)};
+}
+
+Step ServerSession::continue_kerberos(std::string_view message) {
+  return begin_check(
+      SlowCheck([exchange = kerberos_, text = std::string(message)] { return exchange(text); }));
+}
+
 Step ServerSession::checked(const Verdict& verdict, Instant now) {
   CHECK(state_ == State::kChecking && verdict.kind != Verdict::Kind::kUnavailable);
+  if (verdict.kind == Verdict::Kind::kContinue) {
+    state_ = State::kFirstMessage;
+    return {.reply = verdict.reply};
+  }
+  kerberos_ = nullptr;
   note_claimed_user(verdict.user);
   if (verdict.kind == Verdict::Kind::kRejected) return reject(verdict.reason);
-  return log_in(verdict.user, "", verdict.valid_for, now);
+  return log_in(verdict.user, verdict.reply, verdict.valid_for, now);
 }
 
 Step ServerSession::begin_scram(ScramHash hash, std::string_view message) {
   absl::StatusOr<ScramClientFirst> first = parse_scram_client_first(message);
   if (!first.ok()) return reject(std::string(first.status().message()));
-  if (first->delegation_token) {
-    return refuse(Step::Error::kAuthenticationFailed, kNoDelegationTokens);
+  has_delegation_token_ = first->delegation_token;
+  if (has_delegation_token_ && !seams_.check_token) {
+    return refuse(Step::Error::kAuthenticationFailed,
+                  "delegation tokens are not enabled here (delegation.token.secret.key)");
   }
   note_claimed_user(first->user);
-  ScramCredential credential = seams_.find_credential(hash, first->user);
+  ScramCredential credential =
+      has_delegation_token_
+          ? ScramCredential{kMinIterations, seams_.token_salt(first->user), "", ""}
+          : seams_.find_credential(hash, first->user);
   std::string nonce = first->nonce + seams_.make_nonce();
   std::string reply = absl::StrCat("r=", nonce, ",s=", absl::Base64Escape(credential.salt),
                                    ",i=", credential.iterations);
@@ -94,6 +121,10 @@ Step ServerSession::finish_scram(ScramHash hash, std::string_view message, Insta
   if (last->header != scram.first.header) return reject("the final message changed the GS2 header");
   const std::string transcript =
       absl::StrCat(scram.first.bare, ",", scram.server_first, ",", last->without_proof);
+  if (has_delegation_token_) {
+    const TokenProof proof{hash, scram.first.user, transcript, last->proof};
+    return begin_check(SlowCheck([check = seams_.check_token, proof] { return check(proof); }));
+  }
   if (!matches_proof(hash, scram.credential, transcript, last->proof)) {
     return reject(scram.credential.stored_key.empty()
                       ? absl::StrCat("the user has no ", name_of(hash), " credential")
@@ -136,9 +167,11 @@ void ServerSession::note_claimed_user(const std::string& user) {
 
 Step ServerSession::reject(std::string reason) {
   Step step = refuse(Step::Error::kAuthenticationFailed, std::move(reason));
-  step.reply = mechanism_ == Mechanism::kOAuthBearer
-                   ? "Authentication failed: invalid_token"
-                   : "Authentication failed: Invalid username or password";
+  step.reply = "Authentication failed: Invalid username or password";
+  if (mechanism_ == Mechanism::kOAuthBearer) step.reply = "Authentication failed: invalid_token";
+  if (mechanism_ == Mechanism::kGssapi) {
+    step.reply = "Authentication failed: the Kerberos ticket or principal was not accepted";
+  }
   return step;
 }
 

@@ -5,8 +5,9 @@
 //                             ^    '------receive()--> checking --checked()--------------+
 //                             '--------------------handshake()------------- logged in <--'
 //
-// Any error leads to `failed`, which is final. A second login (KIP-368) must keep the mechanism and
-// the user, and no other request is served while it is under way.
+// GSSAPI takes several messages, and each is checked. So is the final message of a delegation
+// token. Any error leads to `failed`, which is final. A second login (KIP-368) must keep the
+// mechanism and the user, and no other request is served while it is under way.
 
 #pragma once
 
@@ -25,19 +26,34 @@ namespace barnabas::sasl {
 
 // The result of checking a password or a token.
 struct Verdict {
-  enum class Kind { kAccepted, kRejected, kUnavailable };  // kUnavailable: the client should retry
+  // kUnavailable: the client should retry. kContinue: it must answer `reply`.
+  enum class Kind { kAccepted, kRejected, kUnavailable, kContinue };
   Kind kind = Kind::kRejected;
   std::string user = {};    // unless accepted, only what the client claimed
   std::string reason = {};  // for the log; never sent to the client
   std::optional<Duration> valid_for = {};
   Grant grant = {};
+  std::string reply = {};
+};
+
+// A check that takes too long for an event loop.
+using SlowCheck = std::function<Verdict()>;
+// Takes the client's messages of one login, in turn. It is as slow.
+using SlowExchange = std::function<Verdict(std::string_view message)>;
+
+// What a client has sent to prove that it has a delegation token.
+struct TokenProof {
+  ScramHash hash = ScramHash::kSha256;
+  std::string token_id;
+  std::string transcript;
+  std::string proof;
 };
 
 // What the caller must do next.
 struct Step {
   enum class Kind {
     kReply,     // send `reply`
-    kCheck,     // verify `secret` and call checked()
+    kCheck,     // run `check`, or else verify `secret`, and call checked()
     kLoggedIn,  // send `reply` and `lifetime`
     kFailed,    // send `error` and `reply`, log `reason`, and close
   };
@@ -48,6 +64,7 @@ struct Step {
   Duration lifetime{0};  // 0: no limit
   Error error = Error::kAuthenticationFailed;
   std::string reason = {};
+  SlowCheck check = {};
 };
 
 class ServerSession {
@@ -56,6 +73,10 @@ class ServerSession {
     // A decoy_credential() if the user has none.
     std::function<ScramCredential(ScramHash, const std::string& user)> find_credential;
     std::function<std::string()> make_nonce;
+    // Those that are empty refuse their kind of login.
+    std::function<SlowExchange(const KerberosSettings&)> begin_kerberos = {};
+    std::function<std::string(const std::string& token_id)> token_salt = {};
+    std::function<Verdict(const TokenProof&)> check_token = {};  // slow
   };
   // `settings` must outlive the session.
   ServerSession(const ListenerSettings& settings, Seams seams)
@@ -74,11 +95,15 @@ class ServerSession {
   std::optional<Mechanism> mechanism() const { return mechanism_; }
   // Once logged in, the user. Before that, the name that the client claimed, if any.
   const std::string& user() const { return user_; }
+  // Whether the latest login is with a delegation token.
+  bool has_delegation_token() const { return has_delegation_token_; }
 
  private:
   enum class State { kNew, kFirstMessage, kFinalMessage, kChecking, kLoggedIn, kFailed };
 
   Step begin_check(absl::StatusOr<Secret> secret);
+  Step begin_check(SlowCheck check);
+  Step continue_kerberos(std::string_view message);
   Step begin_scram(ScramHash hash, std::string_view message);
   Step finish_scram(ScramHash hash, std::string_view message, Instant now);
   Step log_in(const std::string& user, std::string reply, std::optional<Duration> valid_for,
@@ -104,6 +129,8 @@ class ServerSession {
   size_t logins_ = 0;
   Instant expires_ = Instant::max();
   std::optional<ScramExchange> scram_;
+  SlowExchange kerberos_;
+  bool has_delegation_token_ = false;
 };
 
 }  // namespace barnabas::sasl

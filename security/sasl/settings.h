@@ -13,7 +13,7 @@
 
 namespace barnabas::sasl {
 
-enum class Mechanism { kPlain, kScramSha256, kScramSha512, kOAuthBearer };
+enum class Mechanism { kPlain, kScramSha256, kScramSha512, kOAuthBearer, kGssapi };
 
 // Which OAUTHBEARER tokens are valid.
 struct TokenSettings {
@@ -27,12 +27,31 @@ struct TokenSettings {
   friend bool operator==(const TokenSettings&, const TokenSettings&) = default;
 };
 
+// Of a listener or a client that uses GSSAPI.
+struct KerberosSettings {
+  std::string keytab = {};             // empty, for a client: it uses its ticket cache
+  std::string principal = {};          // empty: any in the keytab, or the ticket cache's
+  std::string name_rules = "DEFAULT";  // a listener's sasl.kerberos.principal.to.local.rules
+  // Of a client.
+  std::string service = "kafka";
+  std::string ticket_cache = {};  // empty: the default one
+  friend bool operator==(const KerberosSettings&, const KerberosSettings&) = default;
+};
+
+struct DelegationSettings {
+  std::string secret_key;  // empty: delegation tokens are disabled
+  int64_t expiry_ms = 86'400'000;
+  int64_t max_lifetime_ms = 604'800'000;
+  friend bool operator==(const DelegationSettings&, const DelegationSettings&) = default;
+};
+
 struct ListenerSettings {
   std::vector<Mechanism> mechanisms;
   // PLAIN passwords from the JAAS line. If it has none, PLAIN checks the stored credentials.
   std::map<std::string, std::string> plain_users;
   TokenSettings tokens;
   std::map<Mechanism, Duration> max_session;  // connections.max.reauth.ms; absent: no limit
+  KerberosSettings kerberos = {};
   friend bool operator==(const ListenerSettings&, const ListenerSettings&) = default;
 };
 
@@ -44,6 +63,7 @@ struct ServerSettings {
   size_t max_request_bytes = 20 * 1024;
   Duration login_timeout = std::chrono::seconds(10);
   Duration failure_delay = std::chrono::milliseconds(100);
+  DelegationSettings delegation = {};
   friend bool operator==(const ServerSettings&, const ServerSettings&) = default;
 };
 
@@ -71,6 +91,9 @@ struct ClientSettings {
   std::string username = {};
   std::string password = {};
   TokenSource token = {};
+  // With SCRAM: `username` is the id of a delegation token, and `password` its HMAC.
+  bool is_delegation_token = false;
+  KerberosSettings kerberos = {};
 };
 
 }  // namespace barnabas::sasl

@@ -151,32 +151,49 @@ std::shared_ptr<const Loaded> Context::loaded() const {
 }
 
 absl::StatusOr<bool> Context::reload() {
+  const MutexLock lock(reload_mutex_);
+  return switch_to(stores_, /*validate_only=*/false);
+}
+
+absl::Status Context::replace_stores(const Stores& stores, bool validate_only) {
+  const MutexLock lock(reload_mutex_);
+  return stores == stores_ ? absl::OkStatus() : switch_to(stores, validate_only).status();
+}
+
+absl::StatusOr<bool> Context::switch_to(const Stores& stores, bool validate_only) {
+  TlsSettings settings = settings_;
+  settings.keystore = stores.keystore;
+  settings.truststore = stores.truststore;
   const std::shared_ptr<const Loaded> old = loaded();
-  ASSIGN_OR_RETURN(StoreBytes bytes, read_stores(settings_));
-  if (old != nullptr && bytes == bytes_) return false;
-  ASSIGN_OR_RETURN(std::shared_ptr<const Loaded> next, load(bytes));
+  ASSIGN_OR_RETURN(StoreBytes bytes, read_stores(settings));
+  if (old != nullptr && bytes == bytes_ && stores == stores_) return false;
+  ASSIGN_OR_RETURN(std::shared_ptr<Loaded> next, load(settings, bytes));
+  next->accepts_nodes = stores.accepts_nodes;
   if (old != nullptr) RETURN_IF_ERROR(check_replacement(*old, *next));
+  if (validate_only) return false;
+  stores_ = stores;
   bytes_ = std::move(bytes);
   MutexLock lock(mutex_);
   loaded_ = std::move(next);
   return true;
 }
 
-absl::StatusOr<std::shared_ptr<const Loaded>> Context::load(const StoreBytes& bytes) const {
-  const auto next = std::make_shared<Loaded>();
-  ASSIGN_OR_RETURN(next->credentials, parse_stores(settings_, bytes));
+absl::StatusOr<std::shared_ptr<Loaded>> Context::load(const TlsSettings& settings,
+                                                      const StoreBytes& bytes) const {
+  auto next = std::make_shared<Loaded>();
+  ASSIGN_OR_RETURN(next->credentials, parse_stores(settings, bytes));
   next->ssl.reset(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   if (next->ssl == nullptr) return absl::InternalError(absl::StrCat("OpenSSL: ", take_error()));
   set_session_options(next->ssl.get());
-  RETURN_IF_ERROR(set_protocols(next->ssl.get(), settings_));
+  RETURN_IF_ERROR(set_protocols(next->ssl.get(), settings));
   set_trust(next->ssl.get(), next->credentials.trust);
   // A node never trusts the system's CAs: any of their customers could log in.
-  if (settings_.truststore.empty() && !usage_.self.has_value()) {
+  if (settings.truststore.empty() && !usage_.self.has_value()) {
     SSL_CTX_set_default_verify_paths(next->ssl.get());
   }
-  if (!settings_.keystore.empty()) RETURN_IF_ERROR(set_key_pair(*next));
+  if (!settings.keystore.empty()) RETURN_IF_ERROR(set_key_pair(*next));
   RETURN_IF_ERROR(check_own_certificate(*next));
-  return std::shared_ptr<const Loaded>(next);
+  return next;
 }
 
 absl::Status Context::check_own_certificate(Loaded& next) const {

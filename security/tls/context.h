@@ -46,9 +46,18 @@ struct Loaded {
   Credentials credentials;
   std::shared_ptr<SSL_CTX> ssl;
   std::optional<CertificateInfo> certificate;
-  int64_t chain_expiry = 0;  // the earliest in its chain, in seconds since 1970
-  int64_t ca_expiry = 0;     // of the trusted CA that signed it; 0: there is none
-  bool is_node = false;      // the certificate names Usage::self
+  int64_t chain_expiry = 0;   // the earliest in its chain, in seconds since 1970
+  int64_t ca_expiry = 0;      // of the trusted CA that signed it; 0: there is none
+  bool is_node = false;       // the certificate names Usage::self
+  bool accepts_nodes = true;  // false: Usage::accepts_nodes does not hold for this trust store
+};
+
+// The part of the settings that can be replaced while a context is in use.
+struct Stores {
+  KeyStore keystore;
+  TrustStore truststore;
+  bool accepts_nodes = true;
+  friend bool operator==(const Stores&, const Stores&) = default;
 };
 
 class Context {
@@ -66,8 +75,11 @@ class Context {
   std::shared_ptr<const Loaded> loaded() const EXCLUDES(mutex_);
 
   // True: the files had changed, and new handshakes use them. After an error the old ones stay in
-  // use. Call it from one thread at a time.
+  // use.
   absl::StatusOr<bool> reload() EXCLUDES(mutex_);
+  // Loads these stores, and reloads them from now on. settings() keeps the first ones. Nothing
+  // changes after an error, or with `validate_only`.
+  absl::Status replace_stores(const Stores& stores, bool validate_only) EXCLUDES(mutex_);
 
   // The node that a certificate names, by its URI or by ssl.node.mapping.rules.
   std::optional<NodeName> node_of(const CertificateInfo& certificate) const;
@@ -87,15 +99,21 @@ class Context {
 
  private:
   Context(TlsSettings settings, Usage usage)
-      : settings_(std::move(settings)), usage_(std::move(usage)) {}
-  absl::StatusOr<std::shared_ptr<const Loaded>> load(const StoreBytes& bytes) const;
+      : settings_(std::move(settings)),
+        usage_(std::move(usage)),
+        stores_{settings_.keystore, settings_.truststore} {}
+  absl::StatusOr<bool> switch_to(const Stores& stores, bool validate_only) REQUIRES(reload_mutex_);
+  absl::StatusOr<std::shared_ptr<Loaded>> load(const TlsSettings& settings,
+                                               const StoreBytes& bytes) const;
   absl::Status check_own_certificate(Loaded& next) const;
 
   const TlsSettings settings_;
   const Usage usage_;
   NameRules principal_rules_;
   NameRules node_rules_;
-  StoreBytes bytes_;  // of loaded_
+  Mutex reload_mutex_;  // taken before mutex_
+  Stores stores_ GUARDED_BY(reload_mutex_);
+  StoreBytes bytes_ GUARDED_BY(reload_mutex_);  // of loaded_
   mutable Counters counters_;
   mutable Mutex mutex_;
   std::shared_ptr<const Loaded> loaded_ GUARDED_BY(mutex_);

@@ -81,8 +81,8 @@ Session::Session(std::shared_ptr<const Context> context, int socket)
   attach();
   SSL_set_accept_state(ssl_);
   // A trust store without this node's own CA is one for clients.
-  accepts_nodes_ =
-      loaded_->is_node && loaded_->ca_expiry != 0 && context_->usage().accepts_nodes.has_value();
+  accepts_nodes_ = loaded_->is_node && loaded_->ca_expiry != 0 && loaded_->accepts_nodes &&
+                   context_->usage().accepts_nodes.has_value();
   const ClientAuth auth = context_->settings().client_auth;
   int mode = auth != ClientAuth::kNone || accepts_nodes_ ? SSL_VERIFY_PEER : SSL_VERIFY_NONE;
   if (auth == ClientAuth::kRequired && !context_->usage().admits_without_certificate)

@@ -1,4 +1,4 @@
-// Parts that the guards of consumer groups and share groups have in common.
+// Parts that the guards of consumer, share and streams groups have in common.
 
 #pragma once
 

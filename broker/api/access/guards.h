@@ -22,6 +22,10 @@ Guard guard_describe_share_group_offsets;
 Guard guard_share_group_describe;
 Guard guard_share_group_heartbeat;
 
+// streams_group_guards.cc
+Guard guard_streams_group_describe;
+Guard guard_streams_group_heartbeat;
+
 // admin_guards.cc
 Guard guard_alter_configs;
 Guard guard_create_partitions;

@@ -75,11 +75,12 @@ constexpr ApiPermissions kRows[] = {
     {WHOLE(DescribeLogDirs), {cluster(kDescribe)}},
     {ApiKey::kSaslAuthenticate, kOpen},
     {ApiKey::kCreatePartitions, guard_create_partitions, {topic(kAlter)}},
-    // Delegation tokens are refused to everyone.
-    {ApiKey::kCreateDelegationToken, kOpen},
+    // A user needs no permission for its own tokens. For another's it needs CreateTokens or
+    // DescribeTokens on that user, or Describe on the token.
+    {ApiKey::kCreateDelegationToken, kInHandler},
     {ApiKey::kRenewDelegationToken, kOpen},
     {ApiKey::kExpireDelegationToken, kOpen},
-    {ApiKey::kDescribeDelegationToken, kOpen},
+    {ApiKey::kDescribeDelegationToken, kInHandler},
     {ApiKey::kDeleteGroups, guard_delete_groups, {group(kDelete)}},
     {WHOLE(ElectLeaders), {cluster(kAlter)}},
     {ApiKey::kIncrementalAlterConfigs,
@@ -94,7 +95,8 @@ constexpr ApiPermissions kRows[] = {
     {WHOLE(AlterUserScramCredentials), {cluster(kAlter)}},
     {WHOLE(DescribeQuorum), {cluster(kDescribe)}},
     {WHOLE(UpdateFeatures), {cluster(kAlter)}},
-    // A relayed admin request needs the permission in controller/access/permissions.h.
+    // A relayed admin request needs the permission in controller/access/permissions.h, and
+    // the list of clients needs Describe on the cluster.
     {ApiKey::kDescribeCluster, kOpen},
     {BY_TOPIC(DescribeProducers), {topic(kRead)}},
     {WHOLE(UnregisterBroker), {cluster(kAlter)}},
@@ -107,6 +109,8 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kConsumerGroupDescribe,
      guard_consumer_group_describe,
      {group(kDescribe), topic(kDescribe)}},
+    {ApiKey::kGetTelemetrySubscriptions, kOpen},
+    {ApiKey::kPushTelemetry, kOpen},
     {WHOLE(ListConfigResources), {cluster(kDescribeConfigs)}},
     {ApiKey::kDescribeTopicPartitions, kInHandler, {topic(kDescribe)}},
     {ApiKey::kShareGroupHeartbeat, guard_share_group_heartbeat, {group(kRead), topic(kDescribe)}},
@@ -122,6 +126,13 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kWriteShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kDeleteShareGroupState, kInHandler, {cluster(kClusterAction)}},
     {ApiKey::kReadShareGroupStateSummary, kInHandler, {cluster(kClusterAction)}},
+    // Creating an internal topic also needs the permissions of CreateTopics.
+    {ApiKey::kStreamsGroupHeartbeat,
+     guard_streams_group_heartbeat,
+     {group(kRead), topic(kDescribe)}},
+    {ApiKey::kStreamsGroupDescribe,
+     guard_streams_group_describe,
+     {group(kDescribe), topic(kDescribe)}},
     {ApiKey::kDescribeShareGroupOffsets,
      guard_describe_share_group_offsets,
      {group(kDescribe), topic(kDescribe)}},

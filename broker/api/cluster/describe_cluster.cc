@@ -9,8 +9,10 @@
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
 #include "broker/api/cluster/admin_relay.h"
+#include "broker/api/cluster/list_clients.h"
 #include "broker/api/table.h"
 #include "kafka/extensions/admin_relay.h"
+#include "kafka/extensions/client_list.h"
 #include "kafka/extensions/registry_address.h"
 
 namespace barnabas::api {
@@ -38,6 +40,11 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
   kafka::DescribeClusterRequest message;
   if (!decode(request, message, responder)) return;
   kafka::DescribeClusterResponse response;
+  if (const auto query = kafka::client_list_bytes(message.unknown_tags)) {
+    const std::string clients = list_clients(services, request, *query);
+    response.unknown_tags.add({kafka::kClientListTag, clients});
+    return responder.send(response, 0, clients.size() + 64);
+  }
   if (const auto relayed = kafka::relayed_bytes(message.unknown_tags)) {
     if (!relayed->empty()) {
       return relay_admin_request(services, request, *relayed, std::move(responder));

@@ -1,13 +1,14 @@
 // AlterConfigs (33) sets the given keys, and reverts the resource's other keys to their defaults.
 // IncrementalAlterConfigs (44) sets or deletes single keys, or appends to or subtracts from lists.
 // Resources that fail local validation are rejected here, and the others go to the controller in
-// one request. The response is in request order.
+// one request. Loggers are changed here. The response is in request order.
 
 #include "kafka/messages/alter_configs.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -15,12 +16,14 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/access_of.h"
 #include "broker/api/config_resources.h"
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/config_keys.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::api {
 namespace {
@@ -59,6 +62,8 @@ class ConfigChanges {
               kafka::ErrorCode error = kafka::ErrorCode::kInvalidRequest);
   void check_resource(ResourceChange& entry);
   void refuse_repeated();
+  void check_stores(const Services& services, ResourceChange& entry);
+  void change_loggers(Services& services, const Request& request, ResourceChange& entry);
 
   BrokerId self_;
   bool validate_only_;
@@ -113,14 +118,19 @@ void ConfigChanges::check_resource(ResourceChange& entry) {
     }
     return;
   }
-  if (outcome.type == kGroupResource) return;
-  if (outcome.type != kBrokerResource) {
+  if (outcome.type == kGroupResource || outcome.type == kClientMetricsResource) return;
+  if (outcome.type == kBrokerLoggerResource && replace_) {
+    return refuse(entry, "Log levels are changed with IncrementalAlterConfigs.");
+  }
+  if (outcome.type != kBrokerResource && outcome.type != kBrokerLoggerResource) {
     return refuse(
         entry,
-        absl::StrCat("Resource type ", outcome.type,
-                     " cannot be changed here: topics (2), brokers (4) and groups (32) can."));
+        absl::StrCat(
+            "Resource type ", outcome.type,
+            " cannot be changed: topics (2), brokers (4), loggers (8), client metrics (16) and "
+            "groups (32) can."));
   }
-  if (outcome.name.empty()) return;
+  if (outcome.name.empty() && outcome.type == kBrokerResource) return;
   int32_t id = 0;
   if (!absl::SimpleAtoi(outcome.name, &id)) {
     return refuse(entry, absl::StrCat("Node id must be an integer, but it is: ", outcome.name));
@@ -167,6 +177,58 @@ void ConfigChanges::refuse_repeated() {
   }
 }
 
+// Only this broker can read its key stores, so it tries them before the controller stores the
+// change.
+void ConfigChanges::check_stores(const Services& services, ResourceChange& entry) {
+  const auto is_store = [](const Change& change) {
+    const metadata::ConfigKey* const key = metadata::find_runtime_key(change.key());
+    return key != nullptr && key->has_effect && key->name != change.key();
+  };
+  if (entry.outcome.type != kBrokerResource || entry.outcome.name.empty() ||
+      std::ranges::none_of(entry.resource.changes(), is_store)) {
+    return;
+  }
+  metadata::ConfigMap values;
+  services.session.with_image([&](const metadata::Image& image) {
+    if (!replace_) values = metadata::runtime_values(image, self_);
+  });
+  for (const Change& change : entry.resource.changes()) {
+    if (!is_store(change)) continue;
+    values.erase(change.key());
+    if (change.operation() == Change::DELETE) continue;
+    values[change.key()] =
+        metadata::normalized_value(*metadata::find_runtime_key(change.key()), change.value());
+  }
+  if (const absl::Status status = services.check_runtime_values(values); !status.ok()) {
+    refuse(entry, std::string(status.message()));
+  }
+}
+
+void ConfigChanges::change_loggers(Services& services, const Request& request,
+                                   ResourceChange& entry) {
+  const auto level_of = [](const Change& change) -> std::optional<std::string_view> {
+    if (change.operation() == Change::DELETE) return std::nullopt;
+    return change.value();
+  };
+  for (const Change& change : entry.resource.changes()) {
+    if (change.operation() != Change::SET && change.operation() != Change::DELETE) {
+      return refuse(entry, "A log level can only be set or deleted.");
+    }
+    if (const absl::Status status = LogLevels::check(change.key(), level_of(change));
+        !status.ok()) {
+      return refuse(
+          entry, std::string(status.message()),
+          absl::IsInvalidArgument(status) ? ErrorCode::kInvalidConfig : ErrorCode::kInvalidRequest);
+    }
+  }
+  if (validate_only_) return;
+  for (const Change& change : entry.resource.changes()) {
+    audit_change(services, *request.connection, "IncrementalAlterConfigs",
+                 {{"logger", change.key()}, {"level", level_of(change).value_or("")}});
+    services.log_levels->set(change.key(), level_of(change));
+  }
+}
+
 void ConfigChanges::carry_out(ConfigChanges changes, Services& services, const Request& request,
                               Done done) {
   changes.refuse_repeated();
@@ -177,7 +239,12 @@ void ConfigChanges::carry_out(ConfigChanges changes, Services& services, const R
   alter.set_validate_only(changes.validate_only_);
   alter.set_replace(changes.replace_);
   for (ResourceChange& entry : changes.entries_) {
-    if (entry.outcome.error == ErrorCode::kNone) {
+    if (entry.outcome.error == ErrorCode::kNone) changes.check_stores(services, entry);
+    if (entry.outcome.error != ErrorCode::kNone) {
+      // Refused already.
+    } else if (entry.outcome.type == kBrokerLoggerResource) {
+      changes.change_loggers(services, request, entry);
+    } else {
       places.push_back(outcomes.size());
       *alter.add_resources() = std::move(entry.resource);
     }

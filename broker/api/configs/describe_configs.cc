@@ -1,6 +1,6 @@
-// DescribeConfigs (32): every key of a topic, a group or this broker, or the cluster-wide defaults
-// (a broker resource without a name). It cannot describe another broker, because only that broker
-// has its config file.
+// DescribeConfigs (32): every key of a topic, a group, a subscription to client metrics or this
+// broker, its loggers, or the cluster-wide defaults (a broker resource without a name). It cannot
+// describe another broker, because only that broker has its config file.
 //
 // The response borrows its strings from its Description.
 
@@ -52,15 +52,23 @@ class Description {
       case kTopicResource:
         return describe_topic(asked, out);
       case kBrokerResource:
+      case kBrokerLoggerResource:
         return describe_broker(asked, out);
       case kGroupResource:
         return describe_group(asked, out);
+      case kClientMetricsResource:
+        if (asked.resource_name.empty()) {
+          return refuse(ErrorCode::kInvalidRequest,
+                        "Client metrics subscription name must not be empty.", out);
+        }
+        return add_views(client_metrics_configs(image_, asked.resource_name), asked, out);
       default:
         return refuse(
             ErrorCode::kInvalidRequest,
             absl::StrCat(
                 "Resource type ", asked.resource_type,
-                " has no configuration here: topics (2), brokers (4) and groups (32) have."),
+                " has no configuration: topics (2), brokers (4), loggers (8), client metrics (16) "
+                "and groups (32) have."),
             out);
     }
   }
@@ -110,7 +118,10 @@ class Description {
   }
 
   void describe_broker(const Asked& asked, Result& out) {
-    if (asked.resource_name.empty()) return add_views(cluster_configs(image_), asked, out);
+    const bool of_loggers = asked.resource_type == kBrokerLoggerResource;
+    if (asked.resource_name.empty() && !of_loggers) {
+      return add_views(cluster_configs(image_), asked, out);
+    }
     const absl::string_view name = absl_view(asked.resource_name);
     int32_t id = 0;
     if (!absl::SimpleAtoi(name, &id)) {
@@ -125,7 +136,9 @@ class Description {
                        " or empty string, but received ", id, ": ask broker ", id, " itself."),
           out);
     }
-    add_views(broker_configs(image_, services_.options), asked, out);
+    add_views(of_loggers ? logger_configs(*services_.log_levels)
+                         : broker_configs(image_, services_.options),
+              asked, out);
   }
 
   void add_views(std::vector<ConfigView> views, const Asked& asked, Result& out) {

@@ -1,5 +1,5 @@
 // ListConfigResources (74): the resources that DescribeConfigs can describe. Version 0 lists only
-// client metrics, of which there are none.
+// subscriptions to client metrics.
 
 #include "kafka/messages/list_config_resources.h"
 
@@ -12,13 +12,13 @@
 #include "broker/api/addresses.h"
 #include "broker/api/config_resources.h"
 #include "broker/api/table.h"
+#include "metadata/default_layers.h"
 
 namespace barnabas::api {
 namespace {
 
 using kafka::ListConfigResourcesResponse;
 
-// Broker loggers and client metrics are valid types, but no such resources exist.
 constexpr int8_t kKnown[] = {kTopicResource, kBrokerResource, kBrokerLoggerResource,
                              kClientMetricsResource, kGroupResource};
 
@@ -51,15 +51,17 @@ void handle_list_config_resources(Services& services, Request request, Responder
     if (types.contains(kTopicResource)) {
       for (const auto& [name, id] : image.topics_by_name()) add(name, kTopicResource);
     }
-    if (types.contains(kBrokerResource)) {
+    for (const int8_t type : {kBrokerResource, kBrokerLoggerResource}) {
       for (const auto& [id, broker] : image.brokers()) {
-        if (broker.fenced) continue;
-        add(texts.emplace_back(std::to_string(id.value())), kBrokerResource);
+        if (broker.fenced || !types.contains(type)) continue;
+        add(texts.emplace_back(std::to_string(id.value())), type);
       }
     }
-    if (types.contains(kGroupResource)) {
-      for (const auto& [resource, values] : image.all_configs()) {
-        if (resource.first == metadata::ResourceType::kGroup) add(resource.second, kGroupResource);
+    for (const int8_t type : {kClientMetricsResource, kGroupResource}) {
+      if (!types.contains(type)) continue;
+      for (const auto& [resource, values] :
+           metadata::resources_of(image.all_configs(), static_cast<metadata::ResourceType>(type))) {
+        add(resource.second, type);
       }
     }
     responder.send(response, 0, 64 + 32 * response.config_resources.size());

@@ -4,6 +4,7 @@
 
 #include "broker/api/addresses.h"
 #include "broker/api/data/fetch_call.h"
+#include "broker/clients/account.h"
 #include "kafka/extensions/on_disk.h"
 
 namespace barnabas::api {
@@ -77,6 +78,10 @@ void FetchCall::finish() {
     FetchItem& item = items_[(start_ + i) % items_.size()];
     if (!replica_.has_value() && item.at.replica != nullptr) {
       item.at.replica->count_fetch(item.answer);
+      if (connection_->account != nullptr && !item.answer.records.empty()) {
+        connection_->account->fetched(item.at.id.topic, item.answer.records.size(),
+                                      connection_->loop->now());
+      }
     }
     if (!has_news(item)) continue;
     if (first_error == ErrorCode::kNone) first_error = item.answer.error;

@@ -24,6 +24,7 @@
 #include "broker/api/internal_topics.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "broker/clients/account.h"
 #include "broker/registry/service/service.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
@@ -90,6 +91,14 @@ bool is_dead_letter(const Services& services, const Request& request, const acl:
     takes_letters = metadata::check_dead_letter_topic(image, topic).ok();
   });
   return takes_letters;
+}
+
+void count_batch(const Request& request, const Uuid& topic, std::string_view records) {
+  clients::Account* const account = request.connection->account.get();
+  if (account == nullptr || records.size() < kafka::kBatchHeaderSize) return;
+  // The count is the header's last field.
+  const auto count = load_big_endian<int32_t>(&records[kafka::kBatchHeaderSize - sizeof(int32_t)]);
+  account->produced(topic, count, records.size(), request.received);
 }
 
 class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
@@ -272,6 +281,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
         continue;
       }
       services_.metrics.produced_bytes.add(static_cast<int64_t>(data.records->size()));
+      count_batch(request, lookups[t][p].id.topic, data.records->view());
       auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
         self->answered(t, p, std::move(late));
       };

@@ -7,6 +7,7 @@
 
 #include "broker/api/kafka_features.h"
 #include "broker/api/table.h"
+#include "broker/clients/telemetry.h"
 
 namespace barnabas::api {
 namespace {
@@ -70,19 +71,25 @@ void handle_api_versions(Services& services, Request request, Responder responde
     response.error_code = code(kafka::ErrorCode::kRebootstrapRequired);
     return responder.send(response, response.error_code);
   }
+  request.connection->software = clients::kept_text(message.client_software_name);
+  request.connection->software_version = clients::kept_text(message.client_software_version);
+  // Clients that see the telemetry APIs call them, and some write a log line about it.
+  const bool wants_metrics =
+      services.telemetry != nullptr && services.telemetry->subscriptions() > 0;
   for (const Api& api : all_apis()) {
-    if (api.advertised) add(response, api);
+    const auto key = static_cast<kafka::ApiKey>(api.key);
+    const bool is_telemetry =
+        key == kafka::ApiKey::kGetTelemetrySubscriptions || key == kafka::ApiKey::kPushTelemetry;
+    if (api.advertised || (is_telemetry && wants_metrics)) add(response, api);
   }
   // Clients choose their transaction and group protocols by the finalized features.
   services.session.with_image([&](const metadata::Image& image) {
     if (image.features().empty()) return responder.send(response);
     response.finalized_features_epoch = image.index().value();
     for (const auto& [name, level] : image.features()) add_feature(response, image, name);
-    if (kafka_feature_level(image, kTransactionVersion) > 0) {
-      add_feature(response, image, kTransactionVersion);
+    for (const auto name : {kTransactionVersion, kGroupVersion, kShareVersion, kStreamsVersion}) {
+      if (kafka_feature_level(image, name) > 0) add_feature(response, image, name);
     }
-    if (kafka_feature_level(image, kGroupVersion) > 0) add_feature(response, image, kGroupVersion);
-    if (kafka_feature_level(image, kShareVersion) > 0) add_feature(response, image, kShareVersion);
     responder.send(response);
   });
 }

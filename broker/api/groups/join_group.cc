@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "broker/api/client_identity.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 
@@ -58,6 +59,7 @@ void send(Responder& responder, int16_t version, const group::JoinAnswer& answer
 void handle_join_group(Services& services, Request request, Responder responder) {
   JoinGroupRequest message;
   if (!decode(request, message, responder)) return;
+  count_group_use(request, message.group_id, /*joins=*/true);
   if (message.group_id.empty()) {
     group::JoinAnswer answer;
     answer.error = kafka::ErrorCode::kInvalidGroupId;

@@ -6,6 +6,7 @@
 
 #include "broker/api/share/share_call.h"
 #include "broker/api/table.h"
+#include "broker/clients/account.h"
 
 namespace barnabas::api {
 namespace {
@@ -42,6 +43,10 @@ class ShareFetchCall final : public ShareCall {
         sent.records =
             item.records.size() == 1 ? item.records.front() : Buffer::own(flatten(item.records));
         item.runner->replica().count_fetch(sent);
+        if (connection_->account != nullptr) {
+          connection_->account->fetched(item.id.topic, sent.records.size(),
+                                        connection_->loop->now());
+        }
       }
       out.records = std::move(sent.records);
     }

@@ -42,6 +42,7 @@ class Catalog {
   // The group's own settings, with this broker's defaults for the rest. The group need not exist.
   virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
   virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;
+  virtual metadata::StreamsGroupSettings streams_settings(std::string_view group) const = 0;
 };
 
 // The named topics that exist, in the order of `names`.

@@ -37,7 +37,7 @@ class Membership {
   // Forgets the group's pending member ids.
   void drop_pending(Group& group);
 
-  // ---- For the consumer protocol ----
+  // ---- For the consumer and streams protocols ----
   // Checks the limits that hold for any JoinGroup, and normalizes a valid one.
   kafka::ErrorCode check_join(JoinCommand& command) const;
   std::string new_member_id(const JoinCommand& command);

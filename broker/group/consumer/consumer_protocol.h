@@ -27,14 +27,8 @@
 #include "broker/group/consumer/consumer_records.h"
 #include "broker/group/state/group_table.h"
 #include "common/random.h"
-#include "common/utf8.h"
 
 namespace barnabas::group {
-
-// An id that a client chose, shortened for messages.
-inline std::string shown_id(std::string_view id) {
-  return readable_utf8(cut_utf8(id, kMaxShownTextBytes));
-}
 
 class ConsumerProtocol final : public GroupKind {
  public:

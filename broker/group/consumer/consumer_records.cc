@@ -132,14 +132,6 @@ class RecordList {
 
 // ---- Reading ----
 
-// `bytes` passed replay().
-template <class Value>
-Value decoded(const std::string& bytes) {
-  Value value;
-  CHECK(decode_value(bytes, kConsumerRecord, value).ok());
-  return value;
-}
-
 void restore_metadata(ConsumerGroup& group, const std::string& member_id,
                       const MemberValue& value) {
   if (value.instance_id.has_value() && group.find_static(*value.instance_id) != nullptr) return;
@@ -229,80 +221,54 @@ std::vector<LogRecord> ConsumerGroup::tombstones() const {
   return list.take();
 }
 
-template <class Key, class Value>
-absl::Status ReplayedConsumerGroups::store(std::string_view key_bytes,
-                                           std::optional<std::string_view> value_bytes) {
-  ByteReader in(key_bytes);
-  const int16_t record_id = in.read_int16();
-  Key key;
-  RETURN_IF_ERROR(decode_message(in, 0, kConsumerRecord, key));
-  Values::key_type slot{record_id, ""};
-  if constexpr (requires { key.member_id; }) slot.second = key.member_id;
-  if constexpr (requires { key.regular_expression; }) slot.second = key.regular_expression;
-  if (value_bytes.has_value()) {
-    Value value;
-    RETURN_IF_ERROR(decode_value(*value_bytes, kConsumerRecord, value));
-    groups_[std::string(key.group_id)][std::move(slot)] = *value_bytes;
-    return absl::OkStatus();
-  }
-  const auto group = groups_.find(std::string(key.group_id));
-  if (group == groups_.end()) return absl::OkStatus();
-  group->second.erase(slot);
-  if (group->second.empty()) groups_.erase(group);
-  return absl::OkStatus();
-}
-
 absl::Status ReplayedConsumerGroups::replay(std::string_view key,
                                             std::optional<std::string_view> value) {
   switch (ByteReader(key).read_int16()) {
     case GroupKey::kRecordId:
-      return store<GroupKey, GroupValue>(key, value);
+      return groups_.store<GroupKey, GroupValue>(key, value, kConsumerRecord);
     case MemberKey::kRecordId:
-      return store<MemberKey, MemberValue>(key, value);
+      return groups_.store<MemberKey, MemberValue>(key, value, kConsumerRecord);
     case AssignmentKey::kRecordId:
-      return store<AssignmentKey, AssignmentValue>(key, value);
+      return groups_.store<AssignmentKey, AssignmentValue>(key, value, kConsumerRecord);
     case TargetKey::kRecordId:
-      return store<TargetKey, TargetValue>(key, value);
+      return groups_.store<TargetKey, TargetValue>(key, value, kConsumerRecord);
     case CurrentKey::kRecordId:
-      return store<CurrentKey, CurrentValue>(key, value);
+      return groups_.store<CurrentKey, CurrentValue>(key, value, kConsumerRecord);
     case RegexKey::kRecordId:
-      return store<RegexKey, RegexValue>(key, value);
+      return groups_.store<RegexKey, RegexValue>(key, value, kConsumerRecord);
     default:
       return absl::OkStatus();
   }
 }
 
 std::vector<std::string> ReplayedConsumerGroups::ids() const {
-  std::vector<std::string> found;
-  for (const auto& [id, values] : groups_) {
-    if (values.contains({GroupKey::kRecordId, ""})) found.push_back(id);
-  }
-  return found;
+  return groups_.ids_with(GroupKey::kRecordId);
 }
 
 // The ascending record ids give the order that is needed: members and the assignment epoch come
 // before the members' assignments, and subscriptions before their regexes.
 std::unique_ptr<ConsumerGroup> ReplayedConsumerGroups::restore(Group& base) const {
   auto group = std::make_unique<ConsumerGroup>(base);
-  for (const auto& [slot, bytes] : groups_.at(base.id())) {
+  for (const auto& [slot, bytes] : groups_.values_of(base.id())) {
     const auto& [record_id, name] = slot;
     Consumer* const member = group->find(name);
     if (record_id == GroupKey::kRecordId) {
-      const auto value = decoded<GroupValue>(bytes);
+      const auto value = ReplayedGroups::decoded<GroupValue>(bytes);
       group->epoch = std::max(value.epoch, 1);
       group->metadata_hash = value.metadata_hash;
     } else if (record_id == MemberKey::kRecordId) {
-      restore_metadata(*group, name, decoded<MemberValue>(bytes));
+      restore_metadata(*group, name, ReplayedGroups::decoded<MemberValue>(bytes));
     } else if (record_id == AssignmentKey::kRecordId) {
-      const auto value = decoded<AssignmentValue>(bytes);
+      const auto value = ReplayedGroups::decoded<AssignmentValue>(bytes);
       group->assignment_epoch = std::clamp(value.assignment_epoch, 1, group->epoch);
       group->assignment_ms = value.assignment_timestamp;
     } else if (record_id == TargetKey::kRecordId && member != nullptr) {
-      group->set_target(*member, partition_set_of(decoded<TargetValue>(bytes).topic_partitions));
+      group->set_target(
+          *member, partition_set_of(ReplayedGroups::decoded<TargetValue>(bytes).topic_partitions));
     } else if (record_id == CurrentKey::kRecordId && member != nullptr) {
-      restore_current(*group, *member, decoded<CurrentValue>(bytes));
+      restore_current(*group, *member, ReplayedGroups::decoded<CurrentValue>(bytes));
     } else if (record_id == RegexKey::kRecordId && group->regexes.contains(name)) {
-      const auto value = decoded<RegexValue>(bytes);
+      const auto value = ReplayedGroups::decoded<RegexValue>(bytes);
       ResolvedRegex& regex = group->regexes[name];
       regex.topics.assign(value.topics.begin(), value.topics.end());
       sort_unique(regex.topics);

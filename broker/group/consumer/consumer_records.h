@@ -12,7 +12,6 @@
 
 #include <absl/status/status.h>
 
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +19,7 @@
 #include <vector>
 
 #include "broker/group/consumer/consumer_group.h"
+#include "broker/group/state/replayed_groups.h"
 
 namespace barnabas::group {
 
@@ -29,8 +29,6 @@ namespace barnabas::group {
 std::vector<LogRecord> changed_records(const ConsumerGroup& group);
 std::vector<LogRecord> all_records(const ConsumerGroup& group);
 
-// The last value of each key, while the log is replayed. Compaction removes records out of order,
-// so groups are built only at the end.
 class ReplayedConsumerGroups {
  public:
   // Ignores records of other kinds. DATA_LOSS: the record is damaged.
@@ -41,13 +39,7 @@ class ReplayedConsumerGroups {
   void clear() { groups_.clear(); }
 
  private:
-  // By record id, and member id or regex.
-  using Values = std::map<std::pair<int16_t, std::string>, std::string>;
-
-  template <class Key, class Value>
-  absl::Status store(std::string_view key, std::optional<std::string_view> value);
-
-  std::map<std::string, Values> groups_;
+  ReplayedGroups groups_;
 };
 
 }  // namespace barnabas::group

@@ -209,7 +209,8 @@ void OffsetCommands::handle(Token token, const DeleteOffsetsCommand& command, No
   DeleteOffsetsAnswer answer;
   if (group == nullptr) {
     answer.error = ErrorCode::kGroupIdNotFound;
-  } else if (group->state != GroupState::kEmpty && !group->is_consumer_group()) {
+  } else if (group->state != GroupState::kEmpty && !group->is_consumer_group() &&
+             group->modern == nullptr) {
     // The members are not consumers, so their topics are unknown.
     answer.error = ErrorCode::kNonEmptyGroup;
   }

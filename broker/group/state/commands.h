@@ -18,6 +18,7 @@
 #include "broker/group/state/group_state.h"
 #include "broker/group/state/rebalance_reason.h"
 #include "broker/group/state/share_commands.h"
+#include "broker/group/state/streams_commands.h"
 #include "common/clock.h"
 #include "common/uuid.h"
 #include "kafka/errors.h"
@@ -307,13 +308,15 @@ using Command =
                  FetchOffsetsCommand, DeleteOffsetsCommand, DeleteGroupsCommand, ListGroupsCommand,
                  DescribeGroupCommand, MarkerCommand, ConsumerHeartbeatCommand,
                  DescribeConsumersCommand, ShareHeartbeatCommand, DescribeShareGroupCommand,
-                 BeginShareOperationCommand, EndShareOperationCommand>;
+                 BeginShareOperationCommand, EndShareOperationCommand, StreamsHeartbeatCommand,
+                 DescribeStreamsCommand, TopicCreationCommand>;
 
 using Result = std::variant<JoinAnswer, SyncAnswer, HeartbeatAnswer, LeaveAnswer,
                             CommitOffsetsAnswer, FetchOffsetsAnswer, DeleteOffsetsAnswer,
                             DeleteGroupsAnswer, ListGroupsAnswer, DescribeGroupAnswer, MarkerAnswer,
                             ConsumerHeartbeatAnswer, DescribeConsumersAnswer, ShareHeartbeatAnswer,
-                            DescribeShareGroupAnswer, ShareOperationAnswer>;
+                            DescribeShareGroupAnswer, ShareOperationAnswer, StreamsHeartbeatAnswer,
+                            DescribeStreamsAnswer, TopicCreationAnswer>;
 
 // The command's group id. DeleteGroups is sent for one group at a time, so its first group is used.
 // Empty for ListGroups and markers.

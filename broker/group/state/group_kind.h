@@ -1,4 +1,4 @@
-// A group protocol: classic, consumer or share. The shard calls its kinds in the order of
+// A group protocol: classic, consumer, share or streams. The shard calls its kinds in the order of
 // add_kinds() in shard.cc. They share the shard's log, its uncommitted appends and the namespace of
 // group ids.
 //

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,6 +33,12 @@ inline size_t text_bytes(const std::optional<std::string>& text) {
 inline size_t name_bytes(const std::vector<std::string>& names) {
   size_t bytes = 0;
   for (const std::string& name : names) bytes += kNameBytes + name.size();
+  return bytes;
+}
+
+inline size_t pair_bytes(const std::map<std::string, std::string>& pairs) {
+  size_t bytes = 0;
+  for (const auto& [key, value] : pairs) bytes += 2 * kNameBytes + key.size() + value.size();
   return bytes;
 }
 

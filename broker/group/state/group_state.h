@@ -7,8 +7,8 @@
 
 namespace barnabas::group {
 
-enum class GroupType { kClassic, kConsumer, kShare };
-inline constexpr std::array kGroupTypeNames = {"classic", "consumer", "share"};
+enum class GroupType { kClassic, kConsumer, kShare, kStreams };
+inline constexpr std::array kGroupTypeNames = {"classic", "consumer", "share", "streams"};
 inline constexpr size_t kGroupTypes = kGroupTypeNames.size();
 inline const char* name_of(GroupType type) { return kGroupTypeNames.at(static_cast<size_t>(type)); }
 
@@ -18,12 +18,13 @@ enum class GroupState {
   kCompletingRebalance,  // classic
   kStable,
   kDead,
-  kAssigning,    // consumer: the target assignment is older than the group epoch
-  kReconciling,  // consumer: a member has not reached its target assignment
+  kAssigning,    // consumer, streams: the target assignment is older than the group epoch
+  kReconciling,  // consumer, streams: a member has not reached its target assignment
+  kNotReady,     // streams: a topic of the topology is missing or has the wrong partitions
 };
 inline constexpr std::array kGroupStateNames = {
     "Empty", "PreparingRebalance", "CompletingRebalance", "Stable",
-    "Dead",  "Assigning",          "Reconciling"};
+    "Dead",  "Assigning",          "Reconciling",         "NotReady"};
 inline constexpr size_t kGroupStates = kGroupStateNames.size();
 inline const char* name_of(GroupState state) {
   return kGroupStateNames.at(static_cast<size_t>(state));

@@ -39,6 +39,10 @@ class FakeCatalog final : public Catalog {
     share_ = std::move(settings);
     ++version_;
   }
+  void set_settings(metadata::StreamsGroupSettings settings) {
+    streams_ = settings;
+    ++version_;
+  }
 
   uint64_t version() const override { return version_; }
   std::optional<TopicInfo> topic_by_name(std::string_view name) const override {
@@ -60,6 +64,9 @@ class FakeCatalog final : public Catalog {
     return consumer_;
   }
   metadata::ShareGroupSettings share_settings(std::string_view) const override { return share_; }
+  metadata::StreamsGroupSettings streams_settings(std::string_view) const override {
+    return streams_;
+  }
 
   bool topic_ids = true;
 
@@ -67,6 +74,7 @@ class FakeCatalog final : public Catalog {
   std::map<std::string, TopicInfo, std::less<>> topics_;
   metadata::ConsumerGroupSettings consumer_;
   metadata::ShareGroupSettings share_;
+  metadata::StreamsGroupSettings streams_;
   uint64_t version_ = 1;
   uint32_t ids_ = 0;
 };

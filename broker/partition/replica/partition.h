@@ -33,6 +33,7 @@
 #include "broker/partition/replica/copy_position.h"
 #include "broker/partition/replica/refused_sequences.h"
 #include "broker/partition/replica/traffic.h"
+#include "broker/partition/replica/upkeep_settings.h"
 #include "common/buffer.h"
 #include "common/clock.h"
 #include "common/executor.h"
@@ -281,12 +282,12 @@ struct PartitionEnvironment {
   Duration flush_lag_max{std::chrono::seconds(10)};    // S20: a stuck flush leaves the ISR sooner
   size_t unflushed_bytes_max = size_t{256} << 20;      // S20: then produce is refused
   int32_t producers_max = 100'000;                     // producer ids remembered
-  Duration producer_expiry{std::chrono::hours(24)};    // producer.id.expiration.ms
-  RecoveryPoints* recovery_points = nullptr;           // nullptr: no checkpoints
-  LogStarts* log_starts = nullptr;                     // nullptr: log starts move at once
-  storage::LogOptions log_options{};                   // options that topics do not set
-  DamageListener* damage = nullptr;                    // nullptr: damage takes the replica offline
-  ActiveReplicas* active = nullptr;                    // nullptr: every replica is ticked
+  std::shared_ptr<const UpkeepSettings> upkeep = std::make_shared<UpkeepSettings>();
+  RecoveryPoints* recovery_points = nullptr;  // nullptr: no checkpoints
+  LogStarts* log_starts = nullptr;            // nullptr: log starts move at once
+  storage::LogOptions log_options{};          // options that topics do not set
+  DamageListener* damage = nullptr;           // nullptr: damage takes the replica offline
+  ActiveReplicas* active = nullptr;           // nullptr: every replica is ticked
   // Named limit: a replica that has grown by this many bytes saves its index and a producer
   // snapshot at the next checkpoint. Crash recovery reads about this much per replica.
   uint64_t rescan_bytes = uint64_t{16} << 20;

@@ -96,7 +96,7 @@ absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool who
 absl::Status ProducerTracker::tick() {
   derived_.producers().expire(replica_.clock().wall(),
                               std::chrono::duration_cast<std::chrono::milliseconds>(
-                                  replica_.environment().producer_expiry));
+                                  replica_.environment().upkeep->producer_expiry.load()));
   derived_.aborted().drop_below(log().start());
   // The newest part of the index stays in memory, and is written whole.
   const bool large =

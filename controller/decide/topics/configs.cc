@@ -9,11 +9,13 @@
 #include <map>
 #include <set>
 
+#include "common/config/host_limits.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/group_configs.h"
 #include "controller/decide/topics/tiers.h"
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/advertised.h"
+#include "metadata/client_metrics.h"
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
@@ -22,6 +24,7 @@
 #include "metadata/group_settings.h"
 #include "metadata/mirrors.h"
 #include "metadata/move_settings.h"
+#include "metadata/runtime_keys.h"
 #include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
 
@@ -49,13 +52,23 @@ bool is_one_broker(const Resource& resource) {
 const ConfigKey* find_key(const Resource& resource, const std::string& key) {
   if (resource.first == ResourceType::kTopic) return metadata::find_topic_key(key);
   if (resource.first == ResourceType::kGroup) return metadata::find_group_key(key);
+  if (resource.first == ResourceType::kClientMetrics) return metadata::find_client_metrics_key(key);
   if (const ConfigKey* known = metadata::find_broker_key(key)) return known;
+  if (const ConfigKey* runtime = metadata::find_runtime_key(key)) return runtime;
   const ConfigKey* of_file = metadata::find_static_broker_key(key);
   const bool can_be = of_file != nullptr && of_file->change == metadata::KeyChange::kBroker;
   return can_be && is_one_broker(resource) ? of_file : nullptr;
 }
 
 Failure check(const Resource& resource, const std::string& key, const std::string& value) {
+  if (resource.first == ResourceType::kClientMetrics) {
+    const absl::Status status = metadata::check_client_metrics_config(key, value);
+    if (status.ok()) return {};
+    // As in Kafka.
+    return {
+        key == metadata::kClientMatchKey ? ErrorCode::kInvalidConfig : ErrorCode::kInvalidRequest,
+        std::string(status.message())};
+  }
   const absl::Status status =
       resource.first == ResourceType::kTopic   ? metadata::check_topic_config(key, value)
       : resource.first == ResourceType::kGroup ? metadata::check_group_config(key, value)
@@ -90,6 +103,49 @@ Failure check_broker_name(const Image& image, const std::string& name) {
   return unknown_broker(id);
 }
 
+Failure check_subscription_name(const Image& image, const std::string& name) {
+  constexpr auto kLevel = metadata::Level::kClientMetrics;
+  if (!metadata::is_finalized(image, kLevel)) {
+    return {ErrorCode::kInvalidRequest,
+            absl::StrCat("Client metrics need metadata.version ", static_cast<int32_t>(kLevel),
+                         "; run 'barnabas upgrade finalize' first.")};
+  }
+  if (!name.empty() && name.size() <= metadata::kMaxClientMetricsNameBytes) return {};
+  return {ErrorCode::kInvalidRequest,
+          absl::StrCat("The name of a subscription has 1 to ", metadata::kMaxClientMetricsNameBytes,
+                       " bytes.")};
+}
+
+// `count` includes the subscriptions that the request has added so far.
+Failure admit_subscription(const ConfigMap& before, const ConfigMap& after, size_t& count) {
+  if (!before.empty() || after.empty() || ++count <= metadata::kMaxClientMetricsSubscriptions) {
+    return {};
+  }
+  return {ErrorCode::kPolicyViolation,
+          absl::StrCat("A cluster has at most ", metadata::kMaxClientMetricsSubscriptions,
+                       " subscriptions to client metrics.")};
+}
+
+Failure check_runtime_values(const ConfigMap& values) {
+  const auto prefixed = std::ranges::count_if(
+      values, [](const auto& entry) { return entry.first.starts_with("listener.name."); });
+  if (std::cmp_greater(prefixed, metadata::kMaxListenerKeys)) {
+    return {ErrorCode::kPolicyViolation,
+            absl::StrCat("At most ", metadata::kMaxListenerKeys, " keys can name a listener.")};
+  }
+  const auto per_ip = values.find("max.connections.per.ip");
+  const auto hosts = values.find(kHostLimitsKey);
+  int32_t limit = 1;
+  if (per_ip == values.end() || !absl::SimpleAtoi(per_ip->second, &limit) || limit > 0 ||
+      (hosts != values.end() && !hosts->second.empty())) {
+    return {};
+  }
+  return {ErrorCode::kInvalidConfig,
+          absl::StrCat("With max.connections.per.ip=0 no client could connect. List the allowed "
+                       "hosts in ",
+                       kHostLimitsKey, ".")};
+}
+
 Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
   if (asked.type() == static_cast<int32_t>(ResourceType::kTopic)) {
     if (image.topic_by_name(asked.name()) != nullptr) return {};
@@ -99,6 +155,9 @@ Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
     return check_broker_name(image, asked.name());
   }
   if (asked.type() == proto::RESOURCE_GROUP) return check_group_resource(image, asked.name());
+  if (asked.type() == proto::RESOURCE_CLIENT_METRICS) {
+    return check_subscription_name(image, asked.name());
+  }
   if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) && !asked.name().empty() &&
       metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
     return check_broker_name(image, asked.name());
@@ -161,6 +220,7 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
     if (resource.first != ResourceType::kBrokerFile) {
       allowed.Update(metadata::check_move_key_allowed(image, change.key()));
       allowed.Update(metadata::check_group_feature_key_allowed(image, change.key()));
+      allowed.Update(metadata::check_runtime_key_allowed(image, change.key()));
     }
     if (!allowed.ok()) return {ErrorCode::kInvalidConfig, std::string(allowed.message())};
     std::string& value = values[change.key()];
@@ -170,14 +230,15 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
     }
     if (failure.failed()) return failure;
   }
-  return {};
+  return check_runtime_values(values);
 }
 
 ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
   const metadata::ConfigResources& all = image.all_configs();
   metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}),
-                                     all.lower_bound({ResourceType::kGroup, ""}));
-  of_nodes.insert(all.lower_bound({ResourceType::kBrokerFile, ""}), all.end());
+                                     all.lower_bound({ResourceType::kClientMetrics, ""}));
+  const auto files = metadata::resources_of(all, ResourceType::kBrokerFile);
+  of_nodes.insert(files.begin(), files.end());
   for (const auto& [resource, values] : changed) {
     if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
   }
@@ -342,6 +403,8 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
   Decided<proto::AlterConfigsAnswer> out;
   std::map<Resource, ConfigMap> after;
   GroupConfigChecker groups(image);
+  auto subscriptions = static_cast<size_t>(std::ranges::distance(
+      metadata::resources_of(image.all_configs(), ResourceType::kClientMetrics)));
   for (const proto::ConfigResource& asked : command.resources()) {
     proto::AlteredResource* answer = out.answer.add_resources();
     answer->set_type(asked.type());
@@ -354,7 +417,9 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
     ConfigMap values = current(image, resource);
     if (!failure.failed()) failure = apply(image, asked, command.replace(), values);
     if (!failure.failed() && !by_mirror) failure = check_mirrored_keys(image, resource, values);
-    if (!failure.failed()) {
+    if (!failure.failed() && resource.first == ResourceType::kClientMetrics) {
+      failure = admit_subscription(current(image, resource), values, subscriptions);
+    } else if (!failure.failed()) {
       failure = resource.first == ResourceType::kGroup
                     ? groups.admit(asked.name(), values)
                     : check_setting_conflicts(image, resource, values);

@@ -1,0 +1,21 @@
+// Delegation tokens in the image. Each is a kDelegationToken config resource, named by its id.
+
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "common/delegation_token.h"
+#include "metadata/image.h"
+
+namespace barnabas::metadata {
+
+inline constexpr size_t kMaxDelegationTokens = 10'000;
+inline constexpr size_t kMaxTokensPerRequester = 2000;
+inline constexpr size_t kMaxRenewersBytes = 2048;  // all renewers of one token
+
+ConfigMap token_values(const DelegationToken& token);
+std::optional<DelegationToken> find_token(const Image& image, const std::string& id);
+DelegationTokens all_tokens(const Image& image);
+
+}  // namespace barnabas::metadata
