@@ -18,6 +18,8 @@ SECURED_IN_CI = [
 NOT_SECURED = [
     # They set up their own security.
     "e2e/cli/one_address_test.py",
+    "e2e/clients/streams_groups_test.py",
+    "e2e/clients/telemetry_test.py",
     "e2e/console/console_pages_test.py",
     "e2e/console/console_schemas_test.py",
     "e2e/limits/",
@@ -48,6 +50,7 @@ NOT_SECURED = [
     "e2e/mirror/mirror_test.py",
     "e2e/mirror/mirror_together_test.py",
     "e2e/operations/metrics_test.py",
+    "e2e/operations/runtime_settings_test.py",
     "e2e/operations/slow_dns_test.py",
     # They type the guide's commands as written.
     "e2e/cli/typed_pages_test.py",

@@ -1,6 +1,6 @@
 // A Kafka Streams application with exactly_once_v2.
 //
-//   java JoinAndCount BOOTSTRAP STATE_DIRECTORY
+//   java JoinAndCount BOOTSTRAP classic|streams STATE_DIRECTORY
 //
 // Joins the topics `orders` and `payments` by key into `paid`. Counts the joined records for each
 // order value and second into `counts`, whose keys are VALUE@WINDOW_START. Every update is emitted.
@@ -35,12 +35,16 @@ public final class JoinAndCount {
     Properties config = new Properties();
     config.put("application.id", "join-and-count");
     config.put("bootstrap.servers", words[0]);
-    config.put("state.dir", words[1]);
+    config.put("group.protocol", words[1]);
+    config.put("state.dir", words[2]);
     config.put("processing.guarantee", "exactly_once_v2");
     config.put("replication.factor", 3);
     config.put("statestore.cache.max.bytes", 0);
-    config.put("session.timeout.ms", 4000);
-    config.put("heartbeat.interval.ms", 300);
+    // A streams group has these settings on the broker.
+    if (words[1].equals("classic")) {
+      config.put("session.timeout.ms", 4000);
+      config.put("heartbeat.interval.ms", 300);
+    }
     config.put("default.key.serde", Serdes.StringSerde.class);
     config.put("default.value.serde", Serdes.StringSerde.class);
     KafkaStreams streams = new KafkaStreams(builder.build(), config);

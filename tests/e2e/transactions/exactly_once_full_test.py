@@ -46,6 +46,7 @@ class Copiers(pipeline.CopierTest):
 
 @needs_kafka
 class Streams(pipeline.PipelineTest):
+    protocol = "classic"
     began = int(time.time()) * 1000
 
     def order(self, number):
@@ -57,16 +58,19 @@ class Streams(pipeline.PipelineTest):
         for topic, value in (("orders", item), ("payments", f"payment{number}")):
             self.feeder.produce(topic, value, str(number), number % pipeline.PARTITIONS, timestamp=at)
 
+    def wait_running(self, *instances):
+        self.wait("the instances run", lambda: all("RUNNING" in one.lines for one in instances), feeding=self.sent > 0)
+
     def test_a_join_and_a_windowed_count_are_exact_through_kills(self):
         self.create_topics(["orders", "payments"], ["paid", "counts"])
-        command = [*compiled("JoinAndCount"), self.cluster.bootstrap]
+        command = [*compiled("JoinAndCount"), self.cluster.bootstrap, self.protocol]
         first, second = (self.start([*command, tempfile.mkdtemp(dir=harness.temporary())]) for _ in range(2))
-        self.wait("both instances run", lambda: "RUNNING" in first.lines and "RUNNING" in second.lines, feeding=False)
+        self.wait_running(first, second)
         self.wait_progress("counts")
         self.kill_broker(self.cluster.asked("txn", "list")["transactions"][0]["coordinator"], "counts")
         first = self.restart(first)
         self.kill_broker(self.coordinator("group", "join-and-count"), "counts")
-        self.wait("the restarted instance runs", lambda: "RUNNING" in first.lines)
+        self.wait_running(first, second)
         self.kill_broker(self.cluster.leader("counts"), "counts")
         self.finish("join-and-count", "counts")
 
@@ -78,6 +82,28 @@ class Streams(pipeline.PipelineTest):
         for window, count in self.committed("counts"):
             updates[window].append(int(count))
         self.assertEqual(updates, {window: list(range(1, total + 1)) for window, total in totals.items()})
+
+
+class StreamsGroup(Streams):
+    """The same application with group.protocol=streams, and a standby of each task."""
+
+    protocol = "streams"
+    settings = {**Streams.settings, "group.streams.num.standby.replicas": 1,
+                "group.streams.min.session.timeout.ms": 6000, "group.streams.session.timeout.ms": 6000,
+                "group.streams.min.heartbeat.interval.ms": 500, "group.streams.heartbeat.interval.ms": 500}
+
+    def has_shared_tasks(self):
+        group, = self.cluster.asked("group", "describe", "join-and-count")["groups"]
+        first, second = ([{(task["subtopology"], task["partition"]) for task in member["tasks"][role]}
+                          for role in ("active", "standby")] for member in group["members"])
+        self.assertEqual(first, second[::-1])
+        tasks = {(subtopology, partition) for subtopology in "01" for partition in range(pipeline.PARTITIONS)}
+        self.assertEqual((first[0] | first[1], len(first[0]), len(first[1])), (tasks, 3, 3))
+        return group["state"] == "Stable"
+
+    def wait_running(self, *instances):
+        super().wait_running(*instances)
+        self.wait("each instance runs half of the tasks, and stands by for the others", self.has_shared_tasks)
 
 
 @needs_kafka
