@@ -15,6 +15,7 @@
 
 #include "broker/clients/identity.h"
 #include "broker/clients/pushed_metrics.h"
+#include "common/clock.h"
 #include "common/mutex.h"
 #include "common/random.h"
 #include "kafka/errors.h"

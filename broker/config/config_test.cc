@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/config/config_keys.h"
+#include "broker/config/runtime_config.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::broker {
@@ -271,14 +272,41 @@ TEST(BrokerConfig, WhatIsMissingIsSaidWithAnExample) {
 }
 
 TEST(BrokerConfig, SecurityThatIsNotHereIsRefusedAndItsSecretsAreNotShown) {
-  for (const char* line :
-       {"ssl.keystore.password=hunter2\n", "delegation.token.secret.key=hunter2\n",
-        "authorizer.secret=hunter2\n"}) {
+  for (const char* line : {"ssl.keystore.password=hunter2\n", "delegation.token.secret=hunter2\n",
+                           "authorizer.secret=hunter2\n"}) {
     const auto config = with(line);
     ASSERT_FALSE(config.ok()) << line;
     EXPECT_EQ(config.status().message().find("hunter2"), absl::string_view::npos);
     EXPECT_NE(config.status().message().find("server.properties:4"), absl::string_view::npos);
   }
+}
+
+TEST(BrokerConfig, EachRuntimeKeyMeansWhatItMeansInTheFile) {
+  int compared = 0;
+  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
+    if (key.change != metadata::KeyChange::kRuntime || !key.has_effect) continue;
+    const std::string name(key.name);
+    if (name.starts_with("ssl.")) continue;
+    const std::string value = name.ends_with(".overrides") ? "10.0.0.1:7" : "2000000";
+    BrokerConfig changed = parse(kMinimal).value();
+    ASSERT_TRUE(apply_runtime_values({{name, value}}, changed).ok()) << name;
+    EXPECT_FALSE(changed == parse(kMinimal).value()) << name;
+    const BrokerConfig of_file = with(name + "=" + value + "\n").value();
+    changed.file = of_file.file;
+    changed.remarks = of_file.remarks;
+    changed.warnings = of_file.warnings;
+    EXPECT_TRUE(changed == of_file) << name;
+    ++compared;
+  }
+  EXPECT_GE(compared, 7);
+}
+
+TEST(BrokerConfig, AStoreForAListenerWithoutTlsFailsAlone) {
+  BrokerConfig config = parse(kMinimal).value();
+  const absl::Status status = apply_runtime_values(
+      {{"listener.name.plaintext.ssl.keystore.location", "/k"}, {"max.connections", "7"}}, config);
+  EXPECT_THAT(std::string(status.message()), testing::HasSubstr("no listener of that name"));
+  EXPECT_EQ(config.max_connections, 7u);
 }
 
 TEST(BrokerConfig, PasswordsCrossANetworkUnencryptedOnlyIfAllowed) {

@@ -67,10 +67,14 @@ TEST(ServerConfig, TheMostSpecificKeyWins) {
 TEST(ServerConfig, ErrorsSayWhyAndShowNoSecret) {
   const std::string oauth =
       "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=";
+  const std::string kerberos = "sasl.enabled.mechanisms=GSSAPI\nsasl.jaas.config=" +
+                               std::string(class_of(LoginModule::kKerberos)) +
+                               " required keyTab=\"/k\" principal=\"kafka/h@R\";\n";
   for (const auto& [lines, why] : std::map<std::string, std::string>{
-           {"sasl.enabled.mechanisms=GSSAPI", "Kerberos"},
-           {"sasl.kerberos.service.name=kafka", "Kerberos"},
-           {"delegation.token.secret.key=hunter2", "delegation tokens"},
+           {"sasl.enabled.mechanisms=GSSAPI", "keyTab="},
+           {kerberos + "sasl.kerberos.service.name=other", "not of this service"},
+           {kerberos + "sasl.kerberos.principal.to.local.rules=RULE:[1:$2]", "$0 to $1"},
+           {"delegation.token.secret.kex=hunter2", "is delegation.token.secret.key meant"},
            {"sasl.jaas.config=com.sun.security.auth.module.JndiLoginModule required a=hunter2;",
             "Java classes"},
            {"sasl.server.callback.handler.class=my.Handler", "Java classes"},

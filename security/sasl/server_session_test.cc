@@ -110,8 +110,31 @@ TEST_F(ServerSessionTest, AClientCannotActAsAnotherUser) {
   EXPECT_EQ(begin("SCRAM-SHA-256").receive("n,a=user,n=user,r=x", now_).kind, Step::Kind::kReply);
 }
 
-TEST_F(ServerSessionTest, RefusesKerberosAndDelegationTokensByName) {
-  EXPECT_TRUE(ServerSession(settings_, {}).handshake("GSSAPI").reason.starts_with("Kerberos"));
+TEST_F(ServerSessionTest, AKerberosLoginTakesAsManyRoundsAsItsExchange) {
+  settings_.mechanisms = {Mechanism::kGssapi};
+  const SlowExchange exchange = [](std::string_view message) {
+    if (message == "ticket") return Verdict{.kind = Verdict::Kind::kContinue, .reply = "layers"};
+    if (message == "choice") return Verdict{.kind = Verdict::Kind::kAccepted, .user = "alice"};
+    return Verdict{.reason = "the keytab lacks the key"};
+  };
+  const auto send = [&](ServerSession& session, const char* message) {
+    return session.checked(session.receive(message, now_).check(), now_);
+  };
+  ServerSession session(settings_, {{}, {}, [&](const KerberosSettings&) { return exchange; }});
+  session.handshake("GSSAPI");
+  EXPECT_EQ(send(session, "ticket").reply, "layers");
+  EXPECT_FALSE(session.is_logged_in());
+  ServerSession other = session;
+  const Step refusal = send(other, "garbage");
+  EXPECT_EQ(refusal.kind, Step::Kind::kFailed);
+  EXPECT_EQ(refusal.reply.find("keytab"), std::string::npos);
+  EXPECT_EQ(send(session, "choice").kind, Step::Kind::kLoggedIn);
+  EXPECT_EQ(session.user(), "alice");
+}
+
+TEST_F(ServerSessionTest, RefusesKerberosAndDelegationTokensWithoutTheirSeams) {
+  settings_.mechanisms.push_back(Mechanism::kGssapi);
+  EXPECT_EQ(ServerSession(settings_, {}).handshake("GSSAPI").kind, Step::Kind::kFailed);
   EXPECT_NE(begin("SCRAM-SHA-256")
                 .receive("n,,n=user,r=x,tokenauth=true", now_)
                 .reply.find("delegation tokens"),

@@ -182,6 +182,23 @@ TEST_F(TlsSessions, AReloadKeepsOpenSessionsAndSkipsBadFiles) {
   EXPECT_EQ(before.server.receive(bytes), 5);
 }
 
+TEST_F(TlsSessions, ReplacedStoresAreCheckedFirstAndReloadedAfterwards) {
+  const auto server = Context::create(ca_.settings("broker-1")).value();
+  const auto first = server->loaded();
+  const TestAuthority other;
+  const Stores stores{ca_.settings("broker-1").keystore, other.settings("").truststore};
+  EXPECT_TRUE(server->replace_stores(stores, /*validate_only=*/true).ok());
+  EXPECT_FALSE(server
+                   ->replace_stores({ca_.settings("missing").keystore, stores.truststore},
+                                    /*validate_only=*/false)
+                   .ok());
+  EXPECT_EQ(server->loaded(), first);
+  EXPECT_TRUE(Connected(alice_, server).ok);
+  EXPECT_TRUE(server->replace_stores(stores, /*validate_only=*/false).ok());
+  EXPECT_FALSE(server->reload().value());
+  EXPECT_FALSE(Connected(alice_, server).ok);
+}
+
 TEST_F(TlsSessions, RandomPiecesArriveIntactThroughAFullSocket) {
   for (uint32_t seed = 0; seed < 12; ++seed) {
     std::mt19937 random(seed);

@@ -77,6 +77,8 @@ std::vector<Usage> usages_of(kafka::ApiKey key) {
     case ApiKey::kShareAcknowledge:
     case ApiKey::kShareGroupDescribe:  // the topic needs a group: see broker/api/share_groups
     case ApiKey::kDescribeShareGroupOffsets:
+    case ApiKey::kStreamsGroupHeartbeat:  // the topic needs a topology: see broker/api/streams
+    case ApiKey::kStreamsGroupDescribe:
       return {{{kGroup}}};
     case ApiKey::kInitProducerId:
       return {{{kTransactionalId}}, {{kCluster}}};

@@ -68,6 +68,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   template <class Response>
   void send(Response& response);
   std::optional<std::string_view> explain(kafka::ErrorCode error, bool acknowledgement);
+  const ConnectionFacts& connection() const { return *connection_; }
   bool opens_session() const { return message_.epoch == share::kOpenEpoch; }
 
  private:

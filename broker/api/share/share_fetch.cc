@@ -43,9 +43,8 @@ class ShareFetchCall final : public ShareCall {
         sent.records =
             item.records.size() == 1 ? item.records.front() : Buffer::own(flatten(item.records));
         item.runner->replica().count_fetch(sent);
-        if (connection_->account != nullptr) {
-          connection_->account->fetched(item.id.topic, sent.records.size(),
-                                        connection_->loop->now());
+        if (const ConnectionFacts& facts = connection(); facts.account != nullptr) {
+          facts.account->fetched(item.id.topic, sent.records.size(), facts.loop->now());
         }
       }
       out.records = std::move(sent.records);

@@ -1,0 +1,108 @@
+#include "controller/decide/tokens.h"
+
+#include <gtest/gtest.h>
+
+#include "controller/decide/testing/cluster.h"
+#include "metadata/delegation_tokens.h"
+#include "metadata/feature_levels.h"
+
+namespace barnabas::controller {
+namespace {
+
+class TokensTest : public ::testing::Test {
+ protected:
+  using Request = proto::AlterTokenRequest;
+
+  TokensTest() { finalize(metadata::kNewestMetadataVersion); }
+
+  void finalize(int32_t version) {
+    proto::Decision decision;
+    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
+    level.set_name(metadata::kMetadataVersion);
+    level.set_level(version);
+    cluster_.commit(decision);
+  }
+  Request request(Request::Action action, const std::string& id, const std::string& caller) const {
+    Request out;
+    out.set_action(action);
+    out.set_token_id(id);
+    out.set_caller(caller);
+    out.set_owner("User:owner");
+    out.add_renewers("User:renewer");
+    out.set_now_ms(now_ms_);
+    out.set_expiry_ms(now_ms_ + 100);
+    out.set_max_ms(now_ms_ + 150);
+    return out;
+  }
+  ErrorCode send(const Request& asked) {
+    const auto decided = decide_alter_token(cluster_.image(), asked);
+    if (!decided.failure.failed()) cluster_.commit(decided.decision);
+    return decided.failure.code;
+  }
+  ErrorCode create(const std::string& id) { return send(request(Request::CREATE, id, "User:bob")); }
+  ErrorCode renew(const std::string& caller) {
+    return send(request(Request::SET_EXPIRY, "a", caller));
+  }
+  DelegationTokens tokens() const { return metadata::all_tokens(cluster_.image()); }
+
+  Cluster cluster_;
+  int64_t now_ms_ = 1000;
+};
+
+TEST_F(TokensTest, ARenewalNeedsAPrincipalOfTheTokenAndStopsAtItsMaximum) {
+  ASSERT_EQ(create("a"), ErrorCode::kNone);
+  EXPECT_EQ(create("a"), ErrorCode::kInvalidRequest);
+  now_ms_ = 1099;
+  EXPECT_EQ(renew("User:other"), ErrorCode::kDelegationTokenOwnerMismatch);
+  EXPECT_EQ(send(request(Request::REMOVE, "a", "User:other")),
+            ErrorCode::kDelegationTokenOwnerMismatch);
+  EXPECT_EQ(tokens().at("a").expiry_ms, 1100);
+  for (const char* caller : {"User:owner", "User:bob", "User:renewer"}) {
+    EXPECT_EQ(renew(caller), ErrorCode::kNone);
+  }
+  EXPECT_EQ(tokens().at("a").expiry_ms, 1150);
+  now_ms_ = 1150;
+  EXPECT_EQ(renew("User:owner"), ErrorCode::kDelegationTokenExpired);
+  EXPECT_EQ(send(request(Request::REMOVE, "a", "User:owner")), ErrorCode::kNone);
+  EXPECT_EQ(renew("User:owner"), ErrorCode::kDelegationTokenNotFound);
+}
+
+TEST_F(TokensTest, BadPrincipalsAndAnOldLevelAreRefused) {
+  for (const auto& [renewer, error] : std::map<std::string, ErrorCode>{
+           {"Group:a", ErrorCode::kInvalidPrincipalType},
+           {"User:", ErrorCode::kInvalidRequest},
+           {"User:a\nUser:admin", ErrorCode::kInvalidRequest},
+           {"User:" + std::string(metadata::kMaxRenewersBytes, 'a'), ErrorCode::kInvalidRequest}}) {
+    Request asked = request(Request::CREATE, "a", "User:bob");
+    asked.add_renewers(renewer);
+    EXPECT_EQ(send(asked), error) << renewer;
+  }
+  EXPECT_EQ(
+      decide_alter_token(Cluster().image(), request(Request::CREATE, "a", "User:bob")).failure.code,
+      ErrorCode::kUnsupportedVersion);
+  EXPECT_TRUE(tokens().empty());
+}
+
+TEST_F(TokensTest, ANewTokenSweepsThoseThatExpiredLongAgo) {
+  create("a");
+  now_ms_ += kExpiredTokenKeptMs;
+  create("b");
+  EXPECT_EQ(tokens().size(), 2u);
+  now_ms_ += 100;
+  create("c");
+  EXPECT_FALSE(tokens().contains("a"));
+  EXPECT_EQ(tokens().size(), 2u);
+}
+
+TEST_F(TokensTest, TheTokensOfADeletedUserEnd) {
+  create("a");
+  for (const auto& [principal, is_ended] : {std::pair{"User:renewer", false}, {"User:bob", true}}) {
+    proto::Decision decision;
+    end_tokens_of(cluster_.image(), {principal}, decision);
+    cluster_.commit(decision);
+    EXPECT_EQ(tokens().at("a").is_expired(now_ms_), is_ended) << principal;
+  }
+}
+
+}  // namespace
+}  // namespace barnabas::controller
