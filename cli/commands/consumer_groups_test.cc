@@ -1,4 +1,4 @@
-// How `barnabas group` and `barnabas doctor` show groups of the consumer protocol.
+// How `barnabas group` and `barnabas doctor` show consumer groups and streams groups.
 
 #include <gmock/gmock.h>
 
@@ -55,6 +55,25 @@ TEST_F(ConsumerGroupVerbs, DoctorNamesAnUnfinishedMigration) {
   const std::vector<Advice> advice = advise_groups(brokers, kRebalanceStart);
   ASSERT_EQ(advice.size(), 1U);
   EXPECT_EQ(advice[0].met, "group readers has 1 member on the classic protocol");
+}
+
+TEST_F(ConsumerGroupVerbs, AStreamsGroupShowsItsTasksAndWhyItIsNotReady) {
+  group.state = "NotReady";
+  group.type = group.protocol_type = "streams";
+  group.streams = client::StreamsGroupDetails();
+  group.streams->not_ready_reason = "Source topics u are missing.";
+  group.members.resize(1);
+  group.members[0].streams = {"p", "", 0, {{{"0", 0}, {"0", 1}}, {{"1", 0}}}, {}};
+  ASSERT_EQ(group_describe(brokers, output(), {{"readers"}}, kRebalanceStart), 0);
+  EXPECT_THAT(out.str(), testing::HasSubstr("\nnot ready: Source topics u are missing.\n"));
+  EXPECT_THAT(out.str(), testing::ContainsRegex("a +p +slow .* 4 +0_0 0_1 +1_0 +none +none\n"));
+  ASSERT_EQ(group_describe(brokers, output(Format::kJson), {{"readers"}}, kRebalanceStart), 0);
+  EXPECT_THAT(out.str(), testing::HasSubstr(R"("standby":[{"subtopology":"1","partition":0}])"));
+
+  EXPECT_TRUE(advise_groups(brokers, kRebalanceStart + 10'000).empty());
+  const std::vector<Advice> advice = advise_groups(brokers, kRebalanceStart + 90'000);
+  ASSERT_EQ(advice.size(), 1U);
+  EXPECT_EQ(advice[0].cause, "Source topics u are missing.");
 }
 
 }  // namespace

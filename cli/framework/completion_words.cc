@@ -21,7 +21,7 @@ const std::map<std::string, std::vector<std::string>>& fixed_values() {
       {"--before", {"end", "@-5m"}},
       {"--state",
        {"Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling",
-        "Dead"}},
+        "NotReady", "Dead"}},
       {"--compatibility",
        {"BACKWARD", "BACKWARD_TRANSITIVE", "FORWARD", "FORWARD_TRANSITIVE", "FULL",
         "FULL_TRANSITIVE", "NONE"}},

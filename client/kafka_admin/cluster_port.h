@@ -16,6 +16,7 @@
 
 #include "client/connection/problem.h"
 #include "client/kafka_admin/hidden_offsets.h"
+#include "client/kafka_admin/streams_details.h"
 #include "kafka/extensions/last_rebalance.h"
 
 namespace barnabas::client {
@@ -36,7 +37,7 @@ struct GroupListing {
   std::string id;
   std::string state;          // "Stable", "Empty", ...
   std::string protocol_type;  // "consumer"; empty: offsets only
-  std::string type;           // "classic", "consumer" or "share"
+  std::string type;           // "classic", "consumer", "share" or "streams"
   int32_t coordinator = -1;
 };
 
@@ -46,12 +47,14 @@ struct GroupMember {
   std::string client_id;
   std::string host;
   std::vector<TopicPartition> assigned;
-  // The rest is set only in a group of type "consumer".
+  // The rest is set only in a group of type "consumer" or "streams".
   std::optional<int32_t> epoch = {};
   std::vector<TopicPartition> target = {};
   std::vector<std::string> subscribed_topics = {};
   std::string subscribed_regex = {};
   std::optional<bool> upgraded = {};  // false: it still uses the classic protocol
+  // With this, `assigned` and `target` are the input partitions of the active tasks.
+  std::optional<StreamsMemberDetails> streams = {};
 };
 
 struct GroupView {
@@ -64,9 +67,10 @@ struct GroupView {
   Node coordinator;
   std::vector<GroupMember> members;
   kafka::GroupDetails details;   // Kafka's brokers do not say
-  std::string type = "classic";  // or "consumer" (KIP-848), which has the two epochs
+  std::string type = "classic";  // or "consumer" or "streams", which have the two epochs
   std::optional<int32_t> group_epoch = {};
   std::optional<int32_t> assignment_epoch = {};
+  std::optional<StreamsGroupDetails> streams = {};
 };
 
 struct CommittedOffset {

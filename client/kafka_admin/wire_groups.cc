@@ -8,6 +8,7 @@
 #include "client/kafka_admin/consumer_group_views.h"
 #include "client/kafka_admin/group_messages.h"
 #include "client/kafka_admin/listings.h"
+#include "client/kafka_admin/streams_group_views.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/status.h"
 #include "kafka/errors.h"
@@ -94,13 +95,16 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
           if (group.group_state == "Dead") not_classic.push_back(group.group_id);
           found[std::string(group.group_id)] = view_of(group, node);
         }
-        auto consumers =
-            describe_consumer_groups(link, node, std::move(not_classic), pool_.deadline());
-        if (!consumers.ok()) return consumers.status();
-        for (GroupView& view : *consumers) {
-          if (passes(view.code)) again.insert(view.id);
-          GroupView& place = found[view.id];
-          place = std::move(view);
+        for (const auto describe : {describe_consumer_groups, describe_streams_groups}) {
+          ASSIGN_OR_RETURN(auto views, describe(link, node, not_classic, pool_.deadline()));
+          for (GroupView& view : views) {
+            if (passes(view.code)) again.insert(view.id);
+            GroupView& place = found[view.id];
+            place = std::move(view);
+          }
+          std::erase_if(not_classic, [&](std::string_view id) {
+            return found[std::string(id)].group_epoch.has_value();
+          });
         }
         return again;
       },
@@ -116,6 +120,7 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
   std::vector<GroupView> out;
   out.reserve(names.size());
   for (const std::string& name : names) out.push_back(found[name]);
+  if (auto failure = add_task_partitions(pool_, out)) return *failure;
   return out;
 }
 

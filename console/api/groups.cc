@@ -1,4 +1,4 @@
-// Classic and consumer groups: the list, and one group with its offsets or members.
+// Classic, consumer and streams groups: the list, and one group with its offsets or members.
 
 #include <absl/strings/str_cat.h>
 
@@ -91,6 +91,17 @@ Json offset_row(const client::PartitionLag& lag) {
           {"error", error_text(lag.code)}};
 }
 
+// {"count": 3, "ids": ["0_0", ...]}
+Json task_list_json(const std::vector<client::StreamsTask>& tasks) {
+  std::vector<std::string> ids(std::min(tasks.size(), kMaxAssignedShown));
+  for (size_t i = 0; i < ids.size(); ++i) ids[i] = tasks[i].id();
+  return {{"count", tasks.size()}, {"ids", ids}};
+}
+
+Json member_tasks_json(const client::StreamsTasks& tasks) {
+  return {{"active", task_list_json(tasks.active)}, {"standby", task_list_json(tasks.standby)}};
+}
+
 Json member_row(const client::GroupMember& member) {
   Json object{{"id", member.id},
               {"instance", member.instance.value_or("")},
@@ -103,6 +114,13 @@ Json member_row(const client::GroupMember& member) {
     object["classic"] = member.upgraded == false;
     if (as_set(member.target) != as_set(member.assigned)) {
       object["target"] = assignment_json(member.target);
+    }
+  }
+  if (const auto& streams = member.streams) {
+    object["process"] = streams->process;
+    object["tasks"] = member_tasks_json(streams->tasks);
+    if (streams->target != streams->tasks) {
+      object["target_tasks"] = member_tasks_json(streams->target);
     }
   }
   return object;
@@ -209,6 +227,7 @@ client::Result<std::string> describe_group(Call& call) {
   if (const auto& last = view.details.last_rebalance) {
     object["last_rebalance"] = Json{{"text", last->text}, {"at_ms", last->at_ms}};
   }
+  if (view.streams.has_value()) object["not_ready_reason"] = view.streams->not_ready_reason;
   add_lag_totals(group, object);
   object["exact"] = exact;
   object["missing"] = call.reachable.missing();

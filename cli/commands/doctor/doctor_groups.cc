@@ -19,8 +19,21 @@ std::string member_text(const client::GroupMember& member) {
                       " at ", escape_text(member.host), ")");
 }
 
+// A new group is not ready for a moment, while its internal topics are created.
+std::optional<Advice> advise_not_ready(const client::GroupView& group, int64_t now_ms) {
+  const auto& last = group.details.last_rebalance;
+  if (last.has_value() && now_ms - last->at_ms < kSlowRebalanceAge.count()) return std::nullopt;
+  const std::string reason = group.streams.has_value() ? group.streams->not_ready_reason : "";
+  return Advice{
+      absl::StrCat("streams group ", escape_text(group.id), " is not ready and processes nothing"),
+      reason.empty() ? "a topic of its topology is missing or has the wrong number of partitions"
+                     : escape_text(reason),
+      "create or repartition these topics; the application needs Create on its internal topics"};
+}
+
 std::optional<Advice> advise_rebalance(const client::GroupView& group, int64_t now_ms) {
   constexpr int32_t kStaticLeaveEpoch = -2;
+  if (group.state == "NotReady") return advise_not_ready(group, now_ms);
   if (group.state == "Stable" || !group.details.last_rebalance.has_value()) return std::nullopt;
   const std::chrono::milliseconds age(now_ms - group.details.last_rebalance->at_ms);
   if (age < kSlowRebalanceAge) return std::nullopt;
@@ -39,9 +52,9 @@ std::optional<Advice> advise_rebalance(const client::GroupView& group, int64_t n
   });
   if (behind == group.members.end()) return std::nullopt;
   return Advice{met,
-                member_text(*behind) +
-                    " has not given up its revoked partitions; it is removed after its "
-                    "max.poll.interval.ms",
+                absl::StrCat(member_text(*behind), " has not given up its revoked ",
+                             group.streams.has_value() ? "tasks" : "partitions",
+                             "; it is removed after its max.poll.interval.ms"),
                 "make that consumer call poll() more often, or restart it"};
 }
 
@@ -71,7 +84,7 @@ std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms) 
   if (!listed.ok()) return unchecked(listed.problem());
   std::vector<client::GroupListing>& groups = listed.value();
   std::erase_if(groups, [](const client::GroupListing& group) {
-    return group.type != "consumer" || group.state == "Empty";
+    return (group.type != "consumer" && group.type != "streams") || group.state == "Empty";
   });
   if (groups.empty()) return {};
   std::ranges::sort(groups, {}, [](const client::GroupListing& group) {
@@ -94,7 +107,7 @@ std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms) 
   if (const size_t all = out.size(); all > kMaxGroupsShown) {
     out.resize(kMaxGroupsShown);
     out.push_back({absl::StrCat(all - kMaxGroupsShown, " more groups have such findings"),
-                   "only the first ones are shown", "barnabas group list --type consumer"});
+                   "only the first ones are shown", "barnabas group list"});
   }
   return out;
 }

@@ -1,4 +1,5 @@
-// Names the groups of the consumer protocol whose rebalance or migration does not finish.
+// Names the consumer and streams groups that are not ready, or whose rebalance or migration does
+// not finish.
 
 #pragma once
 

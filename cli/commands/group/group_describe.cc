@@ -31,7 +31,19 @@ Json partition_json(const client::PartitionLag& lag) {
 }
 
 const char* protocol_of(const GroupMember& member) {
+  if (member.streams.has_value()) return "streams";
   return member.upgraded == false ? "classic" : "consumer";
+}
+
+Json tasks_json(const client::StreamsTasks& tasks) {
+  const auto list = [](const std::vector<client::StreamsTask>& some) {
+    Json rows = Json::array();
+    for (const auto& [subtopology, partition] : some) {
+      rows.push_back({{"subtopology", subtopology}, {"partition", partition}});
+    }
+    return rows;
+  };
+  return {{"active", list(tasks.active)}, {"standby", list(tasks.standby)}};
 }
 
 Json member_json(const GroupMember& member) {
@@ -46,6 +58,13 @@ Json member_json(const GroupMember& member) {
   object["protocol"] = protocol_of(member);
   object["topics"] = member.subscribed_topics;
   object["regex"] = member.subscribed_regex;
+  if (const auto& streams = member.streams) {
+    object["process"] = streams->process;
+    object["endpoint"] = streams->endpoint.empty() ? Json() : Json(streams->endpoint);
+    object["topology_epoch"] = streams->topology_epoch;
+    object["tasks"] = tasks_json(streams->tasks);
+    object["target_tasks"] = tasks_json(streams->target);
+  }
   return object;
 }
 
@@ -74,6 +93,14 @@ Json group_json(const client::GroupFacts& group) {
   object["generation"] = number_or_null(details.generation);
   if (group.view.assignment_epoch.has_value()) {
     object["assignment_epoch"] = *group.view.assignment_epoch;
+  }
+  if (const auto& streams = group.view.streams) {
+    const std::string& reason = streams->not_ready_reason;
+    object["not_ready_reason"] = reason.empty() ? Json() : Json(reason);
+    object["topology"] = Json{{"epoch", streams->topology_epoch},
+                              {"source_topics", streams->source_topics},
+                              {"repartition_topics", streams->repartition_topics},
+                              {"changelog_topics", streams->changelog_topics}};
   }
   object["offsets_expire_ms"] = number_or_null(details.offsets_expire_ms);
   object["last_rebalance"] =
@@ -126,6 +153,37 @@ void print_members(const Output& output, const GroupView& view) {
   output.print(table);
 }
 
+std::string task_ids(const std::vector<client::StreamsTask>& tasks, const char* none) {
+  if (tasks.empty()) return none;
+  return absl::StrJoin(
+      tasks, " ", [](std::string* out, const client::StreamsTask& task) { *out += task.id(); });
+}
+
+void print_streams_members(const Output& output, const GroupView& view) {
+  Table table({{"member"},
+               {"process"},
+               {"client"},
+               {"host"},
+               {"endpoint"},
+               {"epoch", Align::kRight},
+               {"active"},
+               {"standby"},
+               {"target active"},
+               {"target standby"}});
+  for (const GroupMember& member : view.members) {
+    if (!member.streams.has_value()) continue;
+    const client::StreamsTasks& tasks = member.streams->tasks;
+    const client::StreamsTasks& target = member.streams->target;
+    table.add({member.id, member.streams->process, member.client_id, member.host,
+               output.wide() ? member.streams->endpoint : "",
+               absl::StrCat(member.epoch.value_or(0)), task_ids(tasks.active, "none"),
+               task_ids(tasks.standby, ""),
+               target.active == tasks.active ? "" : task_ids(target.active, "none"),
+               target.standby == tasks.standby ? "" : task_ids(target.standby, "none")});
+  }
+  output.print(table);
+}
+
 void print_group(const Output& output, const client::GroupFacts& group, int64_t now_ms) {
   const GroupView& view = group.view;
   output.out << "group " << escape_text(view.id) << "   "
@@ -134,7 +192,7 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
                                                                    : kRed)
              << "   " << counted(std::ssize(view.members), "member", "members");
   if (view.group_epoch.has_value()) {
-    output.out << "   consumer protocol   epoch " << *view.group_epoch;
+    output.out << "   " << view.type << " protocol   epoch " << *view.group_epoch;
   } else if (view.details.generation >= 0) {
     output.out << "   generation " << view.details.generation;
   }
@@ -143,6 +201,9 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
              << ")   lag " << number_text(group.lag());
   if (group.lag_ms() > 0) output.out << ", " << age_text(group.lag_ms()) << " behind";
   output.out << '\n';
+  if (view.streams.has_value() && !view.streams->not_ready_reason.empty()) {
+    output.out << "not ready: " << escape_text(view.streams->not_ready_reason) << '\n';
+  }
   if (view.details.last_rebalance.has_value()) print_last_rebalance(output, view, now_ms);
   if (view.details.offsets_expire_ms >= 0) {
     output.out << "its offsets are forgotten from " << date_text(view.details.offsets_expire_ms)
@@ -174,7 +235,9 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
     }
     output.print(table);
   }
-  if (!view.members.empty()) print_members(output, view);
+  if (view.members.empty()) return;
+  if (view.streams.has_value()) return print_streams_members(output, view);
+  print_members(output, view);
 }
 
 }  // namespace

@@ -69,7 +69,8 @@ void define_group_list(Command& command) {
   command.watchable = true;
   command.option("--state", options.states,
                  "Only groups in this state: Stable, Empty, PreparingRebalance, Reconciling, ...");
-  command.option("--type", options.types, "Only groups of this type: classic, consumer or share");
+  command.option("--type", options.types,
+                 "Only groups of this type: classic, consumer, share or streams");
   command.run = [&](const Context& context) {
     return group_list(context.brokers, context.output, options);
   };

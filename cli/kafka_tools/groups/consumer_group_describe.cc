@@ -182,6 +182,7 @@ absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, S
         return absl::NotFoundError(group.missing.empty() ? exception(69, std::nullopt)
                                                          : group.missing);
       }
+      if (group.streams.has_value()) return not_of_type(group, "consumer");
       if (offsets) {
         describe_offsets(group, ends, verbose, streams);
       } else if (arguments.has("members")) {

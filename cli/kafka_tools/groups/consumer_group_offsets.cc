@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "cli/kafka_tools/framework/duration_text.h"
 #include "cli/kafka_tools/framework/offsets_csv.h"
@@ -38,17 +39,14 @@ Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetAnswe
 // What all groups of one --reset-offsets share, so that it is read once.
 struct ResetInputs {
   std::optional<ResetPlan> file;
-  std::vector<TopicPartition> named;  // by --topic
   std::optional<int64_t> time;
   std::map<TopicPartition, OffsetAnswer> first, last, at_time;
 };
 
-absl::StatusOr<ResetInputs> reset_inputs(WireCluster& cluster, const Arguments& arguments) {
+absl::StatusOr<ResetInputs> reset_inputs(const Arguments& arguments) {
   ResetInputs inputs;
   if (const auto file = arguments.value("from-file")) {
     ASSIGN_OR_RETURN(inputs.file, read_reset_plan(*file));
-  } else if (!arguments.has("all-topics")) {
-    ASSIGN_OR_RETURN(inputs.named, meant_partitions(cluster, arguments));
   }
   if (arguments.has("to-datetime") || arguments.has("by-duration")) {
     ASSIGN_OR_RETURN(inputs.time, reset_time_of(arguments));
@@ -67,14 +65,13 @@ absl::Status look_up_offsets(WireCluster& cluster, std::vector<TopicPartition> i
 }
 
 absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& arguments,
-                                       const Group& group, ResetInputs& inputs, Streams streams) {
-  std::vector<TopicPartition> ids = inputs.named;
+                                       const Group& group, std::vector<TopicPartition> ids,
+                                       ResetInputs& inputs, Streams streams) {
   Offsets wishes;
   if (inputs.file.has_value()) {
     wishes = inputs.file->offsets_of(group.name);
+    ids.clear();
     for (const auto& [id, offset] : wishes) ids.push_back(id);
-  } else if (arguments.has("all-topics")) {
-    for (const auto& [id, offset] : group.committed) ids.push_back(id);
   }
   // A consumer may have committed beyond the end that was looked up for an earlier batch.
   for (const auto& [id, committed] : group.committed) {
@@ -174,9 +171,10 @@ absl::Status add_named_partitions(WireCluster& cluster, const std::string& word,
 }  // namespace
 
 absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
-                                                             const Arguments& arguments) {
+                                                             const Arguments& arguments,
+                                                             const char* flag) {
   std::vector<TopicPartition> out;
-  for (const std::string& word : arguments.values("topic")) {
+  for (const std::string& word : arguments.values(flag)) {
     RETURN_IF_ERROR(add_named_partitions(cluster, word, out));
   }
   return out;
@@ -205,7 +203,24 @@ absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
 
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
-  ASSIGN_OR_RETURN(auto inputs, reset_inputs(cluster, arguments));
+  std::vector<TopicPartition> named;
+  if (arguments.count({"from-file", "all-topics"}) == 0) {
+    ASSIGN_OR_RETURN(named, meant_partitions(cluster, arguments));
+  }
+  const auto partitions = [&](const Group& group) {
+    if (!arguments.has("all-topics")) return named;
+    std::vector<TopicPartition> ids;
+    ids.reserve(group.committed.size());
+    for (const auto& [id, offset] : group.committed) ids.push_back(id);
+    return ids;
+  };
+  return reset_groups(cluster, arguments, names, {partitions, nullptr, print_plan}, streams);
+}
+
+absl::Status reset_groups(WireCluster& cluster, const Arguments& arguments,
+                          const std::vector<std::string>& names, const ResetSteps& steps,
+                          Streams streams) {
+  ASSIGN_OR_RETURN(auto inputs, reset_inputs(arguments));
   // With --export, stdout holds the CSV and nothing else.
   const Streams remarks{streams.in, arguments.has("export") ? streams.err : streams.out,
                         streams.err};
@@ -220,13 +235,17 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
                   << group.state << ".\n";
       return absl::OkStatus();
     }
-    ASSIGN_OR_RETURN(offsets, wanted_offsets(cluster, arguments, group, inputs, remarks));
+    ASSIGN_OR_RETURN(auto ids, steps.partitions(group));
+    ASSIGN_OR_RETURN(offsets,
+                     wanted_offsets(cluster, arguments, group, std::move(ids), inputs, remarks));
     if (offsets.empty() && arguments.has("from-file")) {
       remarks.out << "\nError: No reset plan for group " << escape_text(group.name) << " found\n";
       lacks_plan = true;
+      return absl::OkStatus();
     }
-    if (!arguments.has("execute") || offsets.empty()) return absl::OkStatus();
-    return commit_offsets(cluster, group, offsets);
+    if (!arguments.has("execute")) return absl::OkStatus();
+    if (!offsets.empty()) RETURN_IF_ERROR(commit_offsets(cluster, group, offsets));
+    return steps.committed ? steps.committed(group) : absl::OkStatus();
   };
   absl::Status status =
       visit_groups(cluster, names, /*with_offsets=*/true, [&](const std::vector<Group>& groups) {
@@ -249,16 +268,16 @@ absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Str
     }
     streams.out << '\n';
   } else {
-    print_plan(outcome, streams);
+    steps.print(outcome, streams);
   }
   return lacks_plan ? said_already() : absl::OkStatus();
 }
 
-absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  const std::string name = arguments.value_or("group", "");
+absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
+                                  const std::vector<std::string>& topics, Streams streams) {
   std::vector<TopicPartition> ids;
   Errors missing_topics;
-  for (const std::string& word : arguments.values("topic")) {
+  for (const std::string& word : topics) {
     absl::Status status = add_named_partitions(cluster, word, ids);
     if (status.ok()) continue;
     const auto topic = cluster.pool().topics().find(word);

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "cli/kafka_tools/groups/groups.h"
 #include "common/escape.h"
@@ -20,7 +21,7 @@ constexpr char kConsumerGroupsPurpose[] =
     "List, describe and delete consumer groups, and reset their offsets.";
 
 std::vector<Flag> group_flags() {
-  return with_common({
+  return with_reset_flags({
       {"list", Takes::kNothing, "List all groups"},
       {"describe", Takes::kNothing, "Show a group's offsets and lag, or its --members or --state"},
       {"delete", Takes::kNothing, "Delete empty groups"},
@@ -37,16 +38,6 @@ std::vector<Flag> group_flags() {
       {"verbose", Takes::kNothing, "Show more columns"},
       {"timeout", Takes::kValue, "Timeout in milliseconds (default: 30000)"},
       {"dry-run", Takes::kNothing, "Only show what --reset-offsets would do (default)"},
-      {"execute", Takes::kNothing, "Commit the new offsets"},
-      {"export", Takes::kNothing, "Print the offsets as CSV"},
-      {"to-earliest", Takes::kNothing, "Reset to the earliest offset"},
-      {"to-latest", Takes::kNothing, "Reset to the latest offset"},
-      {"to-current", Takes::kNothing, "Reset to the current offset"},
-      {"to-offset", Takes::kValue, "Reset to this offset"},
-      {"shift-by", Takes::kValue, "Shift the offset by this number, which may be negative"},
-      {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
-      {"by-duration", Takes::kValue, "Reset to the first record of the last PnDTnHnMnS"},
-      {"from-file", Takes::kValue, "Reset to the offsets in a CSV file"},
       {"validate-regex", Takes::kValue, "Check that a regular expression is valid"},
   });
 }
@@ -105,21 +96,6 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
   return absl::OkStatus();
 }
 
-// What is wrong with the words that --list is to filter by; empty: nothing.
-std::string wrong_filter(const std::optional<std::string>& text, const char* filter,
-                         const char* words, const std::vector<std::string>& known) {
-  const std::string all = text.value_or("");
-  for (const absl::string_view word : absl::StrSplit(all, ',', absl::SkipWhitespace())) {
-    const bool is_known = std::any_of(known.begin(), known.end(), [&](const std::string& each) {
-      return absl::EqualsIgnoreCase(each, absl::StripAsciiWhitespace(word));
-    });
-    if (is_known) continue;
-    return absl::StrCat("Invalid ", filter, " list '", all, "'. Valid ", words,
-                        " are: ", absl::StrJoin(known, ", "));
-  }
-  return "";
-}
-
 std::string wrong_filters(const Arguments& arguments) {
   std::string wrong = wrong_filter(arguments.value("state"), "state", "states",
                                    {"PreparingRebalance", "CompletingRebalance", "Stable", "Dead",
@@ -157,12 +133,7 @@ std::string contradiction(const Arguments& arguments) {
   if (!arguments.has("topic") && !arguments.has("all-topics") && !arguments.has("from-file")) {
     return "One of the reset scopes should be defined: --all-topics, --topic, or --from-file";
   }
-  if (arguments.count({"to-earliest", "to-latest", "to-current", "to-offset", "shift-by",
-                       "to-datetime", "by-duration", "from-file"}) != 1) {
-    return "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, --to-current, "
-           "--to-offset, --shift-by, --to-datetime, --by-duration, --from-file";
-  }
-  return "";
+  return wrong_reset_target(arguments);
 }
 
 }  // namespace
@@ -181,6 +152,46 @@ absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
   return out;
 }
 
+std::string wrong_filter(const std::optional<std::string>& text, const char* filter,
+                         const char* words, const std::vector<std::string>& known) {
+  const std::string all = text.value_or("");
+  for (const absl::string_view word : absl::StrSplit(all, ',', absl::SkipWhitespace())) {
+    const bool is_known = std::any_of(known.begin(), known.end(), [&](const std::string& each) {
+      return absl::EqualsIgnoreCase(each, absl::StripAsciiWhitespace(word));
+    });
+    if (is_known) continue;
+    return absl::StrCat("Invalid ", filter, " list '", all, "'. Valid ", words,
+                        " are: ", absl::StrJoin(known, ", "));
+  }
+  return "";
+}
+
+std::vector<Flag> with_reset_flags(std::vector<Flag> flags) {
+  const std::vector<Flag> reset = {
+      {"execute", Takes::kNothing, "Commit the new offsets"},
+      {"export", Takes::kNothing, "Print the offsets as CSV"},
+      {"to-earliest", Takes::kNothing, "Reset to the earliest offset"},
+      {"to-latest", Takes::kNothing, "Reset to the latest offset"},
+      {"to-current", Takes::kNothing, "Reset to the current offset"},
+      {"to-offset", Takes::kValue, "Reset to this offset"},
+      {"shift-by", Takes::kValue, "Shift the offset by this number, which may be negative"},
+      {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
+      {"by-duration", Takes::kValue, "Reset to the first record of the last PnDTnHnMnS"},
+      {"from-file", Takes::kValue, "Reset to the offsets in a CSV file"},
+  };
+  flags.insert(flags.end(), reset.begin(), reset.end());
+  return with_common(std::move(flags));
+}
+
+std::string wrong_reset_target(const Arguments& arguments) {
+  if (arguments.count({"to-earliest", "to-latest", "to-current", "to-offset", "shift-by",
+                       "to-datetime", "by-duration", "from-file"}) != 1) {
+    return "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, --to-current, "
+           "--to-offset, --shift-by, --to-datetime, --by-duration, --from-file";
+  }
+  return "";
+}
+
 void print_deletions(const char* kind, const std::vector<std::string>& deleted,
                      const std::map<std::string, std::string>& failed, std::ostream& out) {
   const std::string names = absl::StrJoin(deleted, ", ");
@@ -194,7 +205,8 @@ void print_deletions(const char* kind, const std::vector<std::string>& deleted,
         << '\n';
   }
   if (deleted.empty()) return;
-  out << "\nThese " << kind << " groups were deleted successfully: " << names << '\n';
+  out << "\nThese " << kind << " groups were deleted successfully: " << names
+      << (std::string_view(kind) == "streams" ? ".\n" : "\n");
 }
 
 int consumer_groups(const std::vector<std::string>& words, Streams streams) {
@@ -222,7 +234,10 @@ int consumer_groups(const std::vector<std::string>& words, Streams streams) {
     if (call.has("describe")) status = describe_groups(**cluster, call, streams);
     if (call.has("delete")) status = remove(**cluster, call, streams);
     if (call.has("reset-offsets")) status = reset_offsets(**cluster, call, streams);
-    if (call.has("delete-offsets")) status = delete_offsets(**cluster, call, streams);
+    if (call.has("delete-offsets")) {
+      status = delete_group_offsets(**cluster, call.value_or("group", ""), call.values("topic"),
+                                    streams);
+    }
   }
   if (status.ok()) return 0;
   if (!status.message().empty()) {

@@ -6,11 +6,14 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "cli/kafka_tools/framework/offsets_csv.h"
 #include "cli/kafka_tools/framework/setting.h"
+#include "cli/kafka_tools/groups/groups.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -21,9 +24,10 @@ inline absl::Status said_already() { return absl::AbortedError(""); }
 absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
                                                       const Arguments& arguments);
 
-// Each --topic, which is "topic" or "topic:0,1".
+// Each value of `flag`, which is "topic" or "topic:0,1".
 absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
-                                                             const Arguments& arguments);
+                                                             const Arguments& arguments,
+                                                             const char* flag = "topic");
 // --to-datetime or --by-duration, in milliseconds since 1970. Earlier times give 0, because
 // negative ones have other meanings in ListOffsets.
 absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments);
@@ -34,12 +38,37 @@ inline int64_t shifted_offset(int64_t offset, int64_t by) {
 // For a reset to a time after the last record.
 void print_fallback_to_end(const TopicPartition& id, std::ostream& out);
 
-// `kind` is "consumer" or "share". The names in `deleted` are quoted; `failed` has the reasons.
+// `kind` is "consumer", "share" or "streams". The names in `deleted` are quoted; `failed` has the
+// reasons.
 void print_deletions(const char* kind, const std::vector<std::string>& deleted,
                      const std::map<std::string, std::string>& failed, std::ostream& out);
 
+// An error message if a word of `text` is not in `known`; otherwise empty. For the filters of
+// --list.
+std::string wrong_filter(const std::optional<std::string>& text, const char* filter,
+                         const char* words, const std::vector<std::string>& known);
+// --to-earliest and the other flags of reset_groups(), between `flags` and the common ones.
+std::vector<Flag> with_reset_flags(std::vector<Flag> flags);
+// An error message unless exactly one of them names the new offsets; otherwise empty.
+std::string wrong_reset_target(const Arguments& arguments);
+
+// The steps of --reset-offsets that differ between tools. Groups with members are skipped.
+struct ResetSteps {
+  // Called before the group is changed. With --from-file, only an error counts.
+  std::function<absl::StatusOr<std::vector<TopicPartition>>(const Group&)> partitions;
+  // Optional. Called with --execute, after the group's offsets were committed.
+  std::function<absl::Status(const Group&)> committed;
+  // The new offsets by group, unless --export is given.
+  void (*print)(const std::map<std::string, Offsets>& plan, Streams streams);
+};
+absl::Status reset_groups(WireCluster& cluster, const Arguments& arguments,
+                          const std::vector<std::string>& names, const ResetSteps& steps,
+                          Streams streams);
+// Each of `topics` is "topic" or "topic:0,1".
+absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
+                                  const std::vector<std::string>& topics, Streams streams);
+
 absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, Streams streams);
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
-absl::Status delete_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams);
 
 }  // namespace barnabas::cli::kafka_tools

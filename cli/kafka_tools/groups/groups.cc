@@ -56,7 +56,7 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
     return out;
   }
   if (error != kafka::ErrorCode::kNone) return error_status(in.code, in.message);
-  if (!is_of_consumers(in.protocol_type)) {
+  if (!is_of_consumers(in.protocol_type) && !in.streams.has_value()) {
     return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
                                                    escape_text(name), " is not a consumer group (",
                                                    escape_text(in.protocol_type), ")."));
@@ -65,6 +65,7 @@ absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& n
   out.assignor = in.assignor;
   out.epoch = in.group_epoch;
   out.assignment_epoch = in.assignment_epoch;
+  out.streams = in.streams;
   out.members = in.members;
   for (GroupMember& member : out.members) {
     member.id = escape_text(member.id);
@@ -114,6 +115,13 @@ absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& 
     if (!status.ok()) return status;
   }
   return absl::OkStatus();
+}
+
+absl::Status not_of_type(const Group& group, const char* type) {
+  const std::string why =
+      group.exists() ? absl::StrCat(" is not a ", type, " group.") : " not found.";
+  return absl::NotFoundError(exception(static_cast<int>(kafka::ErrorCode::kGroupIdNotFound),
+                                       "Group " + escape_text(group.name) + why));
 }
 
 absl::Status commit_offsets(WireCluster& cluster, const Group& group,

@@ -26,7 +26,8 @@ struct Group {
   std::vector<GroupMember> members;                     // their ids are escaped for printing
   std::map<TopicPartition, CommittedOffset> committed;  // only if asked for
   std::string missing;  // why there is no such group, in the broker's words
-  std::optional<int32_t> epoch, assignment_epoch;  // of the consumer protocol
+  std::optional<int32_t> epoch, assignment_epoch;  // of the consumer and streams protocols
+  std::optional<client::StreamsGroupDetails> streams;
   bool exists() const { return state != "Dead"; }
 };
 
@@ -34,10 +35,12 @@ struct Group {
 // A broker that cannot be asked is an error, as groups would be missing.
 absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster);
 // Describes the groups in batches and calls `visit` with each batch, in the order of `names`. Stops
-// at the first error; a group of another kind is one.
+// at the first error; a group that is neither of consumers nor a streams group is one.
 absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& names,
                           bool with_offsets,
                           absl::FunctionRef<absl::Status(const std::vector<Group>&)> visit);
+// The error of a tool for groups of `type`, if the group has another type or does not exist.
+absl::Status not_of_type(const Group& group, const char* type);
 absl::Status commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets);
 

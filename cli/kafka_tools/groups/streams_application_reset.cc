@@ -3,23 +3,20 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
-#include <re2/re2.h>
 
 #include <algorithm>
-#include <set>
 
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "cli/kafka_tools/groups/consumer_groups.h"
 #include "cli/kafka_tools/groups/groups.h"
+#include "cli/kafka_tools/groups/internal_topics.h"
 #include "common/escape.h"
 #include "kafka/errors.h"
-#include "kafka/messages/delete_topics.h"
 #include "kafka/messages/leave_group.h"
+#include "kafka/messages/streams_group_heartbeat.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
-
-constexpr int32_t kDeleteTopicsTimeoutMs = 30'000;
 
 using TopicNames = std::vector<std::string>;
 
@@ -51,14 +48,17 @@ class ApplicationReset {
     const bool all_exist = print_topics();
     RETURN_IF_ERROR(plan_input());
     RETURN_IF_ERROR(plan_intermediate());
-    if (execute && !members_.empty()) RETURN_IF_ERROR(remove_members());
+    if (execute && !members_.empty()) {
+      RETURN_IF_ERROR(group_.streams.has_value() ? remove_streams_members() : remove_members());
+    }
     if (!plan_.empty()) {
       if (execute) RETURN_IF_ERROR(commit_offsets(cluster_, group_, plan_));
       out_ << "Done.\n";
     }
     out_ << "Deleting " << (chosen_.empty() ? "inferred" : "specified") << " internal topics "
          << bracketed(internal) << '\n';
-    if (execute && !internal.empty()) RETURN_IF_ERROR(delete_topics(internal));
+    if (execute)
+      RETURN_IF_ERROR(delete_internal_topics(cluster_, {internal.begin(), internal.end()}));
     out_ << "Done.\n";
     return all_exist ? absl::OkStatus() : absl::NotFoundError("some topics were not found");
   }
@@ -92,13 +92,10 @@ class ApplicationReset {
   }
 
   absl::StatusOr<TopicNames> internal_topics() const {
-    static const RE2 suffix(
-        "-(changelog|repartition|subscription-(registration|response)-topic|"
-        "KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-[0-9]+-topic)$");
     TopicNames inferred;
     for (const auto& [name, count] : partition_counts_) {
       if (std::ranges::count(input_, name) + std::ranges::count(intermediate_, name) > 0) continue;
-      if (name.starts_with(id_ + "-") && RE2::PartialMatch(name, suffix)) inferred.push_back(name);
+      if (has_internal_topic_name(id_, name)) inferred.push_back(name);
     }
     for (const std::string& name : chosen_) {
       if (std::ranges::binary_search(inferred, name)) continue;
@@ -228,21 +225,26 @@ class ApplicationReset {
     return problem.has_value() ? status_of(*problem) : absl::OkStatus();
   }
 
-  absl::Status delete_topics(const TopicNames& names) {
-    const std::set<std::string> unique(names.begin(), names.end());
-    kafka::DeleteTopicsRequest request;
-    request.timeout_ms = kDeleteTopicsTimeoutMs;
-    for (const std::string& name : unique) request.topics.emplace_back().name = name;
-    ASSIGN_OR_RETURN(const auto response,
-                     cluster_.pool().ask<kafka::DeleteTopicsResponse>(request));
-    std::vector<std::string> errors;
-    for (const auto& topic : response.body.responses) {
-      if (topic.error_code == 0) continue;
-      errors.push_back(absl::StrCat("deleting topic ", std::string(topic.name.value_or("")), ": ",
-                                    exception(topic.error_code, topic.error_message)));
-    }
-    return errors.empty() ? absl::OkStatus()
-                          : absl::AbortedError(absl::StrJoin(errors, "\nERROR: "));
+  // LeaveGroup does not apply to a streams group. A member leaves with its last heartbeat.
+  absl::Status remove_streams_members() {
+    constexpr int32_t kLeaveEpoch = -1;
+    kafka::StreamsGroupHeartbeatRequest request;
+    request.group_id = id_;
+    request.member_epoch = kLeaveEpoch;
+    const auto leave = [&](client::Connection& link) -> absl::StatusOr<client::CoordinatorReply> {
+      for (const GroupMember& member : members_) {
+        request.member_id = member.id;
+        ASSIGN_OR_RETURN(const auto response, link.call<kafka::StreamsGroupHeartbeatResponse>(
+                                                  request, cluster_.pool().deadline()));
+        const auto error = static_cast<kafka::ErrorCode>(response.body.error_code);
+        if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kUnknownMemberId) {
+          return client::CoordinatorReply{response.body.error_code};
+        }
+      }
+      return client::CoordinatorReply{};
+    };
+    const auto problem = cluster_.pool().ask_coordinator(id_, "remove the members", leave);
+    return problem.has_value() ? status_of(*problem) : absl::OkStatus();
   }
 
   WireCluster& cluster_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cli/kafka_tools/groups/group_tables.h"
 #include "cli/kafka_tools/share/share_group_actions.h"
 #include "client/operations/groups.h"
 #include "common/escape.h"
@@ -15,30 +16,10 @@ namespace {
 
 using client::ShareGroupView;
 
-// A column is as wide as its widest cell, and at least `width`.
-struct ShareColumn {
-  const char* title;
-  size_t width;
-  bool verbose_only = false;
-};
-
-void print_share_table(std::ostream& out, const std::vector<ShareColumn>& columns,
-                       std::vector<std::vector<std::string>> rows, bool verbose) {
-  std::vector<std::string> titles;
-  std::vector<size_t> widths;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (columns[i].verbose_only && !verbose) {
-      for (auto& row : rows) row.erase(row.begin() + std::ssize(titles));
-      continue;
-    }
-    size_t width = columns[i].width;
-    for (const auto& row : rows) width = std::max(width, escape_text(row[titles.size()]).size());
-    titles.emplace_back(columns[i].title);
-    widths.push_back(width);
-  }
-  print_cells(out, widths, titles);
-  for (const auto& row : rows) print_cells(out, widths, row);
+void print_share_table(std::ostream& out, const std::vector<GroupColumn>& columns, GroupRows rows,
+                       bool verbose) {
   out << '\n';
+  print_group_table(out, columns, std::move(rows), verbose);
 }
 
 void note_if_empty(const ShareGroupView& group, Streams streams) {

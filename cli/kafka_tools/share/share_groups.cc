@@ -1,9 +1,7 @@
 // kafka-share-groups: lists, describes and deletes share groups, and resets their offsets.
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <map>
@@ -11,6 +9,7 @@
 
 #include "cli/kafka_tools/framework/offsets.h"
 #include "cli/kafka_tools/groups/consumer_groups.h"
+#include "cli/kafka_tools/groups/group_tables.h"
 #include "cli/kafka_tools/share/share_group_actions.h"
 #include "cli/kafka_tools/share/share_tools.h"
 #include "common/escape.h"
@@ -45,15 +44,6 @@ std::vector<Flag> share_group_flags() {
       {"to-latest", Takes::kNothing, "Reset to the latest offset"},
       {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
   });
-}
-
-std::set<std::string> wanted_states(const Arguments& arguments) {
-  std::set<std::string> states;
-  const std::string text = arguments.value_or("state", "");
-  for (const absl::string_view word : absl::StrSplit(text, ',', absl::SkipWhitespace())) {
-    states.insert(absl::AsciiStrToLower(absl::StripAsciiWhitespace(word)));
-  }
-  return states;
 }
 
 std::string share_groups_misuse(const Arguments& arguments) {
@@ -103,18 +93,7 @@ std::string share_groups_misuse(const Arguments& arguments) {
 absl::Status list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   auto groups = client::ShareAdmin(cluster).list();
   if (!groups.ok()) return status_of(groups.problem());
-  const std::set<std::string> states = wanted_states(arguments);
-  std::erase_if(groups.value(), [&](const client::GroupListing& group) {
-    return !states.empty() && !states.contains(absl::AsciiStrToLower(group.state));
-  });
-  size_t width = 15;
-  for (const auto& group : groups.value()) width = std::max(width, escape_text(group.id).size());
-  const bool with_state = arguments.has("state");
-  if (with_state) streams.out << pad("GROUP", width) << " STATE\n";
-  for (const auto& group : groups.value()) {
-    streams.out << (with_state ? pad(group.id, width) + " " + group.state : escape_text(group.id))
-                << '\n';
-  }
+  print_group_list(streams.out, groups.value(), arguments);
   return absl::OkStatus();
 }
 

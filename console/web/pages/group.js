@@ -16,6 +16,7 @@ import {
   emptyState,
   link,
   muted,
+  notice,
   pageHeader,
   stateBadge,
   stats,
@@ -27,6 +28,9 @@ import { lagAge, lagCount, protocolName } from "./groups.js";
 /** @import {Assignment} from "../lib/group_parts.js" */
 /** @import {Int64} from "../lib/json.js" */
 /** @typedef {{topic: string, partition: number, committed: Int64 | null, end: Amount, lag: Amount, lag_ms: Amount, member: string, error: string}} Offset */
+/** @typedef {{count: number, ids: string[]}} TaskList */
+/** @typedef {{active: TaskList, standby: TaskList}} Tasks */
+/** @typedef {{process: string, tasks: Tasks, target_tasks?: Tasks}} StreamsDetails */
 /** @typedef {{id: string, instance: string, client: string, host: string, assigned: Assignment, target?: Assignment, epoch?: number, classic?: boolean}} Member */
 /**
  * @typedef {object} Summary
@@ -41,6 +45,7 @@ import { lagAge, lagCount, protocolName } from "./groups.js";
  * @property {boolean} exact
  * @property {boolean} lower_bound
  * @property {{text: string, at_ms: Int64}} [last_rebalance]
+ * @property {string} [not_ready_reason]
  */
 
 /** @param {Offset[]} rows */
@@ -83,16 +88,53 @@ function membersTable(rows, hasEpochs) {
   ]);
 }
 
+/** @param {TaskList} tasks */
+function taskList({ count: total, ids }) {
+  if (total === 0) return muted("none");
+  return [
+    h("code", {}, ids.join(" ")),
+    total > ids.length && muted(` and ${count(total - ids.length)} more`),
+  ];
+}
+
+/** @param {(Member & StreamsDetails)[]} rows */
+function streamsMembersTable(rows) {
+  return table(rows, [
+    [
+      "Member",
+      ({ id, process }) => [h("code", {}, id), h("small", {}, `Process ${process}`)],
+      "name",
+    ],
+    ["Client id", ({ client }) => client, "name"],
+    ["Host", ({ host }) => host],
+    ["Epoch", ({ epoch }) => epoch, "number"],
+    ["Active tasks", ({ tasks }) => taskList(tasks.active), "name"],
+    ["Standby tasks", ({ tasks }) => taskList(tasks.standby), "name"],
+    [
+      "Target",
+      ({ target_tasks: target }) =>
+        target
+          ? [
+              h("div", {}, "Active: ", taskList(target.active)),
+              h("div", {}, "Standby: ", taskList(target.standby)),
+            ]
+          : muted("reached"),
+      "name",
+    ],
+  ]);
+}
+
 /** @param {Summary} group */
 function summaryOf(group) {
   const last = group.last_rebalance;
   const facts = [
     `Coordinator: broker ${group.coordinator}`,
     group.assignor && `Assignor: ${group.assignor}`,
-    group.epoch !== null && `${group.type === "consumer" ? "Epoch" : "Generation"}: ${group.epoch}`,
+    group.epoch !== null && `${group.type === "classic" ? "Generation" : "Epoch"}: ${group.epoch}`,
     last && `Last rebalance: ${dateTime(last.at_ms).slice(0, 19)}, ${last.text}`,
   ];
   return [
+    group.not_ready_reason && notice(`The group is not ready. ${group.not_ready_reason}`),
     stats([
       ["State", stateBadge(group.state)],
       ["Protocol", protocolName(group.type)],
@@ -116,14 +158,18 @@ export function groupPage(view) {
     call: "group",
     params: { group, list: tab.current },
     interval: LAG_POLL_MS,
-    loaded(/** @type {Page<Offset & Member> & Summary} */ data) {
+    loaded(/** @type {Page<Offset & Member & StreamsDetails> & Summary} */ data) {
       members = data.members;
       patch(summary, summaryOf(data));
       records.add(data.lower_bound ? null : data.lag);
       seconds.add(data.lower_bound || data.lag_ms === null ? null : Number(data.lag_ms) / 1000);
     },
-    table: ({ rows, type }) =>
-      tab.current === "members" ? membersTable(rows, type === "consumer") : offsetsTable(rows),
+    table: ({ rows, type }) => {
+      if (tab.current === "offsets") return offsetsTable(rows);
+      return type === "streams"
+        ? streamsMembersTable(rows)
+        : membersTable(rows, type === "consumer");
+    },
     empty: () =>
       emptyState(
         tab.current === "members" ? "The group has no members" : "The group has no offsets",

@@ -27,7 +27,7 @@ export function lagCount({ lag, lower_bound }) {
 
 /** @param {string} type */
 export function protocolName(type) {
-  return type === "consumer" ? "consumer" : "classic";
+  return type === "consumer" || type === "streams" ? type : "classic";
 }
 
 /**
