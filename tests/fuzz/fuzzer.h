@@ -20,14 +20,22 @@ struct Fuzzer {
 
 extern const Fuzzer kRequests, kHandlers, kBatches, kDecompression, kJournal, kSegments, kIndexes,
     kProducerSnapshots, kRaftFiles, kProperties, kLogins, kCertificates, kHttp, kS3, kTier, kAvro,
-    kProtobuf, kJsonSchema, kRegistry, kMirrorFetches;
+    kProtobuf, kJsonSchema, kRegistry, kMirrorFetches, kPushedMetrics, kClientMatches,
+    kKerberosRules, kTopologies;
 
 inline constexpr const Fuzzer* kFuzzers[] = {
-    &kRequests,  &kHandlers,   &kBatches,  &kDecompression,
-    &kJournal,   &kSegments,   &kIndexes,  &kProducerSnapshots,
-    &kRaftFiles, &kProperties, &kLogins,   &kCertificates,
-    &kHttp,      &kS3,         &kTier,     &kAvro,
-    &kProtobuf,  &kJsonSchema, &kRegistry, &kMirrorFetches,
+    &kRequests,      &kHandlers,
+    &kBatches,       &kDecompression,
+    &kJournal,       &kSegments,
+    &kIndexes,       &kProducerSnapshots,
+    &kRaftFiles,     &kProperties,
+    &kLogins,        &kCertificates,
+    &kHttp,          &kS3,
+    &kTier,          &kAvro,
+    &kProtobuf,      &kJsonSchema,
+    &kRegistry,      &kMirrorFetches,
+    &kPushedMetrics, &kClientMatches,
+    &kKerberosRules, &kTopologies,
 };
 
 }  // namespace barnabas::fuzz

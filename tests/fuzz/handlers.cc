@@ -16,6 +16,7 @@
 #include "common/limits/fair_runner.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/registry.h"
+#include "kafka/messages/streams_group_heartbeat.h"
 #include "tests/fuzz/filler.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/inputs.h"
@@ -92,6 +93,16 @@ class KnownFiller final : public Filler {
   const Uuid topic_;
 };
 
+std::string framed_seed(size_t index, int16_t version, const std::string& body) {
+  return std::string{static_cast<char>(index),
+                     static_cast<char>(version),
+                     0,
+                     20,
+                     static_cast<char>(body.size() >> 8),
+                     static_cast<char>(body.size())} +
+         body;
+}
+
 std::string seed_request(size_t index, int16_t version, const Uuid& topic) {
   const auto types = kafka::all_message_types();
   const auto type = std::ranges::find_if(types, [&](const kafka::MessageType& one) {
@@ -102,14 +113,7 @@ std::string seed_request(size_t index, int16_t version, const Uuid& topic) {
   message->visit(filler, version);
   kafka::MessageWriter out;
   CHECK(message->write(out, version).ok());
-  const std::string body = flatten(out.finish());
-  return std::string{static_cast<char>(index),
-                     static_cast<char>(version),
-                     0,
-                     20,
-                     static_cast<char>(body.size() >> 8),
-                     static_cast<char>(body.size())} +
-         body;
+  return framed_seed(index, version, flatten(out.finish()));
 }
 
 Seeds handler_seeds() {
@@ -120,6 +124,10 @@ Seeds handler_seeds() {
     seeds[0] += seed_request(index, apis[index].max, topic);
     seeds.push_back(seed_request(index, apis[index].served_min, topic) +
                     seed_request(index, apis[index].max, topic));
+    // A filled request has fields that the handler refuses, so it never reaches the coordinator.
+    if (apis[index].key == kafka::StreamsGroupHeartbeatRequest::kApiKey) {
+      seeds.push_back(framed_seed(index, 0, sample_streams_join()));
+    }
   }
   return seeds;
 }

@@ -4,7 +4,9 @@
 
 #include "common/bytes.h"
 #include "common/crc32c.h"
+#include "kafka/messages/streams_group_heartbeat.h"
 #include "kafka/records/builder.h"
+#include "kafka/wire/message_writer.h"
 
 namespace barnabas::fuzz {
 
@@ -46,6 +48,31 @@ std::string sample_batch(int64_t base_offset, kafka::Codec codec) {
   builder.append(1001 + base_offset, "key", std::nullopt, headers);
   builder.append(1002 + base_offset, "", "value");
   return builder.finish();
+}
+
+std::string sample_streams_join() {
+  kafka::StreamsGroupHeartbeatRequest request;
+  request.group_id = "app";
+  request.member_id = "member";
+  request.rebalance_timeout_ms = 6000;
+  request.standby_tasks = request.warmup_tasks = request.active_tasks.emplace();
+  auto& parts = request.topology.emplace().subtopologies;
+  parts.resize(2);
+  parts[0].subtopology_id = "0";
+  parts[0].source_topics = {"jobs"};
+  parts[0].repartition_sink_topics = {"left", "right"};
+  parts[1].subtopology_id = "1";
+  for (const char* name : {"left", "right"}) {
+    parts[1].repartition_source_topics.emplace_back().name = name;
+  }
+  parts[1].copartition_groups.emplace_back().repartition_source_topics = {0, 1};
+  auto& changelog = parts[1].state_changelog_topics.emplace_back();
+  changelog.name = "store";
+  changelog.topic_configs.emplace_back().key = "cleanup.policy";
+  changelog.topic_configs.back().value = "compact";
+  kafka::MessageWriter out;
+  CHECK(request.write(out, 0).ok());
+  return flatten(out.finish());
 }
 
 void put_file(storage::MemoryDisk& disk, const std::string& path, std::string_view bytes) {

@@ -24,6 +24,9 @@ inline constexpr int64_t kSampleRecords = 3;
 // A batch of an idempotent producer, with a null value and headers.
 std::string sample_batch(int64_t base_offset, kafka::Codec codec = kafka::Codec::kNone);
 
+// A StreamsGroupHeartbeat v0 that joins with a repartition topic and a changelog. It reads "jobs".
+std::string sample_streams_join();
+
 inline constexpr char kFuzzDirectory[] = "/data/t-0";
 void put_file(storage::MemoryDisk& disk, const std::string& path, std::string_view bytes);
 

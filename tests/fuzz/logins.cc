@@ -1,4 +1,5 @@
-// What a client or an identity provider sends during a login, and sasl.jaas.config.
+// What a client or an identity provider sends during a login, sasl.jaas.config, and the rules
+// for Kerberos principals.
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
@@ -6,6 +7,7 @@
 
 #include "security/sasl/jaas.h"
 #include "security/sasl/jwt.h"
+#include "security/sasl/kerberos_rules.h"
 #include "security/sasl/messages.h"
 #include "tests/fuzz/fuzzer.h"
 
@@ -61,8 +63,34 @@ bool run_login(std::string_view input) {
   return accepted;
 }
 
+// The principal, a line break, and the rules.
+Seeds kerberos_rule_seeds() {
+  return {"alice@HOME\nDEFAULT", "kafka/host@AWAY\nRULE:[2:$1@$0](.*@AWAY)s/@.*//L, DEFAULT",
+          "a.b.c@AWAY\nRULE:[1:$1]s/(\\w)\\./$1_/gU", "bob@AWAY\nDEFAULT,RULE:[1:$0-$1]"};
+}
+
+bool run_kerberos_rules(std::string_view input) {
+  // A format and a substitution each multiply the length of a name.
+  constexpr size_t kMaxInputBytes = 512;
+  const size_t end = input.find('\n');
+  if (end == std::string_view::npos || input.size() > kMaxInputBytes) return false;
+  const std::string text(input.substr(end + 1));
+  const auto rules = sasl::KerberosRules::parse(text);
+  if (!rules.ok()) return false;
+  const auto name = rules->apply(input.substr(0, end), "HOME");
+  if (!name.ok()) {
+    CHECK(absl::IsPermissionDenied(name.status()));
+    return false;
+  }
+  CHECK(sasl::check_user_name(*name).ok() && name->find_first_of("/@") == std::string::npos);
+  const auto more = sasl::KerberosRules::parse(text + ",RULE:[1:other],RULE:[2:other]");
+  CHECK(more.ok() && more->apply(input.substr(0, end), "HOME") == name) << "a later rule has won";
+  return true;
+}
+
 }  // namespace
 
 const Fuzzer kLogins{"logins", login_seeds, run_login};
+const Fuzzer kKerberosRules{"kerberos-rules", kerberos_rule_seeds, run_kerberos_rules};
 
 }  // namespace barnabas::fuzz

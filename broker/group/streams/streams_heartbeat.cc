@@ -16,7 +16,7 @@ namespace {
 using kafka::ErrorCode;
 
 // Null if the request is well-formed.
-const char* why_malformed(const StreamsHeartbeatCommand& command) {
+const char* why_malformed(const StreamsHeartbeatCommand& command, size_t max_append_bytes) {
   if (command.member_id.empty()) return "MemberId can't be empty.";
   if (command.group.empty()) return "GroupId can't be empty.";
   if (command.rack == "") return "RackId can't be empty.";
@@ -33,9 +33,16 @@ const char* why_malformed(const StreamsHeartbeatCommand& command) {
   } else if (command.topology.has_value()) {
     return "Topology can only be provided when (re-)joining.";
   }
-  const size_t bytes = command.group.size() + command.member_id.size() + command.client_id.size();
-  if (bytes + command.detail_bytes() > kMaxStreamsMemberBytes) {
+  const size_t bytes = command.group.size() + command.member_id.size() + command.client_id.size() +
+                       command.detail_bytes();
+  if (bytes > kMaxStreamsMemberBytes) {
     return "The ids, rack, endpoint and tags of a member exceed 16 KiB.";
+  }
+  // The member's record must fit into a batch, and each field may come from another heartbeat.
+  constexpr size_t kHeartbeatsInABatch = 8;
+  if (bytes > max_append_bytes / kHeartbeatsInABatch) {
+    return "The ids, rack, endpoint and tags of a member are too large for max.message.bytes of "
+           "__consumer_offsets.";
   }
   return nullptr;
 }
@@ -101,7 +108,9 @@ void StreamsProtocol::handle(Token token, StreamsHeartbeatCommand command, Now n
 
 StreamsHeartbeatAnswer StreamsProtocol::respond(StreamsHeartbeatCommand& command, Now now,
                                                 Effects& effects) {
-  if (const char* why = why_malformed(command)) return {ErrorCode::kInvalidRequest, why};
+  if (const char* why = why_malformed(command, table_.options.max_append_bytes)) {
+    return {ErrorCode::kInvalidRequest, why};
+  }
   const Group* base = table_.find(command.group);
   StreamsGroup* group = StreamsGroup::of(base);
   const bool joins = command.member_epoch == kJoinEpoch;

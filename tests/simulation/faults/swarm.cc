@@ -325,6 +325,9 @@ SwarmOptions draw(uint64_t seed) {
   if (seeded_random(seed)->fork("schemas")->chance(25))
     cluster.broker.registry.listener = Endpoint();
   out.has_mirror = seeded_random(seed)->fork("mirror")->chance(15);
+  if (const auto streams = seeded_random(seed)->fork("streams"); streams->chance(25)) {
+    out.streams_members = 2 + static_cast<int>(streams->below(3));
+  }
   // Whoever moves the leadership asks until it has moved; to a voter that is gone it never does,
   // and the same operator would have to replace that one first.
   if (std::count(out.faults.begin(), out.faults.end(), Fault::kWipeController) > 0) {
@@ -369,6 +372,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   work.trims.partitions = 0;
   out.transactions.writers = 0;
   out.shares.members = 0;
+  out.streams_members = 0;
   work.risky = {};
   work.risky.partitions = 2 + static_cast<int>(random->below(3));
   work.risky.min_in_sync = 1 + static_cast<int>(random->below(2));
@@ -414,9 +418,9 @@ std::string to_string(const SwarmOptions& options) {
       options.workload.trims.partitions, " kept for ", in_ms(options.workload.trims.retention),
       " ms, transactional writers ", options.transactions.writers, " (",
       options.transactions.version_2_percent, " % in version 2), share consumers ",
-      options.shares.members, ", clocks drift ", options.cluster.clock_drift_ppm, " ppm, groups ",
-      options.workload.groups.groups, " of ", options.workload.groups.members,
-      options.workload.groups.cooperative ? " cooperative" : "",
+      options.shares.members, ", streams members ", options.streams_members, ", clocks drift ",
+      options.cluster.clock_drift_ppm, " ppm, groups ", options.workload.groups.groups, " of ",
+      options.workload.groups.members, options.workload.groups.cooperative ? " cooperative" : "",
       options.workload.groups.statics ? " static" : "",
       options.workload.groups.restless ? " restless" : "", " members, ",
       options.workload.groups.consumer_percent,

@@ -78,6 +78,7 @@ struct SwarmOptions {
   WorkloadOptions workload;
   TransactionOptions transactions;
   ShareOptions shares;
+  int streams_members = 0;              // 0: no streams group
   bool has_schema_work = true;          // if the brokers have a registry
   bool has_mirror = false;              // in a second cluster
   std::vector<Fault> faults;            // which kinds this run has

@@ -73,6 +73,11 @@ constexpr char kShares[] =
     "sync_us=20000,brokers=3,majority=0," PLAIN
     ",shares=2,topics=1,partitions=1,producers=0,trims=0";
 
+// A streams group, while its coordinators die.
+constexpr char kStreams[] =
+    "faults=kill-broker,between_faults_ms=2000,fault_length_ms=500,brokers=3,majority=0," PLAIN
+    ",streams=3,topics=1,partitions=1,producers=0,trims=0";
+
 // Compacted transactions, which wiped brokers copy.
 constexpr char kCopiedTransactions[] =
     "faults=wipe-broker+kill-broker,between_faults_ms=700,fault_length_ms=500,sync_us=3000,"
@@ -124,6 +129,7 @@ const std::vector<Plant> kPlants = {
     {"controller: takes any two logs for equal", kDamage},
     {"controller: trusts a wiped directory", kWipes},
     {"group: commits the offsets of an aborted transaction", kTransactions},
+    {"group: does not wait for a task's revocation", kStreams},
     {"group: ignores require_stable", kTransactions},
     {"group: offsets belong to a topic's name", kPassingOffsets},
     {"partition: a duplicate is answered at once", kUncomparedMoves},

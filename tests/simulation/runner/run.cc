@@ -23,6 +23,16 @@ constexpr Duration kFormingLimit = std::chrono::seconds(10);
 constexpr Duration kBeyondTheAtlas = std::chrono::seconds(15);
 constexpr Duration kBetweenStoreChecks = std::chrono::milliseconds(500);
 
+// A run without a streams group keeps its brokers' files, and so its order of events.
+SwarmOptions with_streams_defaults(SwarmOptions options) {
+  const auto level = static_cast<metadata::Level>(options.cluster.level);
+  if (options.cluster.level != 0 && level < metadata::Level::kStreamsGroups) {
+    options.streams_members = 0;
+  }
+  if (options.streams_members > 0) StreamsApp::add_defaults(options.cluster.broker);
+  return options;
+}
+
 }  // namespace
 
 void Happenings::operator+=(const Happenings& other) {
@@ -68,7 +78,7 @@ std::string to_string(const Happenings& h) {
 }
 
 Run::Run(SwarmOptions options)
-    : options_(std::move(options)),
+    : options_(with_streams_defaults(std::move(options))),
       cluster_(options_.seed, options_.cluster),
       workload_(cluster_, options_.workload, findings_),
       transactions_(cluster_, options_.transactions, findings_,
@@ -80,6 +90,7 @@ Run::Run(SwarmOptions options)
               [this](BrokerId broker, const std::string& topic, int32_t partition) {
                 return workload_.is_behind(broker, topic, partition);
               }),
+      streams_(cluster_, options_.streams_members, findings_),
       faults_(cluster_, options_),
       tiering_(cluster_, findings_, std::bind_front(&Workload::is_behind, &workload_),
                [this] { return faults_.has_damaged(); }),
@@ -102,6 +113,7 @@ std::string Run::execute() {
       transactions_.slow_down(options_.calm_pause_between_batches);
       risky_writer_.slow_down(options_.calm_pause_between_batches);
       shares_.slow_down(options_.calm_pause_between_batches);
+      streams_.stop();
       tiering_.slow_down();
       schemas_.slow_down(options_.calm_pause_between_batches);
     }
@@ -136,6 +148,7 @@ bool Run::form() {
   transactions_.start();
   risky_writer_.start();
   shares_.start();
+  streams_.start();
   tiering_.start();
   const auto level = static_cast<metadata::Level>(options_.cluster.level);
   if (options_.has_schema_work &&
@@ -175,8 +188,8 @@ bool Run::until(absl::AnyInvocable<bool()> done, Duration limit, const char* wha
         "I25 after healing everything works again within a bound",
         absl::StrCat("not in time: ", what, ". ", workload_.unfinished(),
                      transactions_.unfinished(), risky_writer_.unfinished(), shares_.unfinished(),
-                     tiering_.unfinished(), schemas_.unfinished(), mirroring_.unfinished(),
-                     not_whole(), describe_quorum()));
+                     streams_.unfinished(), tiering_.unfinished(), schemas_.unfinished(),
+                     mirroring_.unfinished(), not_whole(), describe_quorum()));
   }
   return !findings_.any();
 }
@@ -186,6 +199,7 @@ bool Run::finish() {
   transactions_.finish();
   risky_writer_.finish();
   shares_.finish();
+  streams_.finish();
   tiering_.finish();
   schemas_.finish();
   mirroring_.finish();
@@ -194,7 +208,7 @@ bool Run::finish() {
           [&] {
             return workload_.finished() && whole() && transactions_done() &&
                    risky_writer_.unfinished().empty() && shares_.unfinished().empty() &&
-                   schemas_.unfinished().empty();
+                   schemas_.unfinished().empty() && streams_.unfinished().empty();
           },
           options_.liveness_limit, "everything is acknowledged, read and replicated")) {
     return false;

@@ -26,6 +26,7 @@
 #include "tests/simulation/faults/swarm.h"
 #include "tests/simulation/mirror/mirroring.h"
 #include "tests/simulation/schemas/schema_work.h"
+#include "tests/simulation/streams/streams_app.h"
 #include "tests/simulation/tier/tiering.h"
 #include "tests/simulation/transactions/risky_writer.h"
 
@@ -119,6 +120,7 @@ class Run {
   Transactions transactions_;
   RiskyWriter risky_writer_;
   Shares shares_;
+  StreamsApp streams_;
   FaultDriver faults_;
   Tiering tiering_;
   SchemaWork schemas_;

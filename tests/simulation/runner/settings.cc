@@ -178,6 +178,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.transactions.writers = static_cast<int>(v); })},
       {"shares", "members; 0: no share group",
        number([](int64_t v, SwarmOptions& o) { o.shares.members = static_cast<int>(v); })},
+      {"streams", "members; 0: no streams group",
+       number([](int64_t v, SwarmOptions& o) { o.streams_members = static_cast<int>(v); })},
       {"version_2_percent", "of the transactional programs", number([](int64_t v, SwarmOptions& o) {
          o.transactions.version_2_percent = static_cast<uint32_t>(v);
        })},

@@ -186,6 +186,7 @@ TEST_F(LineageScenario, S13_P29_UnderFaultsElectionsAreCleanOrRecorded) {
     SwarmOptions options = draw(seed);
     options.cluster.directories = 1;
     options.has_mirror = false;
+    options.streams_members = 0;
     options.faults = {Fault::kThinOut, Fault::kPowerBroker, Fault::kKillBroker};
     options.between_faults = milliseconds(1500);
     options.safety_phase = seconds(15);
