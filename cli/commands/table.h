@@ -64,6 +64,8 @@ void define_disk_uncordon(Command& command);
 void define_disk_drain(Command& command);
 void define_node_may_restart(Command& command);
 void define_events(Command& command);
+void define_client_list(Command& command);
+void define_client_describe(Command& command);
 void define_quota_list(Command& command);
 void define_quota_set(Command& command);
 void define_quota_delete(Command& command);
@@ -193,6 +195,11 @@ inline constexpr CommandEntry kCommands[] = {
      define_node_decommission},
     {"node may-restart", "Tell by exit code whether a broker or controller can stop now",
      define_node_may_restart},
+    {"client", "Show which clients use the cluster, and how"},
+    {"client list", "List clients with their traffic and errors, the busiest first",
+     define_client_list},
+    {"client describe", "Show a client's topics, errors, telemetry and problems",
+     define_client_describe},
     {"quota", "Limit what users, client ids and addresses may use"},
     {"quota list", "List client quotas", define_quota_list},
     {"quota set", "Set quotas of a user, a client id or an address", define_quota_set},

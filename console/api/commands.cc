@@ -108,9 +108,12 @@ client::Result<std::vector<client::Setting>> read_settings(Call& call,
 
 // Where a broker's setting can be changed.
 const char* scope_of(const client::Setting& setting) {
-  if (setting.about == nullptr || setting.about->change == metadata::KeyChange::kFile)
-    return "file";
-  return setting.about->change == metadata::KeyChange::kBroker ? "node" : "cluster";
+  const metadata::ConfigKey* const about = setting.about;
+  if (about == nullptr) return "file";
+  // The keys of a listener's store change together, and some are passwords.
+  if (about->name != setting.key && about->has_effect) return "cli";
+  if (about->change == metadata::KeyChange::kFile) return "file";
+  return about->change == metadata::KeyChange::kCluster ? "cluster" : "node";
 }
 
 Response config_describe(Call& call, CommandOptions& given) {
@@ -140,7 +143,8 @@ Response config_set(Call& call, CommandOptions& given) {
   if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
   if (auto problem = client::parse_pairs("", changes, options.changes)) return *problem;
   if (auto problem = client::check_config_changes(options)) return *problem;
-  const auto changed = client::change_settings(call.controllers, options.targets.front(), options);
+  const auto changed =
+      client::change_settings(call.controllers, &call.brokers, options.targets.front(), options);
   if (!changed.ok()) return changed.problem();
   return respond(client::changes_json(options, changed.value().changes),
                  effect_warnings(options.changes, {changed.value().note}));

@@ -63,6 +63,8 @@ Handler describe_group;
 Handler list_share_groups;
 Handler describe_share_group;
 Handler list_transactions;
+Handler list_clients;
+Handler describe_client;
 Handler list_moves;
 Handler list_mirrors;
 Handler describe_mirror;
@@ -93,6 +95,8 @@ inline constexpr Route kRoutes[] = {
     {"share-groups", list_share_groups},
     {"share-group", describe_share_group},
     {"transactions", list_transactions},
+    {"clients", list_clients},
+    {"client", describe_client},
     {"moves", list_moves},
     {"mirrors", list_mirrors},
     {"mirror", describe_mirror},

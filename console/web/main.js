@@ -7,6 +7,7 @@ import { View } from "./lib/view.js";
 import { button, emptyState, errorBox, pageHeader } from "./lib/widgets.js";
 import { aclsPage } from "./pages/acls.js";
 import { brokerPage, brokersPage, settingsPage } from "./pages/brokers.js";
+import { clientPage, clientsPage } from "./pages/clients.js";
 import { eventsPage } from "./pages/events.js";
 import { groupPage } from "./pages/group.js";
 import { groupsPage } from "./pages/groups.js";
@@ -47,6 +48,7 @@ const SECTIONS = [
     page: shareGroupsPage,
     item: shareGroupPage,
   },
+  { group: "Data", path: "clients", title: "Clients", page: clientsPage, item: clientPage },
   { group: "Data", path: "transactions", title: "Transactions", page: transactionsPage },
   { group: "Data", path: "mirrors", title: "Mirrors", page: mirrorsPage, item: mirrorPage },
   { group: "Security", path: "users", title: "Users", page: usersPage },

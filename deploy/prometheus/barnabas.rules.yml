@@ -235,6 +235,24 @@ groups:
           description: >-
             The broker's log names the addresses. Fix those clients, or raise the setting.
 
+      - alert: ClientTableFull
+        expr: rate(barnabas_clients_overflow_total[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has too many clients to count each one"
+          description: An application may leak clients. barnabas client list shows their users and addresses.
+
+      - alert: ClientTelemetryLost
+        expr: >-
+          sum without (result) (rate(barnabas_client_telemetry_pushes_total{result="refused"}[5m])) > 0
+          or rate(barnabas_client_telemetry_evictions_total[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing or evicting client metrics"
+          description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
+
       - alert: ClientsThrottled
         expr: sum by (instance, quota) (rate(barnabas_quota_throttle_seconds_total[5m])) > 0.1
         for: 15m

@@ -12,6 +12,7 @@
 
 #include "cli/commands/doctor/doctor_acls.h"
 #include "cli/commands/doctor/doctor_advice.h"
+#include "cli/commands/doctor/doctor_clients.h"
 #include "cli/commands/doctor/doctor_disk.h"
 #include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
@@ -336,6 +337,8 @@ class Doctor {
     examine("groups", kafka::ApiKey::kConsumerGroupHeartbeat,
             [](ClusterPort& cluster) { return advise_groups(cluster, wall_ms()); });
     examine("shares", kafka::ApiKey::kDescribeShareGroupOffsets, advise_shares);
+    examine("clients", kafka::ApiKey::kDescribeCluster,
+            [](client::WireCluster& cluster) { return advise_clients(cluster.pool()); });
   }
 
   // Through the broker, if the addresses that it named cannot be reached from here.

@@ -19,7 +19,7 @@ from pages import read, typed
 
 TYPED = ["docs/guide/grow-and-shrink.md",
          "docs/guide/authentication.md",
-         "docs/guide/acls.md", "docs/guide/quotas.md",
+         "docs/guide/acls.md", "docs/guide/quotas.md", "docs/guide/client-activity.md",
          "docs/guide/transactions.md", "docs/guide/queues.md", "docs/guide/tiered-storage.md",
          "docs/guide/cli.md", "docs/guide/coming-from-kafka.md", "docs/guide/troubleshooting.md"]
 UNTIL_INTERRUPTED = re.compile(r"--watch|barnabas console|barnabas start|barnabas dev(?!.*--exec)")
@@ -152,6 +152,14 @@ class Cli(Page):
         old.barnabas("produce", "legacy", stdin="a\nb\nc\n")
         self.filled.update({"old1:9092": old.bootstrap, "old1:9640": old.controllers})
         self.type_page("docs/guide/cli.md")
+
+
+class ClientActivity(Page):
+    controllers, brokers = 1, 1
+
+    def test_page(self):
+        printed = self.type_page("docs/guide/client-activity.md")
+        self.assertRegex(printed["barnabas client list --topic orders"], r"checkout +ANONYMOUS +127.0.0.1 .* orders")
 
 
 class ComingFromKafka(Page):

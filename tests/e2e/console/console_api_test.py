@@ -55,6 +55,15 @@ class Views(ConsoleTest):
         self.api.run("topic delete", {"topics": "paged-0"})
         self.api.call("topic", 404, topic="paged-0")
 
+    def test_clients_are_filtered_and_described(self):
+        self.create("used", 1)
+        self.cluster.barnabas("produce", "used", "-X", "client.id=till", stdin="one\n")
+        page = self.api.call("clients", filter="USED")
+        self.assertEqual(([row["client_id"] for row in page["rows"]], page["missing"]), (["till"], ""))
+        (row,) = self.api.call("client", client_id="till")["rows"]
+        self.assertEqual((row["total"]["records"], row["findings"]), (1, []))
+        self.api.call("client", 404, client_id="till", user="another")
+
     def test_mirrors_are_listed_with_their_problems(self):
         self.api.call("mirror", 404, mirror="old")
         # No broker has this file, so none connects to the source.

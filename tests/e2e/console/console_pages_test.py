@@ -33,6 +33,16 @@ class Pages(BrowserTest):
             "async (status) => (await import('./lib/status.js')).verdictBanner(status).textContent",
             {"verdict": "healthy", "reasons": [], "warnings": ["a certificate expires"]}))
 
+    def test_2_a_client_is_found_by_its_topic_and_its_id_stays_text(self):
+        self.cluster.create("watched", replicas=1)
+        self.addCleanup(self.cluster.barnabas, "topic", "delete", "watched", "--yes")
+        self.cluster.barnabas("produce", "watched", "-X", "client.id=" + MARKUP, stdin="one\n")
+        self.open("clients?filter=watched")
+        self.main.get_by_role("link", name=MARKUP).click()
+        expect(self.main).to_contain_text("Records per batch")
+        expect(self.main.get_by_role("link", name="watched")).to_be_visible()
+        expect(self.main.locator("img")).to_have_count(0)
+
     def test_2_a_mirror_shows_its_problems_as_text(self):
         # No broker has this file, so none connects to the source.
         self.cluster.barnabas("mirror", "create", "old", "--from", self.cluster.bootstrap, "--no-check",

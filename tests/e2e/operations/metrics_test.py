@@ -217,6 +217,7 @@ class Metrics(Watched):
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
             "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
+            "ClientTableFull", "ClientTelemetryLost",
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",

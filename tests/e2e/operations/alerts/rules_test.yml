@@ -770,3 +770,45 @@ tests:
             exp_annotations:
               summary: "requests to the schema registry keep failing at bad"
               description: Clients cannot register or look up new schemas. Check the leader and the ISR of _schemas with barnabas status.
+
+  - name: the table of clients stays full, or was full once
+    interval: 1m
+    input_series:
+      - series: barnabas_clients_overflow_total{instance="bad"}
+        values: 0+3x30
+      - series: barnabas_clients_overflow_total{instance="good"}
+        values: 0x7 500x22
+    alert_rule_test:
+      - { eval_time: 10m, alertname: ClientTableFull, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: ClientTableFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bad }
+            exp_annotations:
+              summary: "bad has too many clients to count each one"
+              description: An application may leak clients. barnabas client list shows their users and addresses.
+
+  - name: client metrics are refused, evicted, or refused once after a subscription changed
+    interval: 1m
+    input_series:
+      - series: barnabas_client_telemetry_pushes_total{instance="refuses",result="refused"}
+        values: 0+2x30
+      - series: barnabas_client_telemetry_evictions_total{instance="evicts"}
+        values: 0+2x30
+      - series: barnabas_client_telemetry_pushes_total{instance="good",result="refused"}
+        values: 0x7 500x22
+      - series: barnabas_client_telemetry_pushes_total{instance="good",result="accepted"}
+        values: 0+500x30
+    alert_rule_test:
+      - { eval_time: 10m, alertname: ClientTelemetryLost, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: ClientTelemetryLost
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: evicts }
+            exp_annotations:
+              summary: "evicts keeps refusing or evicting client metrics"
+              description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
+          - exp_labels: { severity: warning, instance: refuses }
+            exp_annotations:
+              summary: "refuses keeps refusing or evicting client metrics"
+              description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
