@@ -30,6 +30,7 @@ std::string resolved_target(const std::string& endpoint) {
 // The header has the password itself. Without TLS, only a user who chose PLAIN for the controllers
 // has agreed to that.
 bool sends_login(const ConnectionSettings& settings) {
+  if (needs_relay(settings) && settings.controller_protocol == SecurityProtocol::kSsl) return false;
   return settings.controllers_use_tls() ||
          (settings.controller_protocol == SecurityProtocol::kSaslPlaintext &&
           settings.sasl.mechanism == sasl::Mechanism::kPlain);
@@ -64,6 +65,11 @@ class GrpcController final : public Controller {
     if (stub_ == nullptr) return {Outcome::kRefused, {}, "the ssl.* settings are wrong"};
     grpc::ClientContext context;
     Reply reply;
+    if (!sasl::has_header(login_)) {
+      return refusal(kafka::ErrorCode::kUnsupportedSaslMechanism,
+                     "controllers accept neither Kerberos nor delegation tokens. Give the address "
+                     "of a broker instead of the controllers', and it relays the request");
+    }
     if (login_.mechanism.has_value()) {
       const absl::StatusOr<std::string> header = sasl::authorization_header(login_);
       if (!header.ok()) {

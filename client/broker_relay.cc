@@ -14,6 +14,7 @@
 #include "kafka/errors.h"
 #include "kafka/extensions/admin_relay.h"
 #include "kafka/messages/describe_cluster.h"
+#include "security/sasl/client_config.h"
 
 namespace barnabas::client {
 namespace {
@@ -218,9 +219,14 @@ bool may_have_brokers(AdminClient& direct, const std::string& bootstrap) {
 
 }  // namespace
 
+bool needs_relay(const ConnectionSettings& settings) {
+  return uses_sasl(settings.protocol) && !sasl::has_header(settings.sasl);
+}
+
 std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminClient& direct,
                                     Milliseconds timeout) {
-  const bool has_controller = std::ranges::any_of(settings.controllers, accepts_connections);
+  const bool has_controller =
+      !needs_relay(settings) && std::ranges::any_of(settings.controllers, accepts_connections);
   if (split_addresses(settings.bootstrap).empty()) {
     if (has_controller || !accepts_connections(kDefaultBootstrap)) return nullptr;
     ConnectionSettings local = settings;

@@ -11,6 +11,9 @@
 
 namespace barnabas::client {
 
+// Whether only brokers can check this login: Kerberos, or a delegation token.
+bool needs_relay(const ConnectionSettings& settings);
+
 // For settings whose controllers are guessed. Returns nullptr if `direct`, a client of those
 // controllers, should be used.
 std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminClient& direct,

@@ -71,6 +71,7 @@ bool overrides_tls(const Properties& typed) {
 Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream,
                                const Properties& properties, void* opaque,
                                void (*delivered)(rd_kafka_t*, const rd_kafka_message_t*, void*)) {
+  if (auto problem = prepare_login(stream.connection)) return *std::move(problem);
   RdkafkaTls encryption;
   if (uses_tls(stream.connection.protocol)) {
     auto made = rdkafka_tls(stream.connection.tls);
@@ -102,6 +103,8 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
     all.push_back(std::move(property));
   all.insert(all.end(), properties.begin(), properties.end());
   all.insert(all.end(), stream.properties.begin(), stream.properties.end());
+  // Otherwise librdkafka runs kinit through a shell, with the principal and the keytab unquoted.
+  all.emplace_back("sasl.kerberos.min.time.before.relogin", "0");
   char error[512] = "";
   for (const auto& [key, value] : all) {
     if (rd_kafka_conf_set(conf, key.c_str(), value.c_str(), error, sizeof error) !=
@@ -122,8 +125,10 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
                    "two of the properties given with -X contradict each other",
                    "the same without -X"};
   }
+  KafkaHandle owned(handle);
+  if (auto problem = check_kerberos_module(stream.connection)) return *std::move(problem);
   start_token_refresh(stream.connection, handle);
-  return KafkaHandle(handle);
+  return owned;
 }
 
 Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,

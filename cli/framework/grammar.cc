@@ -5,6 +5,7 @@
 #include <absl/strings/str_split.h>
 
 #include "cli/framework/profiles.h"
+#include "client/broker_relay.h"
 #include "client/connection/addresses.h"
 #include "client/connection/security_settings.h"
 #include "client/registry/keys.h"
@@ -231,6 +232,10 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   if (const absl::Status status = client::take_security_settings(others, common.connection);
       !status.ok()) {
     return refusal(status);
+  }
+  // Addresses from one source belong to one cluster.
+  if (controllers == brokers && client::needs_relay(common.connection)) {
+    common.connection.controllers_are_guessed = true;
   }
   std::erase_if(common.properties, [&](const auto& typed) {
     return client::is_registry_key(typed.first) || std::ranges::find(others, typed) == others.end();

@@ -1,4 +1,5 @@
-// kafka-configs: configs of topics, groups and brokers, credentials of users, and client quotas.
+// kafka-configs: configs of topics, groups, brokers and client metrics, log levels, credentials of
+// users, and client quotas.
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
@@ -9,20 +10,20 @@
 #include <map>
 #include <set>
 
+#include "cli/kafka_tools/config_requests.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/quota_configs.h"
 #include "cli/kafka_tools/user_credentials.h"
 #include "common/escape.h"
 #include "common/status.h"
-#include "kafka/messages/describe_configs.h"
-#include "kafka/messages/incremental_alter_configs.h"
-#include "kafka/messages/list_config_resources.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr char kConfigsPurpose[] =
-    "Describe and alter topic, group and broker configs, user credentials and client quotas.";
+    "Describe and alter configs, log levels, user credentials and client quotas.";
+constexpr char kEntityTypes[] =
+    "topics, groups, brokers, broker-loggers, client-metrics, users, clients or ips";
 
 std::vector<Flag> config_flags() {
   return with_common({
@@ -32,13 +33,15 @@ std::vector<Flag> config_flags() {
       {"add-config", Takes::kValue, "Configs to set: k1=v1,k2=[v2,v3]"},
       {"add-config-file", Takes::kValue, "Properties file with configs to set"},
       {"delete-config", Takes::kValues, "Configs to reset to their defaults: k1,k2"},
-      {"entity-type", Takes::kValues, "topics, groups, brokers, users, clients or ips"},
+      {"entity-type", Takes::kValues, kEntityTypes},
       {"entity-name", Takes::kValues,
-       "Topic name, group ID, broker ID, user name, client id or IP address"},
+       "Topic name, group ID, broker ID, subscription, user name, client id or IP address"},
       {"entity-default", Takes::kNothing, "The default for all brokers, users, clients or ips"},
       {"topic", Takes::kValue, "Short for --entity-type topics --entity-name"},
       {"group", Takes::kValue, "Short for --entity-type groups --entity-name"},
       {"broker", Takes::kValue, "Short for --entity-type brokers --entity-name"},
+      {"broker-logger", Takes::kValue, "Short for --entity-type broker-loggers --entity-name"},
+      {"client-metrics", Takes::kValue, "Short for --entity-type client-metrics --entity-name"},
       {"user", Takes::kValue, "Short for --entity-type users --entity-name"},
       {"client", Takes::kValue, "Short for --entity-type clients --entity-name"},
       {"ip", Takes::kValue, "Short for --entity-type ips --entity-name"},
@@ -49,14 +52,29 @@ std::vector<Flag> config_flags() {
   });
 }
 
-// kClient is not Kafka's.
-enum Resource : int8_t { kClient = -1, kTopic = 2, kBroker = 4, kGroup = 32 };
+struct EntityKind {
+  ConfigType type;
+  const char* plural;  // for --entity-type
+  const char* flag;
+  const char* singular;  // in the output
+};
+
+constexpr EntityKind kEntityKinds[] = {
+    {ConfigType::kTopic, "topics", "topic", "topic"},
+    {ConfigType::kGroup, "groups", "group", "group"},
+    {ConfigType::kBroker, "brokers", "broker", "broker"},
+    {ConfigType::kBrokerLogger, "broker-loggers", "broker-logger", "broker-logger"},
+    {ConfigType::kClientMetrics, "client-metrics", "client-metrics", "client-metric"},
+};
+
 enum Source : int8_t {
   kDynamicTopic = 1,
   kDynamicBroker = 2,
   kDynamicDefault = 3,
   kStatic = 4,
   kDefault = 5,
+  kDynamicLogger = 6,
+  kDynamicClientMetrics = 7,
   kDynamicGroup = 8,
 };
 
@@ -72,8 +90,10 @@ const char* source_name(int8_t source) {
       return "STATIC_BROKER_CONFIG";
     case kDefault:
       return "DEFAULT_CONFIG";
-    case 6:
+    case kDynamicLogger:
       return "DYNAMIC_BROKER_LOGGER_CONFIG";
+    case kDynamicClientMetrics:
+      return "DYNAMIC_CLIENT_METRICS_CONFIG";
     case kDynamicGroup:
       return "DYNAMIC_GROUP_CONFIG";
     default:
@@ -82,7 +102,7 @@ const char* source_name(int8_t source) {
 }
 
 struct Entity {
-  Resource type = kTopic;
+  ConfigType type = ConfigType::kTopic;
   std::string name;           // of a broker: "" is the default of all
   QuotaTargets clients = {};  // of kClient
 };
@@ -93,54 +113,59 @@ bool may_have_credentials(const Entity& entity) {
          entity.clients[0].named == entity.clients[0].name.has_value();
 }
 
-const char* kind_of(const Entity& entity) {
-  return entity.type == kTopic ? "topic" : entity.type == kGroup ? "group" : "broker";
+// Not for kClient.
+const EntityKind& kind_of(const Entity& entity) {
+  return *std::ranges::find(kEntityKinds, entity.type, &EntityKind::type);
+}
+
+bool is_of_broker(const Entity& entity) {
+  return entity.type == ConfigType::kBroker || entity.type == ConfigType::kBrokerLogger;
 }
 
 absl::StatusOr<Entity> entity_of(const Arguments& arguments,
                                  const std::vector<std::string>& words) {
   if (const QuotaTargets clients = quota_targets(arguments, words); !clients.empty()) {
-    return Entity{kClient, clients[0].name.value_or(""), clients};
+    return Entity{ConfigType::kClient, clients[0].name.value_or(""), clients};
   }
-  if (const auto topic = arguments.value("topic")) return Entity{kTopic, *topic};
-  if (const auto group = arguments.value("group")) return Entity{kGroup, *group};
-  if (const auto broker = arguments.value("broker")) return Entity{kBroker, *broker};
-  if (arguments.has("broker-defaults")) return Entity{kBroker, ""};
+  for (const EntityKind& kind : kEntityKinds) {
+    if (const auto name = arguments.value(kind.flag)) return Entity{kind.type, *name};
+  }
+  if (arguments.has("broker-defaults")) return Entity{ConfigType::kBroker, ""};
   const std::string type = arguments.value_or("entity-type", "");
   if (type.empty()) {
     return absl::InvalidArgumentError("At least one entity type must be specified");
   }
-  if (type == "groups") {
-    if (!arguments.has("entity-default"))
-      return Entity{kGroup, arguments.value_or("entity-name", "")};
-    return absl::InvalidArgumentError(
-        "--entity-default must not be specified with --entity-type groups");
+  for (const EntityKind& kind : kEntityKinds) {
+    if (type == kind.plural) return Entity{kind.type, arguments.value_or("entity-name", "")};
   }
-  if (type != "topics" && type != "brokers") {
-    return absl::InvalidArgumentError(
-        absl::StrCat("Invalid entity type ", type,
-                     ": it must be topics, groups, brokers, users, clients or ips"));
-  }
-  return Entity{type == "topics" ? kTopic : kBroker, arguments.value_or("entity-name", "")};
+  return absl::InvalidArgumentError(
+      absl::StrCat("Invalid entity type ", type, ": it must be ", kEntityTypes));
 }
 
 // Empty if the flags name no more than `entity`.
 std::string entity_mistake(const Arguments& arguments, const Entity& entity) {
-  const bool named_twice = entity.type != kClient && arguments.has(kind_of(entity)) &&
+  const bool named_twice = entity.type != ConfigType::kClient &&
+                           arguments.has(kind_of(entity).flag) &&
                            arguments.value("entity-name") == entity.name;
   const int64_t names =
       std::ssize(arguments.values("entity-name")) - (named_twice ? 1 : 0) +
-      arguments.count({"entity-default", "topic", "group", "broker", "user", "client", "ip",
-                       "broker-defaults", "user-defaults", "client-defaults", "ip-defaults"});
+      arguments.count({"entity-default", "topic", "group", "broker", "broker-logger",
+                       "client-metrics", "user", "client", "ip", "broker-defaults", "user-defaults",
+                       "client-defaults", "ip-defaults"});
   if (std::max(names, int64_t{std::ssize(arguments.values("entity-type"))}) >
       std::max<int64_t>(1, std::ssize(entity.clients))) {
     return "Name one entity. Only a user and a client may be specified together";
   }
-  if (entity.type == kTopic && arguments.has("entity-default")) {
-    return "--entity-default must not be specified with --entity-type topics";
+  if (entity.type != ConfigType::kClient && entity.type != ConfigType::kBroker &&
+      arguments.has("entity-default")) {
+    return absl::StrCat("--entity-default must not be specified with --entity-type ",
+                        kind_of(entity).plural);
+  }
+  if (entity.type == ConfigType::kBrokerLogger && entity.name.empty()) {
+    return "An entity name must be specified with --entity-type broker-loggers";
   }
   if (int32_t id = 0;
-      entity.type == kBroker && !entity.name.empty() && !absl::SimpleAtoi(entity.name, &id)) {
+      is_of_broker(entity) && !entity.name.empty() && !absl::SimpleAtoi(entity.name, &id)) {
     return absl::StrCat("'", escape_text(entity.name), "' is not a broker ID");
   }
   return arguments.conflict("describe", {"add-config", "delete-config"});
@@ -179,42 +204,25 @@ absl::StatusOr<Settings> parse_additions(const std::string& text) {
   return out;
 }
 
-// Broker settings are asked of the broker itself.
-template <class Response, class Request>
-absl::StatusOr<client::Received<Response>> ask(WireCluster& cluster, const Entity& entity,
-                                               const Request& request) {
-  int32_t id = 0;
-  if (entity.type == kBroker && absl::SimpleAtoi(entity.name, &id)) {
-    return cluster.pool().ask_broker<Response>(id, request);
-  }
-  return cluster.pool().ask<Response>(request);
-}
-
 std::string headline(const Entity& entity, bool all) {
   if (entity.name.empty()) return "Default configs for brokers in the cluster are:";
-  return absl::StrCat(all ? "All" : "Dynamic", " configs for ", kind_of(entity), " ", entity.name,
-                      " are:");
+  return absl::StrCat(all ? "All" : "Dynamic", " configs for ", kind_of(entity).singular, " ",
+                      escape_text(entity.name), " are:");
 }
 
 bool is_own(const Entity& entity, int8_t source) {
-  if (entity.type == kTopic) return source == kDynamicTopic;
-  if (entity.type == kGroup) return source == kDynamicGroup;
+  if (entity.type == ConfigType::kTopic) return source == kDynamicTopic;
+  if (entity.type == ConfigType::kGroup) return source == kDynamicGroup;
+  if (entity.type == ConfigType::kBrokerLogger) return source == kDynamicLogger;
+  if (entity.type == ConfigType::kClientMetrics) return source == kDynamicClientMetrics;
   return source == (entity.name.empty() ? kDynamicDefault : kDynamicBroker);
 }
 
 absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, Streams streams) {
-  kafka::DescribeConfigsRequest request;
-  request.include_synonyms = true;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = entity.type;
-  resource.resource_name = entity.name;
-  resource.configuration_keys.reset();
-  ASSIGN_OR_RETURN(auto answer, ask<kafka::DescribeConfigsResponse>(cluster, entity, request));
+  ASSIGN_OR_RETURN(const auto answer, read_configs(cluster, entity.type, entity.name));
   streams.out << headline(entity, all) << '\n';
-  for (auto& result : answer.body.results) {
+  for (const auto& result : answer.body.results) {
     RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
-    std::sort(result.configs.begin(), result.configs.end(),
-              [](const auto& a, const auto& b) { return a.name < b.name; });
     for (const auto& config : result.configs) {
       if (!all && !is_own(entity, config.config_source)) continue;
       std::vector<std::string> synonyms;
@@ -234,22 +242,15 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
 absl::StatusOr<std::set<std::string>> groups_to_describe(WireCluster& cluster) {
   const auto groups = cluster.list_groups();
   if (!groups.ok()) return status_of(groups.problem());
-  std::set<std::string> names;
-  for (const client::GroupListing& group : groups.value()) names.insert(group.id);
-  kafka::ListConfigResourcesRequest request;
-  request.resource_types = {kGroup};
   // This needs a permission on the cluster, so it is optional.
-  if (const auto listed = cluster.pool().ask<kafka::ListConfigResourcesResponse>(request);
-      listed.ok()) {
-    for (const auto& resource : listed->body.config_resources)
-      names.emplace(resource.resource_name);
-  }
+  auto names = list_config_names(cluster, ConfigType::kGroup).value_or(std::set<std::string>());
+  for (const client::GroupListing& group : groups.value()) names.insert(group.id);
   return names;
 }
 
 absl::Status describe(WireCluster& cluster, const Arguments& arguments, const Entity& entity,
                       Streams streams) {
-  if (entity.type == kClient) {
+  if (entity.type == ConfigType::kClient) {
     RETURN_IF_ERROR(describe_quotas(cluster, entity.clients, streams));
     return may_have_credentials(entity) ? describe_credentials(cluster, entity.name, streams)
                                         : absl::OkStatus();
@@ -258,20 +259,22 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
   const bool one =
       !entity.name.empty() || arguments.has("entity-default") || arguments.has("broker-defaults");
   std::vector<Entity> entities;
-  if (entity.type == kTopic) {
+  if (entity.type == ConfigType::kTopic) {
     ASSIGN_OR_RETURN(const auto known, cluster.pool().metadata(std::nullopt));
     for (const auto& topic : known.body.topics) {
-      entities.push_back({kTopic, std::string(topic.name.value_or(""))});
+      entities.push_back({ConfigType::kTopic, std::string(topic.name.value_or(""))});
     }
     std::ranges::sort(entities, {}, &Entity::name);
-  } else if (entity.type == kGroup) {
-    ASSIGN_OR_RETURN(const std::set<std::string> names, groups_to_describe(cluster));
-    for (const std::string& name : names) entities.push_back({kGroup, name});
-  } else {
+  } else if (is_of_broker(entity)) {
     for (const client::Node& node : cluster.pool().nodes()) {
-      entities.push_back({kBroker, std::to_string(node.id)});
+      entities.push_back({entity.type, std::to_string(node.id)});
     }
-    entities.push_back({kBroker, ""});
+    entities.push_back({entity.type, ""});
+  } else if (!(one && all)) {
+    ASSIGN_OR_RETURN(const std::set<std::string> names,
+                     entity.type == ConfigType::kGroup ? groups_to_describe(cluster)
+                                                       : list_config_names(cluster, entity.type));
+    for (const std::string& name : names) entities.push_back({entity.type, name});
   }
   if (one) {
     // With --all Kafka's tool does not look, and the broker's refusal is what it prints.
@@ -279,7 +282,7 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
         all || std::any_of(entities.begin(), entities.end(),
                            [&](const Entity& each) { return each.name == entity.name; });
     if (!known) {
-      streams.out << "The " << kind_of(entity) << " '" << entity.name
+      streams.out << "The " << kind_of(entity).singular << " '" << entity.name
                   << "' doesn't exist and doesn't have dynamic config.\n";
       return absl::OkStatus();
     }
@@ -317,7 +320,7 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
         "At least one of --add-config, --add-config-file, or --delete-config must be specified "
         "with --alter");
   }
-  if (entity.type == kClient) {
+  if (entity.type == ConfigType::kClient) {
     const std::string& key = additions.empty() ? removals.front() : additions.begin()->first;
     if (!may_have_credentials(entity) || !key.starts_with("SCRAM-")) {
       return alter_quotas(cluster, entity.clients, additions, removals, streams);
@@ -326,32 +329,12 @@ absl::Status alter(WireCluster& cluster, const Arguments& arguments, const Entit
     streams.out << "Completed updating config for user " << entity.name << ".\n";
     return absl::OkStatus();
   }
-  kafka::IncrementalAlterConfigsRequest request;
-  auto& resource = request.resources.emplace_back();
-  resource.resource_type = entity.type;
-  resource.resource_name = entity.name;
-  for (const auto& [key, value] : additions) {
-    auto& config = resource.configs.emplace_back();
-    config.name = key;
-    config.config_operation = 0;
-    config.value = value;
-  }
-  for (const std::string& key : removals) {
-    auto& config = resource.configs.emplace_back();
-    config.name = key;
-    config.config_operation = 1;
-    config.value.reset();
-  }
-  const auto answer = ask<kafka::IncrementalAlterConfigsResponse>(cluster, entity, request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& result : answer->body.responses) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
-  }
-  if (entity.type == kBroker && entity.name.empty()) {
+  RETURN_IF_ERROR(write_configs(cluster, entity.type, entity.name, additions, removals));
+  if (entity.type == ConfigType::kBroker && entity.name.empty()) {
     streams.out << "Completed updating default config for brokers in the cluster.\n";
   } else {
-    streams.out << "Completed updating config for " << kind_of(entity) << ' ' << entity.name
-                << ".\n";
+    streams.out << "Completed updating config for " << kind_of(entity).singular << ' '
+                << entity.name << ".\n";
   }
   return absl::OkStatus();
 }
@@ -371,7 +354,7 @@ int configs(const std::vector<std::string>& words, Streams streams) {
     return call.misuse(wrong);
   }
   const bool named =
-      entity->type == kClient
+      entity->type == ConfigType::kClient
           ? std::ranges::all_of(entity->clients, &QuotaTarget::named)
           : !entity->name.empty() || call.has("entity-default") || call.has("broker-defaults");
   if (call.has("alter") && !named) {

@@ -1,3 +1,4 @@
+#include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
@@ -23,6 +24,11 @@ bool names_built_in_class(std::string_view name, const std::string& value) {
           value == package + "oauthbearer.BrokerJwtValidator");
 }
 
+bool is_known_key(std::string_view name) {
+  return broker::kind_of(name) != broker::KeyKind::kUnknown ||
+         broker::find_kafka_key(name) != nullptr;
+}
+
 class UnusedKeys {
  public:
   explicit UnusedKeys(const Properties& properties)
@@ -32,11 +38,10 @@ class UnusedKeys {
                 !absl::EqualsIgnoreCase(trial.text("metrics.security.protocol", "PLAINTEXT"),
                                         "PLAINTEXT") ||
                 trial.boolean("controller.listener.mixed.protocols", false);
-    // Kafka's default mechanism is GSSAPI.
-    expects_kerberos_ =
-        uses_sasl_ && std::ranges::none_of(properties.entries(), [](const auto& one) {
-          return one.first.ends_with("sasl.enabled.mechanisms");
-        });
+    uses_kerberos_ = uses_sasl_ && std::ranges::any_of(properties.entries(), [](const auto& one) {
+                       return one.first.ends_with("sasl.enabled.mechanisms") &&
+                              absl::StrContains(absl::AsciiStrToUpper(one.second.value), "GSSAPI");
+                     });
     tls::check_config_keys(trial, {});
     static_cast<void>(sasl::read_server_settings(trial, {}, /*reads_header=*/false));
     for (const ConfigFinding& finding : trial.findings()) {
@@ -56,8 +61,7 @@ class UnusedKeys {
     if (name == "max.connection.creation.rate") {
       return "NOT ENFORCED: set max.connections and max.connections.per.ip instead";
     }
-    const bool is_known = broker::kind_of(name) != broker::KeyKind::kUnknown ||
-                          broker::find_kafka_key(name) != nullptr;
+    const bool is_known = is_known_key(name);
     if (name != key && is_known) {
       return absl::StrCat("NOT ENFORCED: Barnabas cannot set ", std::string(name),
                           " for one listener");
@@ -85,12 +89,10 @@ class UnusedKeys {
   }
 
   const char* sasl_warning(const std::string& key, std::string_view name) const {
-    if (name.starts_with("delegation.token.")) {
-      return "has no effect: delegation tokens are not supported";
+    if (name.starts_with("delegation.token.") && !is_known_key(name)) {
+      return "ignored: there is no such key";
     }
-    if (name.starts_with("sasl.kerberos.") || absl::StrContains(key, ".gssapi.")) {
-      return expects_kerberos_ ? "" : "has no effect: Kerberos is not supported";
-    }
+    if (is_kerberos_key(key) && !uses_kerberos_) return "has no effect: no listener uses GSSAPI";
     if (name == "sasl.mechanism") {
       return "has no effect: it is a client's key. A broker reads sasl.enabled.mechanisms";
     }
@@ -103,7 +105,7 @@ class UnusedKeys {
 
   const bool uses_sasl_;
   bool uses_tls_ = false;
-  bool expects_kerberos_ = false;
+  bool uses_kerberos_ = false;
   std::set<std::string> refused_without_listener_;
 };
 

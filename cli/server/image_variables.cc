@@ -153,6 +153,7 @@ void ImageVariables::add_defaults(NodeSettings& settings) const {
   }
   add_bitnami_users(settings);
   if (!any_listener_uses(settings.properties, "SASL")) return;
+  settings.kerberos_config = java_property("java.security.krb5.conf");
   add_jaas_file(settings);
   add_bitnami_logins(settings);
 }
@@ -261,12 +262,17 @@ void ImageVariables::add_bitnami_logins(NodeSettings& settings) const {
   }
 }
 
-void ImageVariables::add_jaas_file(NodeSettings& settings) const {
-  std::string path;
+std::string ImageVariables::java_property(const std::string& name) const {
+  std::string value;
   const std::string options = get("KAFKA_OPTS");
   for (absl::string_view word : absl::StrSplit(options, absl::ByAnyChar(" \t\r\n"))) {
-    if (absl::ConsumePrefix(&word, "-Djava.security.auth.login.config=")) path = std::string(word);
+    if (absl::ConsumePrefix(&word, absl::StrCat("-D", name, "="))) value = std::string(word);
   }
+  return value;
+}
+
+void ImageVariables::add_jaas_file(NodeSettings& settings) const {
+  const std::string path = java_property("java.security.auth.login.config");
   if (path.empty()) return;
   const absl::StatusOr<Pairs> lines =
       parse_jaas_file(read_named_file(settings, "KAFKA_OPTS", path));

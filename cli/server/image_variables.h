@@ -19,7 +19,8 @@ class ImageVariables {
   void add_defaults(NodeSettings& settings) const;
 
  private:
-  std::string get(const std::string& name) const;  // empty if it is not set
+  std::string get(const std::string& name) const;            // empty if it is not set
+  std::string java_property(const std::string& name) const;  // from KAFKA_OPTS
   void add_default(NodeSettings& settings, const std::string& key, const std::string& name) const;
   void add_secret_files(NodeSettings& settings) const;
   void add_bitnami_tls(NodeSettings& settings) const;

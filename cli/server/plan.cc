@@ -38,7 +38,7 @@ bool is_security_key(const std::string& key) {
 // Without TLS, earlier releases gave a controller no sasl.* key, so it must not fail on others now.
 bool is_login_key(const std::string& key) {
   return key == sasl::kControllerMechanismKey || key.ends_with("sasl.enabled.mechanisms") ||
-         (key.ends_with("sasl.jaas.config") && key.find(".gssapi.") == std::string::npos);
+         key.ends_with("sasl.jaas.config");
 }
 
 // The settings in the form that the daemons take.
@@ -252,6 +252,7 @@ ServerPlan plan_server(NodeSettings settings) {
   if (has_errors(plan.findings)) return plan;
   ConfigReader reader(settings.properties);
   plan.layout = read_layout(reader);
+  plan.kerberos_config = settings.kerberos_config;
   plan.has_layout = !has_errors(reader.findings());
   plan.waits_after_decommission = reader.boolean(kWaitAfterDecommissionKey, false);
   if (plan.has_layout && plan.layout.is_controller) plan_bootstrap(reader, settings, plan);

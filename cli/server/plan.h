@@ -23,6 +23,7 @@ struct ServerPlan {
   // For the controller's directory. Without voters, the controller must ask for them first.
   controller::Bootstrap bootstrap;
   bool waits_after_decommission = false;  // for a supervisor that restarts every exit
+  std::string kerberos_config;            // the default of KRB5_CONFIG
 };
 
 // Reads the controller's directory, and writes nothing.

@@ -346,9 +346,25 @@ TEST_F(ServerPlans, NeverAdaptsALineAtTheCostOfDataOrSecurity) {
         "log.cleaner.delete.retention.ms=-1", "producer.id.expiration.ms=-1",
         "authorizer.class.name=a.B", "authorizer.class=a.B", "principal.builder.class=a.B",
         "sasl.oauthbearer.jwt.validator.class=a.B", "sasl.enabled.mechanism=PLAIN",
-        "listener.name.plaintext.sals.jaas.config=x", "sasl.kerberos.service.name=kafka"}) {
+        "listener.name.plaintext.sals.jaas.config=x"}) {
     EXPECT_THAT(errors(of_file(secured + line + "\n")), HasSubstr(":7: ")) << line;
   }
+}
+
+TEST_F(ServerPlans, KerberosSettingsImplyKafkasDefaultMechanism) {
+  const std::string secured = std::string(kCombined) +
+                              "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT\n"
+                              "sasl.kerberos.service.name=kafka\ndelegation.token.secret.key=k\n";
+  EXPECT_THAT(errors(of_file(secured)), HasSubstr("GSSAPI needs"));
+  write("/jaas", R"(KafkaServer { com.sun.security.auth.module.Krb5LoginModule required
+                    useKeyTab=true keyTab="/keytab" principal="kafka/host@REALM"; };)");
+  const ServerPlan plan = of_file(secured, {"KAFKA_OPTS=-Djava.security.krb5.conf=/krb5.conf "
+                                            "-Djava.security.auth.login.config=" +
+                                            root_ + "/jaas"});
+  ASSERT_EQ(errors(plan), "");
+  EXPECT_EQ(plan.kerberos_config, "/krb5.conf");
+  EXPECT_EQ(plan.broker->sasl.listeners.at("PLAINTEXT").kerberos.keytab, "/keytab");
+  EXPECT_EQ(plan.broker->sasl.delegation.secret_key, "k");
 }
 
 TEST_F(ServerPlans, KubernetesServiceVariablesAreNotSettings) {

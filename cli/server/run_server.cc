@@ -272,6 +272,9 @@ std::string log_directory(const NodeLayout& layout) {
 }
 
 void run_server(ServerPlan plan, const ServerHooks& hooks) {
+  if (!plan.kerberos_config.empty()) {
+    setenv("KRB5_CONFIG", plan.kerberos_config.c_str(), /*overwrite=*/0);
+  }
   prepare_signals();
   ServerRun(std::move(plan), hooks).run();
 }

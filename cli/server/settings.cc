@@ -97,6 +97,18 @@ void default_to_single_node(NodeSettings& settings) {
   }
 }
 
+// GSSAPI is Kafka's default mechanism, so its files for Kerberos often do not name it.
+void default_to_kerberos(NodeSettings& settings) {
+  bool has_kerberos_key = false;
+  for (const auto& [key, entry] : settings.properties.entries()) {
+    if (key.ends_with("sasl.enabled.mechanisms")) return;
+    has_kerberos_key |= is_kerberos_key(key);
+  }
+  if (has_kerberos_key && any_listener_uses(settings.properties, "SASL")) {
+    settings.set_default("sasl.enabled.mechanisms", "GSSAPI");
+  }
+}
+
 }  // namespace
 
 std::string NodeSettings::text(const std::string& key) const {
@@ -136,6 +148,10 @@ bool any_listener_uses(const Properties& properties, const char* word) {
   return reader.list("controller.listener.names").empty() && uses("CONTROLLER");
 }
 
+bool is_kerberos_key(const std::string& key) {
+  return absl::StrContains(key, "sasl.kerberos.") || absl::StrContains(key, "gssapi.sasl.");
+}
+
 NodeSettings read_node_settings(const Sources& sources) {
   NodeSettings settings{.properties = Properties("the environment")};
   const std::string file = sources.file.empty() ? mounted_file(sources.root) : sources.file;
@@ -153,6 +169,7 @@ NodeSettings read_node_settings(const Sources& sources) {
   for (const auto& [key, value] : sources.overrides) settings.properties.set(key, value);
   resolve_providers(settings.properties, settings.findings);
   variables.add_defaults(settings);
+  default_to_kerberos(settings);
   if (sources.file.empty()) default_to_single_node(settings);
   if (!settings.has("log.dir")) {
     settings.set_default(

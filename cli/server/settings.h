@@ -34,6 +34,7 @@ struct NodeSettings {
   Pairs users = {};  // names and passwords, created with a new cluster
   std::vector<ConfigFinding> findings = {};
   QuorumStart quorum_start = QuorumStart::kByBootstrapServers;
+  std::string kerberos_config = {};  // a krb5.conf that KAFKA_OPTS names
 
   bool has(const std::string& key) const { return properties.find(key) != nullptr; }
   std::string text(const std::string& key) const;
@@ -50,5 +51,7 @@ void rewrite(Properties& properties, const std::string& key, const std::string& 
 // Whether the protocol of a listener contains `word`: SSL or SASL. A map may name protocols that no
 // listener uses.
 bool any_listener_uses(const Properties& properties, const char* word);
+
+bool is_kerberos_key(const std::string& key);
 
 }  // namespace barnabas::cli::server

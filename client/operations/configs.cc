@@ -1,9 +1,12 @@
 #include "client/operations/configs.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+
+#include "client/operations/node_changes.h"
 
 namespace barnabas::client {
 namespace {
@@ -67,6 +70,34 @@ std::vector<SettingChange> changes_of(const ConfigTarget& target, const ConfigOp
   return out;
 }
 
+std::optional<Problem> alter_at_controller(AdminClient& client, const ConfigTarget& target,
+                                           const ConfigOptions& options, const std::string& tried) {
+  const auto answer = client.call(alter_configs_request(target, options), tried);
+  if (!answer.ok()) return answer.problem();
+  for (const proto::AlteredResource& resource : answer.value().alter_configs().resources()) {
+    if (resource.error().code() == 0) continue;
+    return problem_of(resource.error().code(), resource.error().message(), tried, target.name);
+  }
+  return std::nullopt;
+}
+
+Result<ChangedSettings> change_log_levels(WireCluster& brokers, const ConfigTarget& node,
+                                          const ConfigOptions& options) {
+  const auto before = log_levels(brokers, node);
+  if (!before.ok()) return before.problem();
+  const std::string tried = "change the log levels of " + name_of(node);
+  if (auto problem = alter_at_broker(brokers, node, options, tried)) return *std::move(problem);
+  std::vector<Setting> after;
+  for (const auto& [logger, level] : options.changes) after.push_back({logger, level, "node"});
+  // A logger without a level follows root.
+  const Setting* root = find_setting(after, "root");
+  if (root == nullptr) root = find_setting(before.value(), "root");
+  const std::string inherited = root == nullptr ? "" : root->value;
+  for (const std::string& logger : options.unset) after.push_back({logger, inherited, "default"});
+  return ChangedSettings{changes_of(node, options, before.value(), after),
+                         "log levels last until the broker restarts"};
+}
+
 }  // namespace
 
 std::string full_key(std::string name) {
@@ -91,6 +122,10 @@ std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_
   }
   if (names.cluster) options.targets.push_back({ConfigTarget::Kind::kCluster, ""});
   const size_t count = options.targets.size();
+  if (options.loggers && (count != 1 || names.nodes.empty())) {
+    return usage_problem("--logger needs one --node", "each broker has its own log levels",
+                         "barnabas config set --node 1 --logger root=DEBUG");
+  }
   if (count >= min && count <= max) return std::nullopt;
   return usage_problem(
       count == 0 ? "whose settings is not said" : "more is named than this verb takes",
@@ -103,7 +138,10 @@ std::optional<Problem> check_config_changes(ConfigOptions& options) {
     return usage_problem("nothing to set", "neither key=value nor --unset is there",
                          "barnabas config set --topic NAME retention.ms=86400000");
   }
-  for (auto& [key, value] : options.changes) key = full_key(key);
+  for (auto& [key, value] : options.changes) {
+    key = full_key(key);
+    if (options.loggers) absl::AsciiStrToUpper(&value);
+  }
   for (std::string& key : options.unset) key = full_key(key);
   return std::nullopt;
 }
@@ -127,13 +165,15 @@ Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTar
   }
   for (const auto& [key, value] : options.changes) {
     drop(key);
-    after.push_back({key, value, source_of(target)});
+    after.push_back(dynamic_setting(key, value, source_of(target)));
   }
   return after;
 }
 
-Result<ChangedSettings> change_settings(AdminClient& client, const ConfigTarget& target,
-                                        const ConfigOptions& options) {
+Result<ChangedSettings> change_settings(AdminClient& client, WireCluster* brokers,
+                                        const ConfigTarget& target, const ConfigOptions& options) {
+  const bool reaches_node = brokers != nullptr && target.kind == ConfigTarget::Kind::kNode;
+  if (reaches_node && options.loggers) return change_log_levels(*brokers, target, options);
   const std::string tried =
       absl::StrCat(options.validate_only ? "check the settings of " : "change the settings of ",
                    name_of(target));
@@ -144,11 +184,11 @@ Result<ChangedSettings> change_settings(AdminClient& client, const ConfigTarget&
     problem.tried = tried;
     return problem;
   }
-  const auto answer = client.call(alter_configs_request(target, options), tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::AlteredResource& resource : answer.value().alter_configs().resources()) {
-    if (resource.error().code() == 0) continue;
-    return problem_of(resource.error().code(), resource.error().message(), tried, target.name);
+  // Only the broker can tell whether it can open a store.
+  if (auto problem = reaches_node && sets_store(options)
+                         ? alter_at_broker(*brokers, target, options, tried)
+                         : alter_at_controller(client, target, options, tried)) {
+    return *std::move(problem);
   }
   const auto after = settings_after(client, target, options, before.value());
   if (!after.ok()) return after.problem();

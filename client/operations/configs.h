@@ -12,12 +12,15 @@
 
 namespace barnabas::client {
 
+class WireCluster;
+
 struct ConfigOptions {
   std::vector<ConfigTarget> targets;
   std::vector<std::string> keys;
   KeyValues changes;
   std::vector<std::string> unset;
   bool validate_only = false;
+  bool loggers = false;  // the keys are the loggers of one broker
 };
 
 struct TargetNames {
@@ -47,8 +50,9 @@ struct ChangedSettings {
   std::string note;  // why the values after an unset may be incomplete
 };
 
-Result<ChangedSettings> change_settings(AdminClient& client, const ConfigTarget& target,
-                                        const ConfigOptions& options);
+// Log levels and key stores are changed through `brokers`, which may be null for other settings.
+Result<ChangedSettings> change_settings(AdminClient& client, WireCluster* brokers,
+                                        const ConfigTarget& target, const ConfigOptions& options);
 // The settings after the changes. With `validate_only`, they are predicted from `before`.
 Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTarget& target,
                                             const ConfigOptions& options,

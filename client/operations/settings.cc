@@ -7,6 +7,7 @@
 
 #include "client/operations/node_values.h"
 #include "client/text/words.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::client {
 namespace {
@@ -14,6 +15,8 @@ namespace {
 using metadata::ConfigKey;
 
 constexpr auto kFiles = static_cast<int32_t>(metadata::ResourceType::kBrokerFile);
+
+constexpr char kHiddenValue[] = "(hidden)";
 
 using Values = std::map<std::string, std::string>;
 
@@ -86,7 +89,15 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const 
   // What stands in the file is not known to the controllers, what goes before it is.
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     const auto set = own.find(std::string(key.name));
-    if (set != own.end()) out.push_back(setting_of(key, set->second, "node"));
+    if (set != own.end() && key.change == metadata::KeyChange::kBroker) {
+      out.push_back(setting_of(key, set->second, "node"));
+    }
+  }
+  Values both = own;
+  both.insert(cluster.begin(), cluster.end());
+  for (const auto& [name, value] : both) {
+    if (metadata::find_runtime_key(name) == nullptr) continue;
+    out.push_back(dynamic_setting(name, value, own.contains(name) ? "node" : "cluster"));
   }
   return out;
 }
@@ -119,11 +130,20 @@ const ConfigKey* find_key(const std::string& name) {
   if (const ConfigKey* key = metadata::find_group_key(name)) return key;
   if (const ConfigKey* key = metadata::find_broker_key(name)) return key;
   if (const ConfigKey* key = metadata::find_static_broker_key(name)) return key;
-  return metadata::find_controller_key(name);
+  if (const ConfigKey* key = metadata::find_controller_key(name)) return key;
+  return metadata::find_runtime_key(name);
+}
+
+Setting dynamic_setting(const std::string& key, const std::string& value, const char* source) {
+  const ConfigKey* const about = metadata::find_runtime_key(key);
+  const bool hides = about != nullptr && about->type == metadata::KeyType::kPassword;
+  return {key, hides ? kHiddenValue : value, source, about};
 }
 
 std::optional<std::string> effect_warning(const std::string& key, const std::string& value) {
-  const ConfigKey* about = find_key(key);
+  // Some keys work in a file, but not at runtime.
+  const ConfigKey* about = metadata::find_runtime_key(key);
+  if (about == nullptr) about = find_key(key);
   if (about == nullptr || about->has_effect || about->default_value == value) return std::nullopt;
   return absl::StrCat("warning: ", key, " is stored but has no effect. ",
                       std::string(about->documentation));
@@ -150,8 +170,13 @@ std::vector<Setting> settings_from_broker(const ConfigTarget& target,
         : target.kind == ConfigTarget::Kind::kGroup ? metadata::find_group_key(value.key)
                                                     : metadata::find_broker_key(value.key);
     if (about == nullptr) about = metadata::find_static_broker_key(value.key);
-    out.push_back({value.key, value.sensitive ? "(hidden)" : value.value.value_or(""),
-                   source_name(value.source), about});
+    const std::string source = source_name(value.source);
+    const ConfigKey* const runtime = is_node ? metadata::find_runtime_key(value.key) : nullptr;
+    if (runtime != nullptr && (runtime->has_effect || source == "node" || source == "cluster")) {
+      about = runtime;
+    }
+    out.push_back(
+        {value.key, value.sensitive ? kHiddenValue : value.value.value_or(""), source, about});
   }
   std::ranges::sort(out, {}, &Setting::key);
   return out;

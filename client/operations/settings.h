@@ -52,6 +52,8 @@ Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
 // Of a topic, of all brokers, or of a broker's or controller's file; nullptr: no such key.
 const metadata::ConfigKey* find_key(const std::string& name);
 std::vector<std::string> all_keys();
+// A value that is set for running brokers. A password is hidden.
+Setting dynamic_setting(const std::string& key, const std::string& value, const char* source);
 
 // A warning if the key is only stored, and `value` is not its default.
 std::optional<std::string> effect_warning(const std::string& key, const std::string& value);

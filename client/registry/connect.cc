@@ -99,8 +99,14 @@ Result<RegistryRoute> route_to_registry(const RegistrySettings& settings,
     }
   }
   if (has_login) route.login = [header = settings.authorization] { return header; };
-  if (inherits_login)
-    route.login = [login = cluster.sasl] { return sasl::authorization_header(login); };
+  if (inherits_login) {
+    route.login = [login = cluster.sasl]() -> absl::StatusOr<std::string> {
+      if (sasl::has_header(login)) return sasl::authorization_header(login);
+      return absl::FailedPreconditionError(
+          "the registry accepts neither Kerberos nor delegation tokens: set "
+          "basic.auth.user.info=USER:PASSWORD");
+    };
+  }
   for (const web::Url& url : urls) {
     route.servers.push_back(
         {url, has_login || (inherits_login && (url.secure || is_login_in_clear))});

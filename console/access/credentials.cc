@@ -8,6 +8,7 @@
 #include "client/connection/tls_client.h"
 #include "kafka/errors.h"
 #include "security/sasl/client_config.h"
+#include "security/sasl/mechanism.h"
 
 namespace barnabas::console {
 namespace {
@@ -58,10 +59,12 @@ client::Result<client::ConnectionSettings> without_credentials(
   const bool encrypted = uses_tls(settings.protocol) || settings.controllers_use_tls();
   settings.sasl = {.mechanism = settings.sasl.mechanism};
   settings.tls.keystore = {};
-  if (settings.sasl.mechanism == sasl::Mechanism::kOAuthBearer) {
-    return unusable_settings("sasl.mechanism is OAUTHBEARER",
-                             "users log in to the console with a password",
-                             "-X sasl.mechanism=SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
+  if (settings.sasl.mechanism == sasl::Mechanism::kOAuthBearer ||
+      settings.sasl.mechanism == sasl::Mechanism::kGssapi) {
+    return unusable_settings(
+        std::string("sasl.mechanism is ") + sasl::name_of(*settings.sasl.mechanism),
+        "users log in to the console with a password",
+        "-X sasl.mechanism=SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
   }
   if (had_certificate && encrypted && !needs_login(settings)) {
     return unusable_settings(

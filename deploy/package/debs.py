@@ -75,7 +75,7 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     libraries.write_licences(libraries.EMBEDDED, tree / "usr/share/barnabas/licenses")
     needed = library_packages([contents.tree / "bin" / name for name in BINARIES], work)
     fields = {"Section": "net", "Depends": f"{needed}, passwd", "Recommends": "ca-certificates, libcurl4",
-              "Suggests": "python3", "Description": DESCRIPTION}
+              "Suggests": "python3, libgssapi-krb5-2, libsasl2-modules-gssapi-mit", "Description": DESCRIPTION}
     return assemble(contents, tree, fields, FAST_COMPRESSION if fast else ["-Zxz"])
 
 

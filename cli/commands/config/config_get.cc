@@ -2,12 +2,17 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
+
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/output/json_text.h"
+#include "client/kafka_admin/wire_cluster.h"
+#include "client/operations/node_changes.h"
 #include "client/operations/settings.h"
 #include "common/escape.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::cli {
 namespace {
@@ -47,11 +52,35 @@ int show(AdminClient& client, ClusterPort& brokers, const Output& output,
   std::string note;
   auto settings = client::settings_of(client, &brokers, target, note);
   if (!settings.ok()) return output.fail(settings.problem());
+  const bool of_brokers =
+      target.kind == ConfigTarget::Kind::kNode || target.kind == ConfigTarget::Kind::kCluster;
+  for (const std::string& key : options.keys) {
+    const metadata::ConfigKey* const about = metadata::find_runtime_key(key);
+    if (!of_brokers || about == nullptr ||
+        std::ranges::count(settings.value(), key, &Setting::key) > 0)
+      continue;
+    settings.value().push_back({key, "", "file", about});
+    if (note.empty())
+      note =
+          absl::StrCat(escape_text(key), " is not set at runtime, so each broker's file applies");
+  }
   auto wanted = chosen(settings.value(), options.keys,
                        absl::StrCat("read the settings of ", name_of(target)));
   if (!wanted.ok()) return output.fail(wanted.problem());
   print(output, target, wanted.value(), all);
   if (!note.empty()) output.note(note);
+  return 0;
+}
+
+int show_log_levels(const Context& context, const ConfigOptions& options) {
+  const ConfigTarget& node = options.targets.front();
+  client::WireCluster brokers = connect_to_nodes(context);
+  const auto levels = client::log_levels(brokers, node);
+  if (!levels.ok()) return context.output.fail(levels.problem());
+  const auto wanted =
+      chosen(levels.value(), options.keys, "read the log levels of " + name_of(node));
+  if (!wanted.ok()) return context.output.fail(wanted.problem());
+  print(context.output, node, wanted.value(), false);
   return 0;
 }
 
@@ -80,12 +109,14 @@ void define_show(Command& command, decltype(config_get)* run) {
   auto& options = command.store<ConfigOptions>();
   command.watchable = true;
   target_options(command, options, 1, 1);
+  logger_option(command, options);
   command.option("keys", options.keys, "Config names (default: all)");
   command.validate([&](const Input&) -> std::optional<Problem> {
     for (std::string& key : options.keys) key = client::full_key(key);
     return std::nullopt;
   });
   command.run = [&options, run](const Context& context) {
+    if (options.loggers) return show_log_levels(context, options);
     return run(context.client, context.brokers, context.output, options);
   };
 }

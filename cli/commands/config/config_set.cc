@@ -8,6 +8,7 @@
 #include "cli/commands/config/record_loss.h"
 #include "cli/commands/table.h"
 #include "cli/output/tally.h"
+#include "client/kafka_admin/wire_cluster.h"
 #include "client/operations/settings.h"
 #include "common/escape.h"
 
@@ -37,11 +38,12 @@ void warn_if_without_effect(const Output& output, const std::string& key,
   if (const auto warning = client::effect_warning(key, value)) output.err << *warning << '\n';
 }
 
-int config_set(AdminClient& client, const Output& output, const ConfigOptions& options) {
+int config_set(AdminClient& client, const Output& output, const ConfigOptions& options,
+               client::WireCluster* brokers) {
   Tally tally(output);
   std::vector<client::SettingChange> changes;
   for (const ConfigTarget& target : options.targets) {
-    const auto changed = client::change_settings(client, target, options);
+    const auto changed = client::change_settings(client, brokers, target, options);
     if (!changed.ok()) {
       tally.failed(changed.problem());
       continue;
@@ -109,6 +111,7 @@ void define_topic_alter(Command& command) {
 void define_config_set(Command& command) {
   auto& options = command.store<ConfigOptions>();
   target_options(command, options, 1, 1);
+  logger_option(command, options);
   command.pairs("changes", "", options.changes, "New values as key=value");
   command.option("--unset", options.unset, "Reset this config to its default; repeatable");
   command.option("--validate-only", options.validate_only,
@@ -117,7 +120,8 @@ void define_config_set(Command& command) {
   command.destroys(
       [&](const Context& context) { return loss_by_settings(context.client, options); });
   command.run = [&](const Context& context) {
-    return config_set(context.client, context.output, options);
+    client::WireCluster brokers = connect_to_nodes(context);
+    return config_set(context.client, context.output, options, &brokers);
   };
 }
 

@@ -26,7 +26,9 @@ int config_describe(AdminClient& client, ClusterPort& brokers, const Output& out
                     const ConfigOptions& options);
 int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
                 const ConfigOptions& options);
-int config_set(AdminClient& client, const Output& output, const ConfigOptions& options);
+// `brokers`: see change_settings().
+int config_set(AdminClient& client, const Output& output, const ConfigOptions& options,
+               client::WireCluster* brokers = nullptr);
 // Which of these changes let the brokers delete records, as for Command::destroys(). Empty also if
 // the settings cannot be read: the change then reports why.
 std::string loss_by_settings(AdminClient& client, ConfigOptions options);

@@ -14,6 +14,7 @@
 #include "client/connection/error_advice.h"
 #include "client/operations/settings.h"
 #include "client/text/words.h"
+#include "metadata/runtime_keys.h"
 
 namespace barnabas::cli {
 namespace {
@@ -134,6 +135,13 @@ int print_exit(const Output& output, const ExitMeaning& exit) {
   return 0;
 }
 
+// A key store's or trust store's key, which can be changed at runtime with a listener's prefix.
+bool is_listener_store_key(const ConfigKey& key) {
+  const ConfigKey* const found =
+      metadata::find_runtime_key("listener.name.any." + std::string(key.name));
+  return found != nullptr && found->has_effect;
+}
+
 // How to change it, as one would type it.
 std::string how(const ConfigKey& key, bool of_topic) {
   if (of_topic) {
@@ -142,7 +150,15 @@ std::string how(const ConfigKey& key, bool of_topic) {
   if (metadata::find_group_key(key.name) != nullptr) {
     return absl::StrCat("barnabas config set --group ID ", std::string(key.name), "=VALUE");
   }
+  if (is_listener_store_key(key)) {
+    return absl::StrCat("barnabas config set --node ID listener.name.LISTENER.",
+                        std::string(key.name),
+                        "=VALUE   (or in the broker's properties file, then restart it)");
+  }
   switch (key.change) {
+    case metadata::KeyChange::kRuntime:
+      return absl::StrCat("barnabas config set --cluster ", std::string(key.name),
+                          "=VALUE   (or --node ID, or in the broker's properties file)");
     case metadata::KeyChange::kFile:
       return metadata::find_controller_key(key.name) != nullptr
                  ? "in the controllers' properties files, then restart one after the other"
@@ -250,6 +266,11 @@ int config_list(const Output& output, const ConfigOptions& options) {
   struct Row {
     const ConfigKey* key;
     const char* of;
+
+    bool is_dynamic_file_key() const {
+      return std::string_view(of) == "file" &&
+             (key->change != metadata::KeyChange::kFile || is_listener_store_key(*key));
+    }
   };
   std::vector<Row> rows;
   if (asked(ConfigTarget::Kind::kTopic)) {
@@ -261,8 +282,11 @@ int config_list(const Output& output, const ConfigOptions& options) {
   if (asked(ConfigTarget::Kind::kCluster) || asked(ConfigTarget::Kind::kNode)) {
     for (const ConfigKey& key : metadata::broker_keys()) rows.push_back({&key, "broker"});
   }
-  if (asked(ConfigTarget::Kind::kNode)) {
-    for (const ConfigKey& key : metadata::static_broker_keys()) rows.push_back({&key, "file"});
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
+    if (asked(ConfigTarget::Kind::kNode) ||
+        (asked(ConfigTarget::Kind::kCluster) && key.change == metadata::KeyChange::kRuntime)) {
+      rows.push_back({&key, "file"});
+    }
   }
   if (options.targets.empty()) {
     for (const ConfigKey& key : metadata::controller_keys()) rows.push_back({&key, "controller"});
@@ -276,6 +300,7 @@ int config_list(const Output& output, const ConfigOptions& options) {
                           {"default", std::string(row.key->default_value)},
                           {"allowed", metadata::allowed_values(*row.key)},
                           {"has_effect", row.key->has_effect},
+                          {"change", how(*row.key, std::string_view(row.of) == "topic")},
                           {"documentation", std::string(row.key->documentation)}});
     }
     output.print_data(Json{{"keys", keys}}, "keys");
@@ -289,7 +314,9 @@ int config_list(const Output& output, const ConfigOptions& options) {
     }
     table.add({std::string(row.key->name), row.of, std::string(metadata::type_name(row.key->type)),
                std::string(row.key->default_value), metadata::allowed_values(*row.key),
-               row.key->has_effect ? "" : "no effect",
+               !row.key->has_effect        ? "no effect"
+               : row.is_dynamic_file_key() ? "also at runtime"
+                                           : "",
                output.wide() ? std::string(row.key->documentation) : ""});
   }
   if (!output.quiet) output.print(table);

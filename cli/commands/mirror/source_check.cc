@@ -293,6 +293,9 @@ Result<ConnectionSettings> source_connection(const std::string& bootstrap,
   for (const auto& [key, entry] : file->entries()) properties.emplace_back(key, entry.value);
   const absl::Status status = client::take_security_settings(properties, settings);
   if (!status.ok()) return refuse(std::string(status.message()));
+  if (settings.sasl.mechanism == sasl::Mechanism::kGssapi || settings.sasl.is_delegation_token) {
+    return refuse("a mirror cannot log in with Kerberos or a delegation token");
+  }
   return settings;
 }
 

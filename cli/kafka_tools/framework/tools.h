@@ -28,12 +28,12 @@ struct Tool {
 // By the last part of the program's path, with or without ".sh"; nullptr: none of ours.
 const Tool* find_tool(std::string_view program);
 const std::vector<Tool>& all_tools();
-// Those that only say what is missing, or not needed.
-const std::vector<Tool>& tools_not_served();
 
 int acls(const std::vector<std::string>& words, Streams streams);
 int topics(const std::vector<std::string>& words, Streams streams);
 int configs(const std::vector<std::string>& words, Streams streams);
+int client_metrics(const std::vector<std::string>& words, Streams streams);
+int delegation_tokens(const std::vector<std::string>& words, Streams streams);
 int consumer_groups(const std::vector<std::string>& words, Streams streams);
 int streams_application_reset(const std::vector<std::string>& words, Streams streams);
 int console_producer(const std::vector<std::string>& words, Streams streams);

@@ -11,9 +11,7 @@ namespace barnabas::cli {
 void define_kafka_tools(Command& command) {
   command.run_local = [](const Output& output) {
     std::vector<std::string> names;
-    for (const auto* tools : {&kafka_tools::all_tools(), &kafka_tools::tools_not_served()}) {
-      for (const kafka_tools::Tool& tool : *tools) names.emplace_back(tool.name);
-    }
+    for (const kafka_tools::Tool& tool : kafka_tools::all_tools()) names.emplace_back(tool.name);
     std::ranges::sort(names);
     if (output.data()) {
       output.print_data(Json{{"tools", names}}, "tools");

@@ -4,6 +4,7 @@
 #include "cli/kafka_tools/perf/perf_tools.h"
 #include "cli/kafka_tools/registry/run_class.h"
 #include "cli/kafka_tools/share/share_tools.h"
+#include "cli/kafka_tools/streams/streams_groups.h"
 #include "cli/kafka_tools/verifiable/verifiable_tools.h"
 
 namespace barnabas::cli::kafka_tools {
@@ -13,7 +14,10 @@ const std::vector<Tool>& all_tools() {
       {"kafka-topics", topics},
       {"kafka-configs", with_bootstrap_controller<configs>},
       {"kafka-acls", with_bootstrap_controller<acls>},
+      {"kafka-client-metrics", client_metrics},
+      {"kafka-delegation-tokens", delegation_tokens},
       {"kafka-consumer-groups", consumer_groups},
+      {"kafka-streams-groups", run_streams_groups},
       {"kafka-streams-application-reset", streams_application_reset},
       {"kafka-console-producer", console_producer},
       {"kafka-console-consumer", console_consumer},
@@ -47,10 +51,8 @@ const std::vector<Tool>& all_tools() {
 const Tool* find_tool(std::string_view program) {
   program = program.substr(program.rfind('/') + 1);
   if (program.ends_with(".sh")) program.remove_suffix(3);
-  for (const auto* tools : {&all_tools(), &tools_not_served()}) {
-    for (const Tool& tool : *tools) {
-      if (program == tool.name) return &tool;
-    }
+  for (const Tool& tool : all_tools()) {
+    if (program == tool.name) return &tool;
   }
   return nullptr;
 }

@@ -86,7 +86,7 @@ function unsetDialog(target, { key }, done) {
 function elsewhere({ key, scope }) {
   return scope === "cluster"
     ? link(href(["settings"], { filter: key }), "Edit for all")
-    : muted("file only");
+    : muted(scope === "cli" ? "command line only" : "file only");
 }
 
 /**

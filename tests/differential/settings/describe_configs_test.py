@@ -29,7 +29,7 @@ OWN_DEFAULTS = {
 
 def comparable(step, resource, key, config, lines):
     """Removes the deliberate differences."""
-    if config is None or key.startswith("streams."):
+    if config is None:
         return None
     synonyms = config["synonyms"]
     converted = {"log.retention.ms", "log.roll.ms"} - set(lines)

@@ -20,7 +20,7 @@ def altered(entity, configs):
 
 
 ENTITY_TYPES = [f"--describe --entity-type {name}" for name in (
-    "topics", "brokers", "groups", "users", "clients", "ips", "users --entity-type clients")]
+    "topics", "brokers", "groups", "client-metrics", "users", "clients", "ips", "users --entity-type clients")]
 BOB = "--allow-principal User:bob"
 
 SUITES = [
@@ -39,6 +39,10 @@ SUITES = [
         *altered("--entity-type brokers --entity-default", "message.max.bytes=500000"),
         "--describe --broker-defaults --all",
         *altered("--group g", "consumer.session.timeout.ms=50000"), "--describe --group g --all",
+        *altered("--client-metrics m", "interval.ms=1000,metrics=[a,b]"), "--describe --client-metrics m --all",
+        "--describe --client-metrics none", *altered("--broker-logger 1", "kafka.request.logger=ERROR"),
+        "--alter --entity-type broker-loggers --entity-name 1 --delete-config kafka.request.logger",
+        *failing("--describe --entity-type broker-loggers", "--alter --broker-logger 1 --add-config none=INFO"),
         *altered("--user bob", "producer_byte_rate=1024,consumer_byte_rate=10485760,request_percentage=12.5"),
         *altered("--user 'CN=a b,O=c'", "controller_mutation_rate=0.0005"),
         *altered("--user-defaults", "producer_byte_rate=1e9"), *altered("--client c", "producer_byte_rate=2048"),

@@ -382,7 +382,9 @@ class LiveCluster(Tools):
                   rf"\(\n(?:{api},\n)+{api}\n\)\n")
         self.assertRegex(apis, rf"\A(?:{broker}){{3}}\Z")
         for line in (r"Fetch\(1\): 4 to \d+ \[usable: \d+\]", r"OffsetDelete\(47\): 0 \[usable: 0\]",
-                     r"StreamsGroupHeartbeat\(88\): UNSUPPORTED"):
+                     r"StreamsGroupHeartbeat\(88\): 0 \[usable: 0\]",
+                     r"CreateDelegationToken\(38\): 1 to 3 \[usable: 3\]",
+                     r"PushTelemetry\(72\): UNSUPPORTED"):  # until a subscription exists
             self.assertEqual(len(re.findall(rf"\n\t{line},\n", apis)), 3, line)
 
     def test_directories_are_those_of_the_brokers(self):
@@ -433,7 +435,8 @@ class LiveCluster(Tools):
 
     def test_features_are_those_that_the_cluster_has_agreed_upon(self):
         ran = self.run_step(Step("", "kafka-features", ["describe"]))
-        levels = {"group.version": "1", "metadata.version": "4.0-IV3", "share.version": "1", "transaction.version": "2"}
+        levels = {"group.version": "1", "metadata.version": "4.0-IV3", "share.version": "1", "streams.version": "1",
+                  "transaction.version": "2"}
         self.assertRegex(ran.stdout, r"\A" + "".join(
             rf"Feature: {name:<40}  SupportedMinVersion: {level} +SupportedMaxVersion: {level} +"
             rf"FinalizedVersionLevel: {level} +Epoch: \d+\n" for name, level in levels.items()) + r"\Z")

@@ -78,8 +78,8 @@ class Logins(LoginTest):
             self.assertIn("requires a SASL login", self.run_cli(*words, *anonymous, exit_code=UNAUTHORISED))
         self.assertIn("requires a password", self.run_cli("topic", "list", *anonymous, "--controllers",
                                                           self.cluster.controllers, exit_code=UNAUTHORISED))
-        self.assertIn("Kerberos", self.run_cli("doctor", "--command-config", self.java_settings("k", "GSSAPI"),
-                                               exit_code=2))
+        self.assertIn("does not offer GSSAPI", self.run_cli(
+            "doctor", "--command-config", self.java_settings("k", "GSSAPI"), exit_code=UNAUTHORISED))
         wait_until("the audit log has the failure", lambda: any(
             "User:alice" in line and "wrong password" in line and "SCRAM-SHA-512" in line
             for line in self.audit().splitlines()))
