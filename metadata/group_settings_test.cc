@@ -15,6 +15,7 @@ using std::chrono::milliseconds;
 TEST(GroupSettings, DefaultsMatchTheKeyTable) {
   EXPECT_EQ(consumer_group_settings({}, {}), ConsumerGroupSettings());
   EXPECT_EQ(share_group_settings({}, {}), ShareGroupSettings());
+  EXPECT_EQ(streams_group_settings({}, {}), StreamsGroupSettings());
   for (const ConfigKey& key : group_keys()) {
     EXPECT_TRUE(check_group_config(key.name, key.default_value).ok()) << key.name;
   }
@@ -23,12 +24,13 @@ TEST(GroupSettings, DefaultsMatchTheKeyTable) {
 TEST(GroupSettings, EveryKeyWithAnEffectChangesASetting) {
   for (const ConfigKey& key : group_keys()) {
     bool changes = false;
-    for (const char* value :
-         {"true", "false", "0.5", "3", "1001", "earliest", "read_committed", "50000"}) {
+    for (const char* value : {"true", "false", "0.5", "1", "3", "1001", "6000", "earliest",
+                              "read_committed", "50000"}) {
       if (!check_group_config(key.name, value).ok()) continue;
       const ConfigMap own = {{std::string(key.name), value}};
       changes |= consumer_group_settings(own, {}) != ConsumerGroupSettings() ||
-                 share_group_settings(own, {}) != ShareGroupSettings();
+                 share_group_settings(own, {}) != ShareGroupSettings() ||
+                 streams_group_settings(own, {}) != StreamsGroupSettings();
     }
     EXPECT_EQ(changes, key.has_effect) << key.name;
   }

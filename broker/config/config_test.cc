@@ -282,16 +282,18 @@ TEST(BrokerConfig, SecurityThatIsNotHereIsRefusedAndItsSecretsAreNotShown) {
 }
 
 TEST(BrokerConfig, EachRuntimeKeyMeansWhatItMeansInTheFile) {
+  const std::string tiered =
+      "remote.log.storage.system.enable=true\nremote.storage.url=file:///t\n";
   int compared = 0;
   for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
     if (key.change != metadata::KeyChange::kRuntime || !key.has_effect) continue;
     const std::string name(key.name);
     if (name.starts_with("ssl.")) continue;
     const std::string value = name.ends_with(".overrides") ? "10.0.0.1:7" : "2000000";
-    BrokerConfig changed = parse(kMinimal).value();
+    BrokerConfig changed = with(tiered).value();
     ASSERT_TRUE(apply_runtime_values({{name, value}}, changed).ok()) << name;
-    EXPECT_FALSE(changed == parse(kMinimal).value()) << name;
-    const BrokerConfig of_file = with(name + "=" + value + "\n").value();
+    EXPECT_FALSE(changed == with(tiered).value()) << name;
+    const BrokerConfig of_file = with(tiered + name + "=" + value + "\n").value();
     changed.file = of_file.file;
     changed.remarks = of_file.remarks;
     changed.warnings = of_file.warnings;

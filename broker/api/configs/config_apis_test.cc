@@ -279,7 +279,7 @@ TEST_F(Configs, ABrokerWithoutANameMeansWhatWasChangedForAll) {
 TEST_F(Configs, WhatCannotBeDescribedGetsKafkasCode) {
   EXPECT_EQ(error_of(kTopic, "letters"), 3);
   EXPECT_EQ(error_of(kTopic, "not/a/name"), 17);
-  EXPECT_EQ(error_of(8, "1"), 42);
+  EXPECT_EQ(error_of(8, "2"), 42);
   EXPECT_EQ(error_of(99, "x"), 42);
 }
 
@@ -399,7 +399,8 @@ TEST_F(Configs, WhatIsPlainlyWrongIsNotForwarded) {
   };
   EXPECT_EQ(refused(change(kTopic, "board", "retention.ms", 4, "5")), 42);
   EXPECT_EQ(refused(change(kTopic, "board", "retention.ms", 0, std::nullopt)), 42);
-  EXPECT_EQ(refused(change(8, "1", "root", 0, "DEBUG")), 42);
+  EXPECT_EQ(refused(change(8, "2", "root", 0, "DEBUG")), 42);
+  EXPECT_EQ(refused(change(8, "1", "root", 0, "LOUD")), 40);
   EXPECT_EQ(refused(change(kBroker, "2", "log.retention.ms", 0, "5")), 42);
   EXPECT_EQ(refused(change(kBroker, "b1", "log.retention.ms", 0, "5")), 42);
   EXPECT_EQ(refused(change(kTopic, "a/b", "retention.ms", 0, "5")), 17);
@@ -450,7 +451,7 @@ TEST_F(Configs, ResourcesAreListedByKind) {
   EXPECT_EQ(listed({kTopic}), (Listed{{2, "board"}}));
   EXPECT_EQ(listed({kBroker}), (Listed{{4, "1"}, {4, "2"}}));
   EXPECT_EQ(listed({16, 32}), Listed{});
-  EXPECT_EQ(listed({}), (Listed{{2, "board"}, {4, "1"}, {4, "2"}}));
+  EXPECT_EQ(listed({}), (Listed{{2, "board"}, {4, "1"}, {4, "2"}, {8, "1"}, {8, "2"}}));
 }
 
 TEST_F(Configs, TheFirstVersionListsClientMetricsOnlyAndUnknownKindsAreRefused) {
