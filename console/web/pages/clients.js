@@ -56,7 +56,10 @@ function firstFew(items) {
 function clientLink({ client_id, user, host, overflow }) {
   // A path cannot hold an empty id.
   const name = client_id || (overflow ? "(other clients)" : "(no id)");
-  return link(href(["clients", name], { user, host, ...(client_id ? {} : { unnamed: "1" }) }), name);
+  return link(
+    href(["clients", name], { user, host, ...(client_id ? {} : { unnamed: "1" }) }),
+    name,
+  );
 }
 
 /** @param {Client} client */
@@ -164,7 +167,9 @@ export function clientPage(view) {
         { class: "stack" },
         rows.map(details),
         subscriptions === 0 &&
-          muted("Telemetry is off. kafka-client-metrics.sh subscribes to the clients' own metrics."),
+          muted(
+            "Telemetry is off. kafka-client-metrics.sh subscribes to the clients' own metrics.",
+          ),
       ),
     empty: () => emptyState("No such client"),
   });
