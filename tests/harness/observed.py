@@ -6,15 +6,21 @@ import json
 import re
 from pathlib import Path
 
+import security
 from harness import wait_until
+from registry import basic
 
 
 def metrics(cluster, node):
     address = cluster.metrics_of(node)
-    connection = (http.client.HTTPSConnection(address, timeout=20, context=cluster.security.context(node.name))
+    connection = (http.client.HTTPSConnection(address, timeout=20, context=cluster.security.context())
                   if cluster.secure else http.client.HTTPConnection(address, timeout=20))
+    headers = {}
+    if cluster.secure:
+        admin = security.read_settings(cluster.security.client_files()["BARNABAS_CONFIG"])
+        headers["Authorization"] = basic(admin["sasl.username"], admin["sasl.password"])
     with contextlib.closing(connection):
-        connection.request("GET", "/metrics")
+        connection.request("GET", "/metrics", headers=headers)
         response = connection.getresponse()
         assert response.status == 200, response.status
         return response.read().decode()
