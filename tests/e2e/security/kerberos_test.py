@@ -73,7 +73,7 @@ class Kerberos(harness.ClusterTest):
                            os.path.join(os.path.dirname(__file__), "Logins.java"), "0", *files).splitlines()
 
     def kcat(self, principal, *words, **options):
-        settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "GSSAPI", "broker.address.family": "v4",
+        settings = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "GSSAPI",
                     "sasl.kerberos.principal": principal, "sasl.kerberos.keytab": self.kdc.keytab(principal)}
         return self.output("kcat", "-b", self.address, *(f"-X{key}={value}" for key, value in settings.items()),
                            *words, **options)
