@@ -391,6 +391,29 @@ class Cluster(HistoryTest):
             self.event("final topics", states=states)
             self.expect(counts)
 
+    def test_every_broker_has_the_acknowledged_value_of_a_key(self):
+        self.finish()
+        self.change("1", kind="setting")
+        self.change("2", kind="setting")
+        for broker, states in enumerate([{"a": "2"}, {"a": "1"}, {}]):
+            self.event("final settings", broker=broker, states=states)
+        self.expect({"lost metadata change": 2})
+
+    def test_topic_changes_do_not_count_as_progress_of_keys_and_log_levels(self):
+        self.change("1", kind="setting")
+        self.change("DEBUG", kind="level")
+        self.finish()
+        self.change(1)
+        self.expect({"no progress": 2})
+
+    def test_each_acknowledged_input_is_in_the_output_once(self):
+        for log, counts in [([1, None, 2], {}), ([1], {"lost": 1}), ([1, 2, None, 2], {"duplicated": 1})]:
+            self.begin(transactional=True, copied=True)
+            self.send(1)
+            self.send(2)
+            self.finish(log)
+            self.expect(counts)
+
     def test_a_deleted_topic_must_not_return(self):
         self.finish()
         self.change(1)

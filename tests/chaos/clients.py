@@ -12,7 +12,7 @@ from testbed import STOP_SECONDS, Testbed, log_tail
 from workloads import Workload
 
 # Of the workloads that record events instead of operations.
-PROGRESS_EVENTS = {"admin": "change acked", "schemas": "record accepted"}
+PROGRESS_EVENTS = {"admin": ["change acked", "setting acked", "level acked"], "schemas": ["record accepted"]}
 
 
 class Clients:
@@ -28,7 +28,7 @@ class Clients:
         return self.bed.path / "log" / f"client-{name}.out"
 
     def start(self, workload: Workload, rate: int) -> None:
-        program = workload.program() if workload.program else [
+        program = workload.program() if workload.program and not workload.tasks else [
             sys.executable, "-B", str(Path(__file__).with_name("client_main.py"))]
         partitions = workload.guarantee.partitions if workload.guarantee else 0
         words = [self.bed.history, self.bed.bootstrap, workload.name, partitions, rate]
@@ -67,17 +67,17 @@ class Clients:
             if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
                                              for kind in kinds for partition in range(guarantee.partitions)):
                 return False
-        wanted = {kind for name, kind in PROGRESS_EVENTS.items() if name in self.running}
+        wanted = {kind for name in self.running for kind in PROGRESS_EVENTS.get(name, [])}
         if writes_only or not wanted:
             return True
         events = history.History(self.bed.history).all_events
         return wanted <= {event["kind"] for event in events if event["time"] > since}
 
-    def stop(self) -> None:
+    def stop(self, drain_seconds: float) -> None:
         for child in self.running.values():
             assert child.stdin
             child.stdin.close()
-        self.bed.poll_until(lambda: not self.running, STOP_SECONDS)
+        self.bed.poll_until(lambda: not self.running, drain_seconds + STOP_SECONDS)
         self.kill()
 
     def kill(self) -> None:

@@ -73,6 +73,7 @@ class Guarantee:
     transactional: bool = False  # the records and the offset of a transaction are committed together, or not at all
     shared: bool = False  # a share group accepts or dead-letters each record, and a confirmed accept is final
     tiered: bool = False  # the object store alone has every record that was uploaded
+    copied: bool = False  # a streams group copies the records from another topic, which acknowledged them
 
 
 class Writer:

@@ -65,9 +65,9 @@ class HistoryTest(unittest.TestCase):
     def fetch(self, offset, began=None):
         self.add("observer", COMMIT_READ, began or next(self.clock), offset)
 
-    def change(self, state, acked=True):
-        for kind in ["change sent", "change acked"][:1 + acked]:
-            self.event(kind, topic="a", state=state)
+    def change(self, state, acked=True, kind="change"):
+        for step in ["sent", "acked"][:1 + acked]:
+            self.event(f"{kind} {step}", topic="a", state=state)
 
     def finish(self, log=(), end=True):
         """Heals, makes progress, and reads `log`: the records from offset 0, with None for a hole."""

@@ -89,8 +89,11 @@ def record_read(context: Context, writer: Writer, message: Message | None) -> bo
     return True
 
 
-def produce(context: Context, settings: dict[str, Any], number: int = 1) -> None:
-    """Sends numbered records at a steady rate. `number` distinguishes the producers of one topic."""
+def produce(context: Context, settings: dict[str, Any], number: int = 1, through: str = "") -> None:
+    """Sends numbered records at a steady rate. `number` distinguishes the producers of one topic.
+
+    With `through`, the records go to that topic, and an application must copy them to the workload's topic.
+    """
     # No record times out: librdkafka would then reset its sequence numbers, and may write duplicates.
     producer = Producer({**context.config(), "linger.ms": 2, "message.timeout.ms": 0, "log_level": 4, **settings})
     one_attempt = settings.get("retries") == 0
@@ -102,12 +105,13 @@ def produce(context: Context, settings: dict[str, Any], number: int = 1) -> None
                     kind = history.FAIL if one_attempt and error.code() in REJECTIONS else history.UNKNOWN
                     writer.add(kind, partition, value, detail=error.code())
                 else:
-                    offset = message.offset()
+                    offset = None if through else message.offset()
                     writer.add(history.ACK, partition, value, -1 if offset is None else offset,
                                min((time.monotonic_ns() - sent) // 1000, MAX_LATENCY_US))
 
             key, payload = encode(context, partition, value)
-            producer.produce(context.topic, payload, key, partition, delivered, headers=[("id", b"%d" % value)])
+            producer.produce(through or context.topic, payload, key, partition, delivered,
+                             headers=[("id", b"%d" % value)])
 
         sequence, due, last = 0, 0.0, time.monotonic()
         while not context.stopping.is_set():

@@ -21,11 +21,15 @@ if [[ -z ${BARNABAS_PYTHON:-} ]] && ! python3 -c 'import ensurepip' 2>/dev/null;
 fi
 require_python_clients cannot_run
 
-# Without a JDK and Maven, the Java workload is reported as skipped.
+# Without a JDK and Maven, the Java workloads are reported as skipped.
 if [[ -z ${BARNABAS_CLIENTS:-} ]]; then
   export BARNABAS_CLIENTS=$clients
   if [[ ! -e $BARNABAS_CLIENTS/java/Member.class ]] && command -v javac >/dev/null && command -v mvn >/dev/null; then
     install_other_clients || true
+  fi
+  if [[ -z ${BARNABAS_KAFKA:-} ]] && command -v javac >/dev/null && command -v mvn >/dev/null &&
+    "$root/tests/differential/fetch_kafka.sh" "$cache/barnabas-kafka"; then
+    export BARNABAS_KAFKA=$cache/barnabas-kafka
   fi
 fi
 

@@ -10,6 +10,7 @@ import final_state
 import harness
 import history
 import schedule
+import telemetry
 from clients import Clients
 from confluent_kafka import KafkaException
 from faults import Effect, Fault
@@ -115,7 +116,12 @@ class Runner:
         healed = time.monotonic_ns()
         self.say("waiting for every workload to make progress")
         bed.poll_until(lambda: self.clients.progressed(healed), self.patience(RECOVERY_SECONDS), every=0.2)
-        self.clients.stop()
+        try:
+            if not self.stuck:
+                telemetry.wait_for_push(bed)
+        except Stuck as stuck:
+            self.record_stuck(stuck)
+        self.clients.stop(max(workload.drain_seconds for workload in self.workloads))
         self.record_end_state()
 
     def patience(self, seconds: float) -> float:
@@ -139,6 +145,10 @@ class Runner:
             (bed.path / "registry.urls").write_text(bed.registry_urls, encoding="ascii")
         try:
             bed.wait_healthy()
+            telemetry.subscribe(bed)
+            if self.plan.secure:
+                bed.issue_token()
+            bed.wait_metadata_current()
         except Stuck as stuck:
             raise CannotRun(": ".join(stuck.args)) from None
         self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
@@ -222,8 +232,7 @@ class Runner:
         try:
             if not self.stuck:
                 bed.wait_healthy()
-                if not bed.poll_until(bed.metadata_is_current, RECOVERY_SECONDS, every=0.2):
-                    raise Stuck("a broker did not apply the latest metadata", str(bed.query("status")))
+                bed.wait_metadata_current()
             for workload in self.workloads:
                 if workload.finish:
                     workload.finish(Context(bed.history, bed.bootstrap, workload.name, history.Guarantee()))

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import secure_mode
 from host import run
-from security import ADMIN, PROTOCOL, Security
+from security import ADMIN, PROTOCOL, Security, read_settings
 
 NODE_USER, MECHANISM, CLIENT_USER = "node", "SCRAM-SHA-512", "operator"
 
@@ -57,3 +57,13 @@ def admit_clients(security: Security, password: str) -> None:
         for quote in ("", '"'):
             text = text.replace(f"username={quote}{ADMIN}", f"username={quote}{CLIENT_USER}")
         path.write_text(text, encoding="utf-8")
+
+
+def write_token_login(security: Security, created: str) -> None:
+    """Writes a Java client's settings for the token that kafka-delegation-tokens has printed."""
+    token_id, hmac = created.splitlines()[-1].split()[:2]
+    settings = read_settings(path := security.client_files()["COMMAND_CONFIG"])
+    settings["sasl.jaas.config"] = ("org.apache.kafka.common.security.scram.ScramLoginModule required "
+                                    f'username="{token_id}" password="{hmac}" tokenauth="true";')
+    Path(path).with_name("token.properties").write_text(
+        "".join(f"{key}={value}\n" for key, value in settings.items()), encoding="utf-8")

@@ -7,6 +7,7 @@ import json
 import os
 import random
 import re
+import secrets
 import shutil
 import signal
 import struct
@@ -25,7 +26,7 @@ from cluster import DAEMONS, Cluster, Node
 from disk import Disk
 from host import DIES_WITH_SUITE, CannotRun, Namespaces, run
 from network import CLIENTS, Network
-from secured import NodeLogins, admit_clients
+from secured import NodeLogins, admit_clients, write_token_login
 from security import ADMIN, read_settings
 
 NODES_PER_ROLE = 3
@@ -34,6 +35,7 @@ STOP_SECONDS = 30
 POLL_SECONDS = 0.05
 LOG_TAIL_BYTES, LOG_TAIL_LINES = 4000, 15
 FIND_COORDINATOR = 10
+TOKEN_LIFETIME_MS = 7 * 24 * 3600 * 1000  # outlasts the longest run
 
 
 class NoTarget(Exception):
@@ -60,6 +62,7 @@ class Server(Node):
         self.environment: dict[str, str] = {}
         self.disks: list[Disk] = []  # one for each directory, if a fault needs them
         self.child: subprocess.Popen[bytes] | None = None
+        self.log_start = 0  # where the output of its latest process begins
         self.terminating = False  # it was sent SIGTERM, so status 0 is expected
         self.may_exit = False  # a fault justifies an exit with an error status
         self.stop_may_fail = False  # a fault justifies an error status, but only after SIGTERM
@@ -86,7 +89,9 @@ class Testbed(harness.Barnabas):
                          "share.coordinator.state.topic.num.partitions": 6,
                          "log.scrub.interval.ms": 3000,
                          "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000,
-                         "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500}
+                         "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500,
+                         "group.streams.min.session.timeout.ms": 6000, "group.streams.session.timeout.ms": 6000,
+                         "group.streams.min.heartbeat.interval.ms": 500, "group.streams.heartbeat.interval.ms": 500}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "balance.disk.reserve.bytes": 0,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
@@ -158,6 +163,8 @@ class Testbed(harness.Barnabas):
         """Creates the certificates, starts the controllers and stores the users."""
         self.secure, self.strict = True, self.security.knows_strict()
         self.logins = NodeLogins(self.security) if nodes_log_in and self.strict else None
+        self.settings |= {"delegation.token.secret.key": secrets.token_hex(16),
+                          "delegation.token.expiry.time.ms": TOKEN_LIFETIME_MS}
         controllers = self.of("controller")
         with self.securing() as security:
             for node in self.machines:
@@ -171,6 +178,15 @@ class Testbed(harness.Barnabas):
             else:
                 security.admit_admin(controllers[0].name, self.bootstrap, self.controllers, RECOVERY_SECONDS)
             admit_clients(security, self.password)
+
+    def issue_token(self) -> None:
+        write_token_login(self.security,
+                          self.kafka_tool("kafka-delegation-tokens", "--create", "--max-life-time-period", -1))
+
+    def kafka_tool(self, name: str, *words: object) -> str:
+        """The output of a drop-in tool, which logs in as the clients do."""
+        login = ["--command-config", self.security.client_files()["COMMAND_CONFIG"]] if self.secure else []
+        return run(*self.tool("barnabas", name, "--bootstrap-server", self.bootstrap, *login, *words))
 
     @property
     def password(self) -> str:
@@ -270,6 +286,7 @@ class Testbed(harness.Barnabas):
             environment = {key: value for key, value in os.environ.items() if not key.startswith("KAFKA_")}
             environment |= {"GLOG_alsologtostderr": "1", **node.environment}
             with open(self.output_of(node), "ab") as output:
+                node.log_start = output.tell()
                 node.child = subprocess.Popen(
                     [*node.prefix, *DIES_WITH_SUITE, *self.tool(DAEMONS[node.role], "--config", properties)],
                     stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, start_new_session=True)
@@ -321,7 +338,7 @@ class Testbed(harness.Barnabas):
         for node in self.nodes:
             if node.child and (status := node.child.poll()) is not None:
                 node.child = None
-                if node.retiring and re.search("(was|has been) decommissioned", log_tail(self.output_of(node))):
+                if node.retiring and re.search(b"(was|has been) decommissioned", self.log_since(node, node.log_start)):
                     expected = status >= 0
                 elif status > 0:
                     expected = node.may_exit or node.terminating and node.stop_may_fail
@@ -387,6 +404,10 @@ class Testbed(harness.Barnabas):
         state = self.query("status").get("cluster")
         return bool(state and all(int(broker["metadata_index"]) >= int(state["index"]) for broker in state["brokers"]))
 
+    def wait_metadata_current(self) -> None:
+        if not self.poll_until(self.metadata_is_current, RECOVERY_SECONDS, every=0.2):
+            raise Stuck("a broker did not apply the latest metadata", str(self.query("status")))
+
     def serves(self, node: Server) -> bool:
         return bool(self.metrics_of(node) and self.ready(node))
 
@@ -394,8 +415,10 @@ class Testbed(harness.Barnabas):
         """Notes the leaders, the coordinators and the active controller, while the cluster can still tell."""
         for topic in self.query("topic", "describe", *self.topics).get("topics", []) if self.topics else []:
             self.leaders |= {(topic["name"], part["index"]): part["leader"] for part in topic["partitions"]}
-        groups = [topic for topic, guarantee in self.topics.items() if guarantee.group or guarantee.shared]
-        ids = [f"{topic}-1" for topic, guarantee in self.topics.items() if guarantee.transactional]
+        groups = [topic for topic, guarantee in self.topics.items()
+                  if guarantee.group or guarantee.shared or guarantee.copied]
+        ids = [f"{topic}-1" for topic, guarantee in self.topics.items()
+               if guarantee.transactional and not guarantee.copied]
         transactions = self.query("txn", "describe", *ids).get("transactions", []) if ids else []
         numbers = {"leader": self.leaders.values() or [node.number for node in self.of("broker")],
                    "coordinator": [self.coordinator(group) for group in groups or ["group"]]

@@ -3,7 +3,7 @@
 import json
 from typing import Any
 
-from history import ACCEPT_CONFIRMED, ACK, COMMIT_ACKED, FINAL, READ, History, operations
+from history import ACCEPT_CONFIRMED, ACK, COMMIT_ACKED, FINAL, READ, Event, History, operations
 
 from checks.findings import Example, Findings
 
@@ -28,28 +28,38 @@ def check_progress(history: History, topic: str, ends: dict[int, int], findings:
 
 
 def check_metadata(history: History, findings: Findings) -> None:
-    """A topic must be in the state of its last acknowledged change, or of a change with an unknown outcome."""
+    check_changes(history, "change", "topic", history.events("final topics"), findings)
+    check_changes(history, "setting", "broker key", history.events("final settings"), findings)
+    check_changes(history, "level", "log level", [], findings)
+
+
+def check_changes(history: History, kind: str, noun: str, finals: list[Event], findings: Findings) -> None:
+    """A resource must be in the state of its last acknowledged change, or of a change with an unknown outcome.
+
+    The field `topic` of an event names the resource.
+    """
     acked: dict[str, dict[str, Any]] = {}
     pending: dict[str, list[Any]] = {}
     for event in history.all_events:
-        if event["kind"] == "change sent":
+        if event["kind"] == f"{kind} sent":
             pending.setdefault(event["topic"], []).append(event["state"])
-        elif event["kind"] == "change acked":
+        elif event["kind"] == f"{kind} acked":
             pending[event["topic"]].remove(event["state"])
             acked[event["topic"]] = event
             findings.metadata_changes += 1
-    for final in history.events("final topics"):
+    for final in finals:
+        reporter = f"broker-{final['broker']}" if "broker" in final else "the brokers"
         for topic in sorted({*pending, *final["states"]}):
             state, last = final["states"].get(topic), acked.get(topic)
             expected = last["state"] if last else None
             if state != expected and state not in pending.get(topic, []):
                 steps = [(last["time"], f"the change to {describe(expected)} was acknowledged")] if last else []
                 findings.add("lost metadata change", Example(
-                    f"topic {topic} should be {describe(expected)}, but is {describe(state)}",
-                    steps=[*steps, (final["time"], f"the brokers reported {describe(state)}")]))
+                    f"{noun} {topic} should be {describe(expected)}, but is {describe(state)}",
+                    steps=[*steps, (final["time"], f"{reporter} reported {describe(state)}")]))
     healed = max((event["time"] for event in history.events("healed")), default=0)
     if pending and not any(event["time"] > healed for event in acked.values()):
-        findings.add("no progress", Example("no admin operation was acknowledged after the last fault"))
+        findings.add("no progress", Example(f"no change of a {noun} was acknowledged after the last fault"))
 
 
 def check_recreated(history: History, findings: Findings) -> None:

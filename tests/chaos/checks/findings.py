@@ -20,7 +20,7 @@ ANOMALIES = {
     "unfinished record": "A share group neither accepted a record nor wrote its dead letter.",
     "returned after accept": "A record was delivered again or dead-lettered after its accept was confirmed.",
     "diverged replicas": "Two replicas differ below the high watermark.",
-    "lost metadata change": "A topic is not in the state of its last acknowledged change.",
+    "lost metadata change": "A topic or a broker key is not in the state of its last acknowledged change.",
     "outlived its topic": "A recreated topic has a record or a committed offset of the deleted one.",
     "schema id conflict": "One id stands for two schemas, or one schema has two ids.",
     "lost schema": "A broker does not know an acknowledged schema id.",

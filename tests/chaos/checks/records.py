@@ -127,8 +127,9 @@ class TopicCheck:
                 continue
             if state & CONSUMED or self.guarantee.durable:
                 how = "acknowledged" if state & ACKED and self.guarantee.durable else "consumed"
-                self.report("lost", partition, f"{value_name(value)} was {how} at offset {offset}, "
-                            "but is not in the final log", value)
+                where = f" at offset {offset}" if offset >= 0 else ""
+                self.report("lost", partition, f"{value_name(value)} was {how}{where}, but is not in the final log",
+                            value)
             else:
                 self.counts.allowed_losses += 1
 

@@ -227,7 +227,7 @@ public final class ChaosClient {
 
   public static void main(String[] words) throws Exception {
     history = words[0];
-    Path settings = Path.of(history).resolveSibling("clients/client.properties");
+    Path settings = Path.of(history).resolveSibling("clients/token.properties");
     if (Files.exists(settings))
       login.load(new StringReader(Files.readString(settings)));
     bootstrap = words[1];

@@ -14,11 +14,13 @@ class Workload:
     name: str  # also the name of its topic and of its group
     guarantee: Guarantee | None  # None: it has no topic
     tasks: Sequence[Callable[[Context], None]] = ()  # threads of one client process; they run until told to stop
-    # Instead of tasks: a program that runs until its stdin closes. Raises CannotRun if it is not installed.
+    # A program that runs until its stdin closes. Raises CannotRun if it is not installed.
+    # It is the client process, unless there are tasks: then one of them starts it.
     program: Callable[[], list[str]] | None = None
     topic_configs: dict[str, str] = dataclasses.field(default_factory=dict)
     registry: bool = False  # the brokers serve the schema registry, at the URLs in registry.urls
     setup: Sequence[Sequence[str]] = ()  # barnabas commands that run before its clients start
+    drain_seconds: int = 0  # how long its clients may keep working after they are told to stop
     settle: Callable[[Context], None] | None = None  # runs after the clients have stopped, before the final read
     finish: Callable[[Context], None] | None = None  # records the end state, once the clients have stopped
 

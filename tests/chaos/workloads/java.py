@@ -1,4 +1,7 @@
-"""Apache Kafka's Java client: an idempotent producer, and a group of two members that commit offsets."""
+"""Apache Kafka's Java client: an idempotent producer, and a group of two members that commit offsets.
+
+On a secured cluster they log in with a delegation token.
+"""
 
 import os
 import shutil
@@ -10,12 +13,15 @@ from host import CannotRun
 from workloads import Workload
 
 
-def program() -> list[str]:
-    jars = Path(os.environ.get("BARNABAS_CLIENTS", "")) / "java"
-    if not shutil.which("javac") or not any(jars.glob("kafka-clients-*.jar")):
-        raise CannotRun("needs a JDK, and Maven to fetch the Java client")
+def command(source: str, jars: str | Path, library: str) -> list[str]:
+    if not shutil.which("javac") or not any(Path(jars).glob(f"{library}-*.jar")):
+        raise CannotRun(f"needs a JDK, and Maven to fetch {library}")
     return ["java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", f"{jars}/*",
-            str(Path(__file__).with_name("ChaosClient.java"))]
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", str(Path(__file__).with_name(source))]
+
+
+def program() -> list[str]:
+    return command("ChaosClient.java", Path(os.environ.get("BARNABAS_CLIENTS", "")) / "java", "kafka-clients")
 
 
 WORKLOAD = Workload("java", Guarantee(group=True), program=program)
