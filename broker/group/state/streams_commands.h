@@ -91,7 +91,8 @@ struct StreamsStatus {
     kMissingSourceTopics,
     kIncorrectlyPartitionedTopics,
     kMissingInternalTopics,
-    kShutdownApplication
+    kShutdownApplication,
+    kAssignmentDelayed
   };
   Code code = Code::kStaleTopology;
   std::string detail;

@@ -293,6 +293,12 @@ StreamsHeartbeatAnswer StreamsProtocol::serve(StreamsGroup& group, StreamsMember
          absl::StrCat("Streams group member ", shown_id(*group.shutdown_by),
                       " encountered a fatal error and requested a shutdown of the application.")});
   }
+  // Without this status, Kafka Streams takes an empty assignment for its own, and reports RUNNING.
+  if (group.epoch > group.assignment_epoch) {
+    reply.statuses.push_back(
+        {Code::kAssignmentDelayed,
+         "Assignment delayed due to the initial rebalance delay or the assignment interval."});
+  }
   if (!group.configured.missing.empty() && now.steady >= group.next_creation) {
     group.next_creation = now.steady + kTopicCreationRetry;
     reply.topics_to_create = group.configured.missing;

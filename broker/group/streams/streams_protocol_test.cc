@@ -188,7 +188,7 @@ TEST_F(StreamsTest, AGroupWaitsForItsTopicsAndSaysWhyTheyAreMissing) {
 TEST_F(StreamsTest, TheFirstAssignmentWaitsForMoreMembers) {
   settings.initial_rebalance_delay = std::chrono::seconds(3);
   world.catalog.set_settings(settings);
-  for (const char* member : {"a", "b"}) EXPECT_EQ(told(joining(member)), "epoch 1 []");
+  for (const char* member : {"a", "b"}) EXPECT_EQ(told(joining(member)), "epoch 1 [] status 5");
   EXPECT_EQ(describe().state, GroupState::kAssigning);
   pass(3);
   EXPECT_EQ(told(staying("a", 1)), "epoch 3 [0]");
