@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kafka/api_table.h"
+#include "kafka/errors.h"
 
 namespace barnabas::clients {
 namespace {
@@ -59,7 +60,8 @@ void Account::answered(int16_t api_key, size_t bytes_in, size_t bytes_out, int16
   } else if (key == kafka::ApiKey::kFetch || key == kafka::ApiKey::kShareFetch) {
     counters[kFetchRequests].add(1);
   }
-  if (error == 0) return;
+  // MEMBER_ID_REQUIRED is the first step of every classic join.
+  if (error == 0 || error == static_cast<int16_t>(kafka::ErrorCode::kMemberIdRequired)) return;
   counters[kErrors].add(1);
   ErrorSeen& seen = recent_entry(
       activity_.errors, kMaxClientErrors, ErrorSeen{api_key, error},

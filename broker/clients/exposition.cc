@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -17,36 +18,44 @@ struct PointSummary {
 void collect_pushed(const Telemetry& telemetry, Exposition& into) {
   std::map<std::pair<std::string, std::string>, std::map<std::string, PointSummary, std::less<>>>
       by_client;
-  size_t instances = 0;
   size_t exported = 0;
-  size_t left_out = 0;
+  size_t not_kept = 0;
+  size_t not_exported = 0;
   auto reports = telemetry.reports();
+  std::erase_if(reports, [](const auto& report) { return report->terminated; });
   // The same clients are exported at each scrape.
   std::ranges::sort(reports,
                     [](const auto& a, const auto& b) { return a->identity < b->identity; });
+  std::set<std::string_view> waiting_users;
+  for (const auto& report : reports) waiting_users.insert(report->identity.user);
+  size_t allowed = 0;
   for (const auto& report : reports) {
-    if (report->terminated) continue;
-    ++instances;
-    left_out += static_cast<size_t>(report->metrics.dropped());
+    // Each user gets an equal share of what the users before it have left.
+    if (waiting_users.erase(report->identity.user) > 0) {
+      allowed = exported + (kMaxExportedClientMetrics - exported) / (waiting_users.size() + 1);
+    }
+    not_kept += static_cast<size_t>(report->metrics.dropped());
     auto& summaries = by_client[{report->identity.user, report->identity.client_id}];
     report->metrics.each([&](const MetricPoint& point) {
       if (const auto found = summaries.find(point.name); found != summaries.end()) {
         PointSummary& summary = found->second;
         summary = {std::min(summary.min, point.value), std::max(summary.max, point.value),
                    summary.sum + point.value};
-      } else if (exported < kMaxExportedClientMetrics) {
+      } else if (exported < allowed) {
         ++exported;
         summaries.emplace(point.name, PointSummary{point.value, point.value, point.value});
       } else {
-        ++left_out;
+        ++not_exported;
       }
     });
   }
   into.gauge("barnabas_client_telemetry_instances", "Client instances that push to this broker",
-             static_cast<double>(instances));
-  into.gauge("barnabas_client_telemetry_dropped_points",
-             "Points of the latest pushes that are beyond the limits on memory or on series",
-             static_cast<double>(left_out));
+             static_cast<double>(reports.size()));
+  for (const auto& [limit, count] : {std::pair{"memory", not_kept}, {"series", not_exported}}) {
+    into.gauge("barnabas_client_telemetry_dropped_points",
+               "Points of the latest pushes that are beyond the limits on memory or on series",
+               static_cast<double>(count), {{"limit", limit}});
+  }
   for (const auto& [client, summaries] : by_client) {
     for (const auto& [name, summary] : summaries) {
       for (const auto& [statistic, value] :

@@ -14,8 +14,8 @@
 
 namespace barnabas::clients {
 
-inline constexpr size_t kMaxPushedBytes = size_t{11} << 10;  // kept of one push
-inline constexpr size_t kMaxMetricTextBytes = 255;           // of a name, and of its attributes
+inline constexpr size_t kMaxPushedBytes = 10'000;   // kept of one push
+inline constexpr size_t kMaxMetricTextBytes = 255;  // of a name, and of its attributes
 
 struct MetricPoint {
   std::string_view name;

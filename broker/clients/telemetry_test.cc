@@ -143,5 +143,27 @@ TEST_F(TelemetryTest, TheInstancesOfAClientShareTheirSeries) {
   EXPECT_THAT(page.text(), testing::HasSubstr(R"(user="al\"ice")"));
 }
 
+TEST_F(TelemetryTest, AUserWithManySeriesLeavesRoomForTheOthers) {
+  Telemetry telemetry(1 << 20, seeded_random(1));
+  telemetry.set_subscriptions({{{"a."}, 10'000}});
+  constexpr size_t kEach = 100;
+  std::string metrics;
+  for (size_t i = 0; i < kEach; ++i) metrics += otlp_of(gauge("a." + std::to_string(i), 1));
+  const auto push_as = [&](const std::string& user, const std::string& client_id) {
+    TelemetrySender sender{{.user = user, .client_id = client_id}, 1, Uuid()};
+    const TelemetryTerms terms = telemetry.subscribe(sender, now_);
+    sender.instance = terms.instance;
+    ASSERT_EQ(telemetry.push(sender, {terms.subscription_id, false, 0, metrics}, now_),
+              ErrorCode::kNone);
+  };
+  for (size_t i = 0; i < kMaxExportedClientMetrics / kEach; ++i) push_as("busy", std::to_string(i));
+  push_as("zoe", "app");
+  ClientTable table(system_clock());
+  Exposition page;
+  collect_clients(table, telemetry, page);
+  EXPECT_THAT(page.text(), testing::HasSubstr(R"(user="zoe")"));
+  EXPECT_THAT(page.text(), testing::HasSubstr(R"(dropped_points{limit="series"} 2500)"));
+}
+
 }  // namespace
 }  // namespace barnabas::clients

@@ -247,10 +247,11 @@ groups:
         expr: >-
           sum without (result) (rate(barnabas_client_telemetry_pushes_total{result="refused"}[5m])) > 0
           or rate(barnabas_client_telemetry_evictions_total[5m]) > 0
+          or sum without (limit) (barnabas_client_telemetry_dropped_points{limit="series"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps refusing or evicting client metrics"
+          summary: "{{ $labels.instance }} keeps losing client metrics"
           description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
 
       - alert: ClientsThrottled

@@ -795,6 +795,10 @@ tests:
         values: 0+2x30
       - series: barnabas_client_telemetry_evictions_total{instance="evicts"}
         values: 0+2x30
+      - series: barnabas_client_telemetry_dropped_points{instance="wide",limit="series"}
+        values: 800x30
+      - series: barnabas_client_telemetry_dropped_points{instance="good",limit="memory"}
+        values: 120x30
       - series: barnabas_client_telemetry_pushes_total{instance="good",result="refused"}
         values: 0x7 500x22
       - series: barnabas_client_telemetry_pushes_total{instance="good",result="accepted"}
@@ -806,9 +810,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: evicts }
             exp_annotations:
-              summary: "evicts keeps refusing or evicting client metrics"
+              summary: "evicts keeps losing client metrics"
               description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
           - exp_labels: { severity: warning, instance: refuses }
             exp_annotations:
-              summary: "refuses keeps refusing or evicting client metrics"
+              summary: "refuses keeps losing client metrics"
+              description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
+          - exp_labels: { severity: warning, instance: wide }
+            exp_annotations:
+              summary: "wide keeps losing client metrics"
               description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
