@@ -14,7 +14,7 @@ EMBEDDED = [
     "liburing-dev", "libpcre2-dev", "nlohmann-json3-dev",
 ]
 # Loaded with dlopen(), so ldd does not list them. The paths are relative to the library directory.
-LOADED_ON_DEMAND = ["libcurl.so.4", "ossl-modules/legacy.so"]
+LOADED_ON_DEMAND = ["libcurl.so.4", "libgssapi_krb5.so.2", "ossl-modules/legacy.so"]
 COMMON_LICENCES = Path("/usr/share/common-licenses")
 
 

@@ -1,5 +1,8 @@
 #include "security/sasl/kerberos.h"
 
+#include <absl/strings/str_cat.h>
+#include <sys/mman.h>
+
 #include <memory>
 
 #include "common/status.h"
@@ -12,10 +15,29 @@ namespace {
 // The set of security layers, and the largest message under one: "none" and 0.
 constexpr std::string_view kNoSecurityLayer("\1\0\0\0", 4);
 
+std::string keytab_name(const KerberosSettings& settings) {
+  return settings.keytab.starts_with("FILE:") ? settings.keytab : "FILE:" + settings.keytab;
+}
+
+// It is in memory, as Kafka's is. MIT's default is in /var/tmp, which may be read-only.
+absl::StatusOr<std::string> replay_cache() {
+  static const int file = memfd_create("kerberos-replays", MFD_CLOEXEC);
+  if (file < 0) return absl::UnavailableError("cannot create Kerberos' replay cache");
+  return absl::StrCat("file2:/proc/self/fd/", file);
+}
+
+// The realm in which the rule DEFAULT applies. Without a krb5.conf it is the listener's.
+std::string home_realm(const KerberosSettings& listener) {
+  std::string realm = (*GssLibrary::load())->default_realm();
+  const size_t at = listener.principal.rfind('@');
+  return !realm.empty() || at == std::string::npos ? realm : listener.principal.substr(at + 1);
+}
+
 absl::StatusOr<GssLibrary::Credential> listener_credential(const KerberosSettings& listener) {
   ASSIGN_OR_RETURN(const GssLibrary* const gss, GssLibrary::load());
-  auto credential =
-      gss->acquire(listener.principal, GSS_C_ACCEPT, {{"keytab", "FILE:" + listener.keytab}});
+  ASSIGN_OR_RETURN(const std::string replays, replay_cache());
+  auto credential = gss->acquire(listener.principal, GSS_C_ACCEPT,
+                                 {{"keytab", keytab_name(listener)}, {"rcache", replays}});
   if (!credential.ok()) return annotate(credential.status(), "the keytab " + listener.keytab);
   return credential;
 }
@@ -24,10 +46,17 @@ absl::StatusOr<GssLibrary::Credential> listener_credential(const KerberosSetting
 GssLibrary::Stores client_stores(const KerberosSettings& client) {
   if (!client.keytab.empty()) {
     return {{"ccache", "MEMORY:barnabas-" + client.principal},
-            {"client_keytab", "FILE:" + client.keytab}};
+            {"client_keytab", keytab_name(client)}};
   }
   if (client.ticket_cache.empty()) return {};
   return {{"ccache", client.ticket_cache}};
+}
+
+absl::StatusOr<GssLibrary::Credential> client_credential(const KerberosSettings& client) {
+  ASSIGN_OR_RETURN(const GssLibrary* const gss, GssLibrary::load());
+  auto credential = gss->acquire(client.principal, GSS_C_INITIATE, client_stores(client));
+  if (credential.ok() || client.keytab.empty()) return credential;
+  return annotate(credential.status(), "the keytab " + client.keytab);
 }
 
 class KerberosAcceptor {
@@ -72,8 +101,7 @@ class KerberosAcceptor {
       return absl::InvalidArgumentError("the client asks for a SASL security layer");
     }
     ASSIGN_OR_RETURN(const KerberosRules rules, KerberosRules::parse(listener_.name_rules));
-    ASSIGN_OR_RETURN(std::string user,
-                     rules.apply(context_->client(), (*GssLibrary::load())->default_realm()));
+    ASSIGN_OR_RETURN(std::string user, rules.apply(context_->client(), home_realm(listener_)));
     return Verdict{.kind = Verdict::Kind::kAccepted, .user = std::move(user)};
   }
 
@@ -114,7 +142,12 @@ class KerberosInitiator {
 }  // namespace
 
 absl::Status check_keytab(const KerberosSettings& listener) {
-  return listener_credential(listener).status();
+  RETURN_IF_ERROR(listener_credential(listener).status());
+  if (listener.name_rules.find("DEFAULT") == std::string::npos || !home_realm(listener).empty()) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "the rule DEFAULT needs default_realm in krb5.conf, or a principal with its realm");
 }
 
 SlowExchange accept_kerberos(const KerberosSettings& listener) {
@@ -124,8 +157,7 @@ SlowExchange accept_kerberos(const KerberosSettings& listener) {
 absl::StatusOr<KerberosClient> initiate_kerberos(const KerberosSettings& client,
                                                  const std::string& host) {
   ASSIGN_OR_RETURN(const GssLibrary* const gss, GssLibrary::load());
-  ASSIGN_OR_RETURN(GssLibrary::Credential own,
-                   gss->acquire(client.principal, GSS_C_INITIATE, client_stores(client)));
+  ASSIGN_OR_RETURN(GssLibrary::Credential own, client_credential(client));
   ASSIGN_OR_RETURN(GssLibrary::Name server, gss->service_name(client.service + "@" + host));
   return KerberosClient(std::bind_front(
       &KerberosInitiator::take,
@@ -134,11 +166,9 @@ absl::StatusOr<KerberosClient> initiate_kerberos(const KerberosSettings& client,
 
 absl::StatusOr<std::vector<std::pair<std::string, std::string>>> kerberos_environment(
     const KerberosSettings& client) {
-  ASSIGN_OR_RETURN(const GssLibrary* const gss, GssLibrary::load());
-  const GssLibrary::Stores stores = client_stores(client);
-  RETURN_IF_ERROR(gss->acquire(client.principal, GSS_C_INITIATE, stores).status());
+  RETURN_IF_ERROR(client_credential(client).status());
   std::vector<std::pair<std::string, std::string>> variables;
-  for (const auto& [key, place] : stores) {
+  for (const auto& [key, place] : client_stores(client)) {
     variables.emplace_back(std::string_view(key) == "ccache" ? "KRB5CCNAME" : "KRB5_CLIENT_KTNAME",
                            place);
   }

@@ -44,7 +44,7 @@ class Kdc:
         self.config, self.port = self.directory / "krb5.conf", harness.free_ports(1)
         self.config.write_text(CONFIG.format(realm=REALM, port=self.port, directory=self.directory), encoding="utf-8")
         self.environment = {"KRB5_CONFIG": str(self.config), "KRB5_KDC_PROFILE": str(self.config),
-                            "KRB5CCNAME": f"FILE:{self.directory}/tickets", "KRB5RCACHEDIR": str(self.directory),
+                            "KRB5CCNAME": f"FILE:{self.directory}/tickets", "KRB5RCACHEDIR": f"{self.directory}/absent",
                             "KRB5_KTNAME": f"FILE:{self.directory}/absent.keytab",
                             "KRB5_CLIENT_KTNAME": f"FILE:{self.directory}/absent.keytab", "PATH": PATH}
         self.run("kdb5_util", "create", "-s", "-P", "master-password")

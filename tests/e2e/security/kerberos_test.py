@@ -1,6 +1,8 @@
 """Kerberos logins with tickets from MIT's KDC: the Java client, kcat and our own commands."""
 
+import concurrent.futures
 import os
+import socket
 import subprocess
 import unittest
 import unittest.mock
@@ -17,6 +19,8 @@ SERVICE = "kafka/localhost"
 RULES = f"RULE:[1:$1@$0](.*@{kdc.REALM})s/@.*//L,RULE:[2:$1](etl)s/etl/loader/"
 USERS = {"Alice": "alice", "etl/host1": "loader"}  # by principal
 UNMAPPED = "web/host1"
+JAAS_KEY = "listener.name.sasl_plaintext.gssapi.sasl.jaas.config"
+SASL_AUTHENTICATE = 36
 SASL_AUTHENTICATION_FAILED = 58
 UNAUTHORISED = 5
 
@@ -42,7 +46,7 @@ class Kerberos(harness.ClusterTest):
             "listeners": f"{plaintext},SASL_PLAINTEXT://127.0.0.1:{cls.port}",
             "advertised.listeners": f"{plaintext},SASL_PLAINTEXT://{cls.address}",
             "inter.broker.listener.name": "PLAINTEXT", "sasl.enabled.mechanisms": "GSSAPI",
-            "listener.name.sasl_plaintext.gssapi.sasl.jaas.config": cls.kdc.jaas(SERVICE),
+            JAAS_KEY: cls.kdc.jaas(SERVICE),
             "sasl.kerberos.service.name": "kafka", "sasl.kerberos.principal.to.local.rules": RULES,
             "authorizer.class.name": "StandardAuthorizer", "super.users": "User:ANONYMOUS"}
         cls.cluster.up()
@@ -133,6 +137,41 @@ class Kerberos(harness.ClusterTest):
                                  SASL_AUTHENTICATION_FAILED)
                 self.assertIsNone(connection.answer())
                 harness.wait_until("it is audited", lambda before=before: failures() > before)
+
+    def test_a_replayed_ticket_is_refused(self):
+        def record(listener):
+            """The first SaslAuthenticate request of a client, which is relayed to the broker."""
+            client, _ = listener.accept()
+            with client, client.makefile("rb") as requests, wire.Connection(self.port) as broker:
+                while True:
+                    request = requests.read(int.from_bytes(requests.read(4)))
+                    response = broker.ask(request)
+                    if int.from_bytes(request[:2]) == SASL_AUTHENTICATE:
+                        return request
+                    client.sendall(len(response).to_bytes(4) + response)
+
+        with socket.create_server(("127.0.0.1", 0)) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
+            listener.settimeout(60)
+            recorded = pool.submit(record, listener)
+            self.kcat("Alice", "-b", f"localhost:{listener.getsockname()[1]}", "-L", "-m", "3", exit_code=1)
+        with wire.Connection(self.port) as connection:
+            calls.call(connection, "SaslHandshake", 1, mechanism="GSSAPI")
+            connection.ask(recorded.result())
+        self.wait_failure_audited("replay")
+
+    def test_without_a_krb5_conf_the_default_rule_takes_the_brokers_realm(self):
+        def restart(settings):
+            self.cluster.stop([self.broker])
+            self.cluster.settings = settings
+            self.cluster.start(self.broker)
+            self.cluster.wait_node(self.broker)
+
+        self.addCleanup(restart, self.cluster.settings)
+        with unittest.mock.patch.dict(os.environ, KRB5_CONFIG=os.devnull):
+            restart({**self.cluster.settings, "sasl.kerberos.principal.to.local.rules": "DEFAULT",
+                     JAAS_KEY: self.kdc.jaas(SERVICE).replace('keyTab="', 'keyTab="FILE:')})
+        self.assertIn("Topic authorization failed", self.kcat("web/host1", "-L", "-t", "alice", "-m", "30"))
+        observed.wait_audited(self.cluster, event="denied", principal="User:web", resource="alice")
 
     def test_a_removed_keytab_raises_a_condition_until_it_returns(self):
         self.assertFalse(observed.has_condition(self.cluster, self.broker, "kerberos_failing"))
