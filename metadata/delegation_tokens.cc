@@ -56,4 +56,17 @@ DelegationTokens all_tokens(const Image& image) {
   return tokens;
 }
 
+std::vector<TokenLife> token_lives(const Image& image) {
+  std::vector<TokenLife> lives;
+  for (const auto& [resource, values] :
+       resources_of(image.all_configs(), ResourceType::kDelegationToken)) {
+    TokenLife& life = lives.emplace_back(TokenLife{.id = resource.second, .requester = {}});
+    for (const auto& [key, value] : values) {
+      if (key == "requester") life.requester = value;
+      if (key == "expiry.ms" && !absl::SimpleAtoi(value, &life.expiry_ms)) life.expiry_ms = 0;
+    }
+  }
+  return lives;
+}
+
 }  // namespace barnabas::metadata

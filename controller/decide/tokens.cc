@@ -44,9 +44,14 @@ Failure check_token_principals(const DelegationToken& token) {
       return {ErrorCode::kInvalidRequest, "A principal of the token is no valid user name."};
     }
   }
-  if (bytes <= metadata::kMaxRenewersBytes) return {};
-  return {ErrorCode::kInvalidRequest, absl::StrCat("The renewers of a token have at most ",
-                                                   metadata::kMaxRenewersBytes, " bytes.")};
+  if (bytes <= metadata::kMaxRenewersBytes &&
+      token.renewers.size() <= metadata::kMaxTokenRenewers) {
+    return {};
+  }
+  return {
+      ErrorCode::kInvalidRequest,
+      absl::StrCat("A token has at most ", metadata::kMaxTokenRenewers,
+                   " renewers, and they have at most ", metadata::kMaxRenewersBytes, " bytes.")};
 }
 
 Failure create_token(const metadata::Image& image, const TokenRequest& request,
@@ -64,20 +69,22 @@ Failure create_token(const metadata::Image& image, const TokenRequest& request,
       token.key_check.size() > kMaxTokenIdBytes || metadata::find_token(image, id).has_value()) {
     return {ErrorCode::kInvalidRequest, "The token id is invalid or in use."};
   }
-  size_t kept = 0;
-  size_t of_requester = 0;
+  const std::vector<metadata::TokenLife> lives = metadata::token_lives(image);
+  size_t kept = lives.size();
+  auto of_requester = static_cast<size_t>(std::ranges::count(
+      lives, std::string_view(token.requester), &metadata::TokenLife::requester));
   size_t swept = 0;
-  const DelegationTokens tokens = metadata::all_tokens(image);
-  const bool is_full = tokens.size() >= metadata::kMaxDelegationTokens;
-  for (const auto& [other_id, other] : tokens) {
-    if (swept < kMaxSweptTokens &&
-        other.is_expired(request.now_ms() - (is_full ? 0 : kExpiredTokenKeptMs))) {
-      write_token(image, other_id, nullptr, out.decision);
-      ++swept;
-      continue;
-    }
-    ++kept;
-    if (other.requester == token.requester && !other.is_expired(request.now_ms())) ++of_requester;
+  for (const metadata::TokenLife& other : lives) {
+    const bool is_own = other.requester == token.requester;
+    const bool needs_room = kept >= metadata::kMaxDelegationTokens ||
+                            (is_own && of_requester >= metadata::kMaxTokensPerRequester);
+    const bool is_due =
+        swept < kMaxSweptTokens && other.expiry_ms <= request.now_ms() - kExpiredTokenKeptMs;
+    if (!is_due && !(needs_room && other.expiry_ms <= request.now_ms())) continue;
+    write_token(image, std::string(other.id), nullptr, out.decision);
+    ++swept;
+    --kept;
+    if (is_own) --of_requester;
   }
   if (kept >= metadata::kMaxDelegationTokens || of_requester >= metadata::kMaxTokensPerRequester) {
     return {ErrorCode::kPolicyViolation,

@@ -94,6 +94,22 @@ TEST_F(TokensTest, ANewTokenSweepsThoseThatExpiredLongAgo) {
   EXPECT_EQ(tokens().size(), 2u);
 }
 
+TEST_F(TokensTest, ExpiredTokensCountForTheirRequesterAndMakeRoom) {
+  proto::Decision all;
+  for (size_t i = 0; i < metadata::kMaxTokensPerRequester; ++i) {
+    const Request asked = request(Request::CREATE, std::to_string(i), "User:bob");
+    all.MergeFrom(decide_alter_token(cluster_.image(), asked).decision);
+  }
+  cluster_.commit(all);
+  EXPECT_EQ(create("a"), ErrorCode::kPolicyViolation);
+  now_ms_ += 100;
+  EXPECT_EQ(create("a"), ErrorCode::kNone);
+  EXPECT_EQ(tokens().size(), metadata::kMaxTokensPerRequester);
+  Request crowded = request(Request::CREATE, "b", "User:carol");
+  for (size_t i = 0; i < metadata::kMaxTokenRenewers; ++i) crowded.add_renewers("User:a");
+  EXPECT_EQ(send(crowded), ErrorCode::kInvalidRequest);
+}
+
 TEST_F(TokensTest, TheTokensOfADeletedUserEnd) {
   create("a");
   for (const auto& [principal, is_ended] : {std::pair{"User:renewer", false}, {"User:bob", true}}) {
