@@ -185,7 +185,7 @@ Result<ChangedSettings> change_settings(AdminClient& client, WireCluster* broker
     return problem;
   }
   // Only the broker can tell whether it can open a store.
-  if (auto problem = reaches_node && sets_store(options)
+  if (auto problem = reaches_node && needs_broker(*brokers, target, options)
                          ? alter_at_broker(*brokers, target, options, tried)
                          : alter_at_controller(client, target, options, tried)) {
     return *std::move(problem);

@@ -34,11 +34,14 @@ Result<std::vector<Setting>> log_levels(WireCluster& brokers, const ConfigTarget
   return out;
 }
 
-bool sets_store(const ConfigOptions& options) {
-  return std::ranges::any_of(options.changes, [](const auto& change) {
-    const metadata::ConfigKey* const key = metadata::find_runtime_key(change.first);
-    return key != nullptr && key->has_effect && key->name != change.first;
-  });
+bool needs_broker(WireCluster& brokers, const ConfigTarget& node, const ConfigOptions& options) {
+  const auto is_store = [](const std::string& name) {
+    const metadata::ConfigKey* const key = metadata::find_runtime_key(name);
+    return key != nullptr && key->has_effect && key->name != name;
+  };
+  return std::ranges::any_of(options.changes,
+                             [&](const auto& one) { return is_store(one.first); }) ||
+         (std::ranges::any_of(options.unset, is_store) && link_to_node(brokers, node, "").ok());
 }
 
 std::optional<Problem> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,

@@ -12,8 +12,9 @@ namespace barnabas::client {
 
 // One setting for each logger of the broker `node`.
 Result<std::vector<Setting>> log_levels(WireCluster& brokers, const ConfigTarget& node);
-// Whether the changes give a listener another key store or trust store.
-bool sets_store(const ConfigOptions& options);
+// Whether the broker `node` must check the changes, because they give a listener another key store
+// or trust store. A value can be removed without the broker, if that cannot be reached.
+bool needs_broker(WireCluster& brokers, const ConfigTarget& node, const ConfigOptions& options);
 // Sends the changes to the broker `node`.
 std::optional<Problem> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,
                                        const ConfigOptions& options, const std::string& tried);

@@ -194,12 +194,12 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"mirror_unverified", Severity::kNotice,
      "the mirror can miss that the source has truncated or recreated a topic",
      "upgrade the source, or make sure that neither happens until the mirror is promoted"},
-    {"runtime_setting_failed", Severity::kWarning,
+    {"runtime_setting_failed", Severity::kDegraded,
      "the broker does not use a value that was set while it ran",
      "correct what the error names, or remove the value with barnabas config set --unset; the "
      "broker keeps trying"},
     {"kerberos_failing", Severity::kDegraded, "clients cannot log in with Kerberos",
-     "restore the keytab; no restart is needed. See docs/guide/authentication.md"},
+     "restore the keytab; no restart is needed. See docs/guide/kerberos.md"},
     {"token_key_differs", Severity::kWarning, "this broker refuses those delegation tokens",
      "give every broker the same delegation.token.secret.key, or let the old tokens expire"},
 };

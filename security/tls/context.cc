@@ -157,7 +157,13 @@ absl::StatusOr<bool> Context::reload() {
 
 absl::Status Context::replace_stores(const Stores& stores, bool validate_only) {
   const MutexLock lock(reload_mutex_);
-  return stores == stores_ ? absl::OkStatus() : switch_to(stores, validate_only).status();
+  absl::Status status =
+      stores == stores_ ? absl::OkStatus() : switch_to(stores, validate_only).status();
+  if (!validate_only) {
+    trusts_clients_ =
+        stores_.truststore == stores.truststore || stores_.truststore != settings_.truststore;
+  }
+  return status;
 }
 
 absl::StatusOr<bool> Context::switch_to(const Stores& stores, bool validate_only) {

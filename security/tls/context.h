@@ -78,8 +78,11 @@ class Context {
   // use.
   absl::StatusOr<bool> reload() EXCLUDES(mutex_);
   // Loads these stores, and reloads them from now on. settings() keeps the first ones. Nothing
-  // changes after an error, or with `validate_only`.
+  // changes with `validate_only`, and after an error the old ones stay.
   absl::Status replace_stores(const Stores& stores, bool validate_only) EXCLUDES(mutex_);
+  // False while the first trust store is in use only because its replacement does not load. It may
+  // have a CA that was removed since, so no client's certificate counts.
+  bool trusts_clients() const { return trusts_clients_; }
 
   // The node that a certificate names, by its URI or by ssl.node.mapping.rules.
   std::optional<NodeName> node_of(const CertificateInfo& certificate) const;
@@ -115,6 +118,7 @@ class Context {
   Stores stores_ GUARDED_BY(reload_mutex_);
   StoreBytes bytes_ GUARDED_BY(reload_mutex_);  // of loaded_
   mutable Counters counters_;
+  std::atomic<bool> trusts_clients_ = true;
   mutable Mutex mutex_;
   std::shared_ptr<const Loaded> loaded_ GUARDED_BY(mutex_);
 };

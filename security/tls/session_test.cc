@@ -190,13 +190,27 @@ TEST_F(TlsSessions, ReplacedStoresAreCheckedFirstAndReloadedAfterwards) {
   EXPECT_TRUE(server->replace_stores(stores, /*validate_only=*/true).ok());
   EXPECT_FALSE(server
                    ->replace_stores({ca_.settings("missing").keystore, stores.truststore},
-                                    /*validate_only=*/false)
+                                    /*validate_only=*/true)
                    .ok());
   EXPECT_EQ(server->loaded(), first);
   EXPECT_TRUE(Connected(alice_, server).ok);
   EXPECT_TRUE(server->replace_stores(stores, /*validate_only=*/false).ok());
   EXPECT_FALSE(server->reload().value());
   EXPECT_FALSE(Connected(alice_, server).ok);
+}
+
+TEST_F(TlsSessions, TheFirstTrustStoreAdmitsNobodyWhileItsReplacementDoesNotLoad) {
+  TlsSettings settings = ca_.settings("broker-1");
+  settings.client_auth = ClientAuth::kRequired;
+  const auto server = Context::create(settings).value();
+  Stores missing{settings.keystore, settings.truststore};
+  missing.truststore.location += ".missing";
+  EXPECT_FALSE(server->replace_stores(missing, /*validate_only=*/false).ok());
+  EXPECT_FALSE(Connected(alice_, server).ok);
+  EXPECT_TRUE(
+      server->replace_stores({settings.keystore, settings.truststore}, /*validate_only=*/false)
+          .ok());
+  EXPECT_TRUE(Connected(alice_, server).ok);
 }
 
 TEST_F(TlsSessions, RandomPiecesArriveIntactThroughAFullSocket) {
