@@ -8,6 +8,7 @@
 #include <limits>
 #include <numeric>
 #include <queue>
+#include <span>
 #include <utility>
 
 namespace barnabas::group {
@@ -105,14 +106,24 @@ std::vector<size_t> quotas_of(const std::vector<size_t>& loads, size_t partition
 void balance_by_quota(Plan& plan) {
   const std::vector<size_t> before = plan.loads();
   const std::vector<size_t> quotas = quotas_of(before, plan.owner.size());
-  // A member over its quota gives up evenly spaced partitions, so each topic stays spread.
+  // A member over its quota gives up the same share of each topic, so each topic stays spread. As
+  // in Kafka, it keeps the first partitions.
   std::vector<size_t> seen(before.size(), 0);
-  for (uint32_t& member : plan.owner) {
-    if (member == kUnowned || before[member] <= quotas[member]) continue;
-    const size_t n = seen[member]++;
-    const bool keep =
-        (n + 1) * quotas[member] / before[member] > n * quotas[member] / before[member];
-    if (!keep) member = kUnowned;
+  std::vector<size_t> kept(before.size(), 0);
+  for (size_t topic = 0; topic < plan.input.topics.size(); ++topic) {
+    const auto owners =
+        std::span(plan.owner).subspan(plan.first[topic], plan.first[topic + 1] - plan.first[topic]);
+    for (const uint32_t member : owners) {
+      if (member != kUnowned) ++seen[member];
+    }
+    for (uint32_t& member : owners) {
+      if (member == kUnowned || before[member] <= quotas[member]) continue;
+      if (kept[member] < seen[member] * quotas[member] / before[member]) {
+        ++kept[member];
+      } else {
+        member = kUnowned;
+      }
+    }
   }
   std::queue<std::pair<uint32_t, size_t>> missing;  // member, partitions
   for (uint32_t member = 0; member < before.size(); ++member) {

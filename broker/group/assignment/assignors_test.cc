@@ -162,6 +162,7 @@ TEST(UniformAssignor, SpreadsEachTopicWhenAMemberJoins) {
   }
   EXPECT_EQ(indexes_of(group.sets[1], group.topics[0]).size(), 5U);
   EXPECT_EQ(indexes_of(group.sets[1], group.topics[1]).size(), 5U);
+  EXPECT_EQ(indexes_of(group.sets[0], group.topics[1]), (std::vector<int32_t>{0, 1, 2, 3, 4}));
 }
 
 TEST(UniformAssignor, RepairsAPreviousAssignmentThatIsInvalid) {
