@@ -112,7 +112,7 @@ TEST_F(ServerSessionTest, AClientCannotActAsAnotherUser) {
 
 TEST_F(ServerSessionTest, AKerberosLoginTakesAsManyRoundsAsItsExchange) {
   settings_.mechanisms = {Mechanism::kGssapi};
-  const SlowExchange exchange = [](std::string_view message) {
+  const auto exchange = [](std::string_view message) {
     if (message == "ticket") return Verdict{.kind = Verdict::Kind::kContinue, .reply = "layers"};
     if (message == "choice") return Verdict{.kind = Verdict::Kind::kAccepted, .user = "alice"};
     return Verdict{.reason = "the keytab lacks the key"};
@@ -120,7 +120,8 @@ TEST_F(ServerSessionTest, AKerberosLoginTakesAsManyRoundsAsItsExchange) {
   const auto send = [&](ServerSession& session, const char* message) {
     return session.checked(session.receive(message, now_).check(), now_);
   };
-  ServerSession session(settings_, {{}, {}, [&](const KerberosSettings&) { return exchange; }});
+  ServerSession session(settings_,
+                        {{}, {}, [&](const KerberosSettings&) { return SlowExchange(exchange); }});
   session.handshake("GSSAPI");
   EXPECT_EQ(send(session, "ticket").reply, "layers");
   EXPECT_FALSE(session.is_logged_in());

@@ -56,7 +56,8 @@ std::string sample_streams_join() {
   request.member_id = "member";
   request.rebalance_timeout_ms = 6000;
   request.standby_tasks = request.warmup_tasks = request.active_tasks.emplace();
-  auto& parts = request.topology.emplace().subtopologies;
+  auto& parts =
+      request.topology.emplace(kafka::StreamsGroupHeartbeatRequest::Topology()).subtopologies;
   parts.resize(2);
   parts[0].subtopology_id = "0";
   parts[0].source_topics = {"jobs"};

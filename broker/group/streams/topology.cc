@@ -19,7 +19,7 @@ using StatusCode = StreamsStatus::Code;
 std::string topic_summary(const std::vector<std::string>& names) {
   constexpr std::ptrdiff_t kShown = 10;
   const std::ptrdiff_t shown = std::min(std::ssize(names), kShown);
-  const std::string text = absl::StrJoin(names.begin(), names.begin() + shown, ", ");
+  std::string text = absl::StrJoin(names.begin(), names.begin() + shown, ", ");
   if (shown == std::ssize(names)) return text;
   return absl::StrCat(text, " and ", std::ssize(names) - shown, " more");
 }
