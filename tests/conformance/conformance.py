@@ -20,8 +20,9 @@ import worker
 from model import CACHE, FAILED, HERE, ROOT, SYSTEMS, CannotRun
 
 PAGE = ROOT / "docs/reference/compatibility.md"
-# Beyond this each suite gets a new cluster: with a few thousand partitions, Kafka misses the tests' time limits.
-MAX_JOBS_ON_KAFKA = 150
+# Beyond this the suites run one after the other, each on a new cluster. Side by side, their clients starve each other
+# of CPU time, and with a few thousand partitions Kafka misses the tests' time limits.
+MAX_JOBS_TOGETHER = 150
 
 
 def parse_arguments():
@@ -98,7 +99,7 @@ def run_workers(system, store, parallel, jobs):
 
 def run_system(system, store, arguments, reasons):
     jobs = {suite: select_jobs(system, suite, store, arguments) for suite in arguments.suites}
-    separately = system == "kafka" and sum(map(len, jobs.values())) > MAX_JOBS_ON_KAFKA
+    separately = sum(map(len, jobs.values())) > MAX_JOBS_TOGETHER
     for part in [{suite: names} for suite, names in jobs.items()] if separately else [jobs]:
         run_workers(system, store, arguments.parallel, part)
     failed = {suite: [name for name in names if worker.unexpected_failures(system, suite, name, store, reasons)]

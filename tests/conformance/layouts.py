@@ -14,6 +14,8 @@ JAVA = Layout("java", 3, {"default.replication.factor": 3, "group.initial.rebala
                           "group.share.min.heartbeat.interval.ms": 500, "group.share.heartbeat.interval.ms": 500,
                           "log.cleaner.backoff.ms": 500, **_ACLS, **_RACKS, **_SHORT_LOCKS})
 SINGLE = Layout("single", 1, {"message.max.bytes": 100_000_000, **_ACLS}, host="localhost")
+# kafka-python's tests expect one poll to return the records of all partitions, which holds only with one broker.
+PYTHON = Layout("python", 1, DEFAULT.settings)
 PROXIED = Layout("proxied", 5, {"default.replication.factor": 2, "auto.create.topics.enable": "false",
                                 "group.initial.rebalance.delay.ms": 0, **_RACKS}, proxied=True)
 

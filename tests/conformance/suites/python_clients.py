@@ -29,7 +29,7 @@ class KafkaPython(Suite):
     name = client = "kafka-python"
     version = "3.0.12"
     tests = "its own"
-    layout = layouts.DEFAULT
+    layout = layouts.PYTHON
     left_out = {"unit tests": "use no broker", "SSL and SASL tests": "start brokers from a Kafka installation",
                 "test_create_partitions": "needs a broker with the id 0"}
     source = CACHE / name / f"kafka_python-{version}"
