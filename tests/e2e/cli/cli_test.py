@@ -304,11 +304,12 @@ class Shape(CliTest):
         keys = self.asked("config", "list")["keys"]
         self.assertIn({"key": "unclean.leader.election.enable", "of": "topic", "type": "boolean",
                        "default": "false", "allowed": "true or false", "has_effect": True,
+                       "change": "barnabas config set --topic NAME unclean.leader.election.enable=VALUE",
                        "documentation": "Whether a replica that may lack acknowledged records becomes "
                        "leader when no other is left: availability bought with lost records."}, keys)
         for key in keys:
             self.assertEqual(list(key), ["key", "of", "type", "default", "allowed", "has_effect",
-                                         "documentation"])
+                                         "change", "documentation"])
 
     def test_each_exit_code(self):
         self.run_cli("topic", "list")

@@ -158,6 +158,7 @@ class ClientActivity(Page):
     controllers, brokers = 1, 1
 
     def test_page(self):
+        os.symlink(os.path.join(self.cluster.bin, "barnabas"), os.path.join(self.place, "kafka-client-metrics.sh"))
         printed = self.type_page("docs/guide/client-activity.md")
         self.assertRegex(printed["barnabas client list --topic orders"], r"checkout +ANONYMOUS +127.0.0.1 .* orders")
 

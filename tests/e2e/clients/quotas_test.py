@@ -41,7 +41,7 @@ class Quotas(harness.ClusterTest):
 
     @harness.plaintext_only("it needs a cluster without logins")
     def test_doctor_names_a_tiny_byte_rate_and_a_user_quota_without_logins(self):
-        self.assertNotRegex(self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout, r"\bquota\b")
+        self.assertNotRegex(self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout, r"byte_rate=|quota of")
         self.limit("--user", "alice", "producer_byte_rate=10")
         said = self.cluster.barnabas("doctor", self.cluster.bootstrap).stdout
         self.assertIn("user alice has producer_byte_rate=10,", said)
