@@ -44,8 +44,8 @@ class ConsumerProtocolTest : public testing::Test {
     join("a");
     join("b");
     beat("a", 2);
-    beat("a", 2, of_t({1}));
-    ASSERT_EQ(beat("b", 3).assignment, of_t({0}));
+    beat("a", 2, of_t({0}));
+    ASSERT_EQ(beat("b", 3).assignment, of_t({1}));
   }
   ErrorCode commit(const std::string& member, int32_t epoch, int32_t partition, bool v9 = true) {
     CommitOffsetsCommand command;
@@ -75,12 +75,12 @@ TEST_F(ConsumerProtocolTest, APartitionMovesOnlyAfterItsOwnerHasGivenItUp) {
 
   const auto revoked = beat("a", 2);
   EXPECT_EQ(revoked.member_epoch, 2);
-  EXPECT_EQ(revoked.assignment, of_t({1}));
+  EXPECT_EQ(revoked.assignment, of_t({0}));
   EXPECT_EQ(beat("a", 2, of_t({0, 1})).member_epoch, 2);
   EXPECT_EQ(beat("b", 3).assignment, std::nullopt);
 
-  EXPECT_EQ(beat("a", 2, of_t({1})).member_epoch, 3);
-  EXPECT_EQ(beat("b", 3).assignment, of_t({0}));
+  EXPECT_EQ(beat("a", 2, of_t({0})).member_epoch, 3);
+  EXPECT_EQ(beat("b", 3).assignment, of_t({1}));
   EXPECT_EQ(state(), GroupState::kStable);
   EXPECT_EQ(world.shard().statistics().completed_rebalances, 2U);
 }
@@ -101,10 +101,10 @@ TEST_F(ConsumerProtocolTest, ANewEpochWithTheSamePartitionsIsNotWrittenAndSurviv
   EXPECT_EQ(world.log().size(), records);
   join("d");
   world.restart();
-  EXPECT_EQ(commit("a", 4, 1), ErrorCode::kNone);
+  EXPECT_EQ(commit("a", 4, 0), ErrorCode::kNone);
   EXPECT_EQ(beat("a", 6).error, ErrorCode::kFencedMemberEpoch);
   EXPECT_EQ(beat("a", 4).member_epoch, 5);
-  EXPECT_EQ(beat("a", 3, of_t({1})).error, ErrorCode::kFencedMemberEpoch);
+  EXPECT_EQ(beat("a", 3, of_t({0})).error, ErrorCode::kFencedMemberEpoch);
   EXPECT_EQ(beat("b", 3).member_epoch, 5);
 }
 
@@ -120,12 +120,12 @@ TEST_F(ConsumerProtocolTest, AResponseWaitsForItsRecordsAndFailsWithThem) {
 TEST_F(ConsumerProtocolTest, OnlyTheCurrentEpochAndARetryOfThePreviousOneAreValid) {
   settle_two();
   EXPECT_EQ(beat("a", 4).error, ErrorCode::kFencedMemberEpoch);
-  EXPECT_EQ(beat("a", 1, of_t({1})).error, ErrorCode::kFencedMemberEpoch);
+  EXPECT_EQ(beat("a", 1, of_t({0})).error, ErrorCode::kFencedMemberEpoch);
   EXPECT_EQ(beat("a", 2).error, ErrorCode::kFencedMemberEpoch);
   EXPECT_EQ(beat("a", 2, of_t({0, 1})).error, ErrorCode::kFencedMemberEpoch);
-  EXPECT_EQ(beat("a", 2, of_t({1})).member_epoch, 3);
+  EXPECT_EQ(beat("a", 2, of_t({0})).member_epoch, 3);
   EXPECT_EQ(beat("c", 3).error, ErrorCode::kUnknownMemberId);
-  EXPECT_EQ(join("a").assignment, of_t({1})) << "a fenced member joins again";
+  EXPECT_EQ(join("a").assignment, of_t({0})) << "a fenced member joins again";
 }
 
 TEST_F(ConsumerProtocolTest, InvalidRequestsCreateNothing) {
@@ -161,7 +161,7 @@ TEST_F(ConsumerProtocolTest, TimeoutsRemoveMembers) {
   join("a");
   join("b");
   for (int i = 0; i < 3; ++i) {
-    EXPECT_EQ(beat("a", 2).error, ErrorCode::kNone) << "it never gives up partition 0";
+    EXPECT_EQ(beat("a", 2).error, ErrorCode::kNone) << "it never gives up partition 1";
     beat("b", 3);
     world.advance(seconds(20));
   }
@@ -251,20 +251,20 @@ TEST_F(ConsumerProtocolTest, TheAssignmentIntervalDelaysAssignmentsButNotUnsubsc
 TEST_F(ConsumerProtocolTest, AnOlderEpochCommitsOnlyPartitionsOwnedSinceThen) {
   settle_two();
   for (int life = 0; life < 2; ++life) {
-    EXPECT_EQ(commit("a", 3, 1), ErrorCode::kNone);
-    EXPECT_EQ(commit("a", 2, 1), ErrorCode::kNone);
-    EXPECT_EQ(commit("a", 2, 0), ErrorCode::kStaleMemberEpoch);
-    EXPECT_EQ(commit("b", 2, 0), ErrorCode::kStaleMemberEpoch);
-    EXPECT_EQ(commit("a", 4, 1), ErrorCode::kStaleMemberEpoch);
+    EXPECT_EQ(commit("a", 3, 0), ErrorCode::kNone);
+    EXPECT_EQ(commit("a", 2, 0), ErrorCode::kNone);
+    EXPECT_EQ(commit("a", 2, 1), ErrorCode::kStaleMemberEpoch);
+    EXPECT_EQ(commit("b", 2, 1), ErrorCode::kStaleMemberEpoch);
+    EXPECT_EQ(commit("a", 4, 0), ErrorCode::kStaleMemberEpoch);
     world.restart();
   }
-  EXPECT_EQ(commit("c", 3, 1), ErrorCode::kUnknownMemberId);
-  EXPECT_EQ(commit("", -1, 1), ErrorCode::kUnknownMemberId);
-  EXPECT_EQ(commit("a", 3, 1, /*v9=*/false), ErrorCode::kUnsupportedVersion);
+  EXPECT_EQ(commit("c", 3, 0), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(commit("", -1, 0), ErrorCode::kUnknownMemberId);
+  EXPECT_EQ(commit("a", 3, 0, /*v9=*/false), ErrorCode::kUnsupportedVersion);
   transaction.emplace();
-  EXPECT_EQ(commit("a", 2, 1, /*v9=*/false), ErrorCode::kNone);
-  EXPECT_EQ(commit("a", 2, 0, /*v9=*/false), ErrorCode::kIllegalGeneration);
-  EXPECT_EQ(commit("", -1, 0, /*v9=*/false), ErrorCode::kNone);
+  EXPECT_EQ(commit("a", 2, 0, /*v9=*/false), ErrorCode::kNone);
+  EXPECT_EQ(commit("a", 2, 1, /*v9=*/false), ErrorCode::kIllegalGeneration);
+  EXPECT_EQ(commit("", -1, 1, /*v9=*/false), ErrorCode::kNone);
 }
 
 TEST_F(ConsumerProtocolTest, AMemberFetchesOffsetsOnlyInItsEpoch) {

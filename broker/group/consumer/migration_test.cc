@@ -61,16 +61,16 @@ TEST_F(MigrationTest, AGroupGoesUpAndDownAndKeepsItsOffsets) {
 
   EXPECT_EQ(beat_classic(), ErrorCode::kRebalanceInProgress);
   EXPECT_EQ(join_classic().leader, "");
-  EXPECT_EQ(sync_classic(), (PartitionSet{{t, 1}}));
+  EXPECT_EQ(sync_classic(), (PartitionSet{{t, 0}}));
   EXPECT_EQ(world.call(ConsumerWorld::staying("new", joined.member_epoch)).assignment,
-            (PartitionSet{{t, 0}}));
+            (PartitionSet{{t, 1}}));
   EXPECT_EQ(beat_classic(), ErrorCode::kNone);
   EXPECT_EQ(world.describe_consumers().state, GroupState::kStable);
 
   world.call(ConsumerWorld::staying("new", kLeaveEpoch));
   EXPECT_EQ(world.describe().state, GroupState::kPreparingRebalance);
   world.restart_compacted();
-  EXPECT_EQ(beat_classic(), ErrorCode::kRebalanceInProgress) << "partition 0 has no owner";
+  EXPECT_EQ(beat_classic(), ErrorCode::kRebalanceInProgress) << "partition 1 has no owner";
   EXPECT_EQ(join_classic().leader, classic.member_id);
   EXPECT_GT(classic.generation, joined.member_epoch);
   EXPECT_EQ(world.committed_offset(), 43);
@@ -87,7 +87,7 @@ TEST_F(MigrationTest, ACooperativeMemberRevokesInTwoRounds) {
   EXPECT_EQ(kept.size(), 1U);
   EXPECT_EQ(world.call(ConsumerWorld::staying("new", epoch)).assignment, std::nullopt);
   EXPECT_EQ(join_classic(kept).generation, epoch);
-  EXPECT_EQ(world.call(ConsumerWorld::staying("new", epoch)).assignment, (PartitionSet{{t, 0}}));
+  EXPECT_EQ(world.call(ConsumerWorld::staying("new", epoch)).assignment, (PartitionSet{{t, 1}}));
 }
 
 TEST_F(MigrationTest, AnUpgradeSeesPartitionsThatAreInNoAssignment) {
