@@ -23,7 +23,7 @@ def code(text: str) -> str:
 
 def prose(text: str) -> str:
     """Escapes the characters that Markdown would interpret in a description."""
-    return re.sub(r"([*<]|__)", r"\\\1", text)
+    return re.sub(r"([*<]|__|(?<=\])\()", r"\\\1", text)
 
 
 def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:

@@ -105,7 +105,8 @@ class Pages(unittest.TestCase):
     def test_links_lead_to_files_and_headings(self):
         self.assertGreater(len(LINKED), 30)
         for page in LINKED:
-            for target, heading in re.findall(r"\]\(([^)#\s]*)#?([^)\s]*)\)", read(page)):
+            prose = re.sub(r"(?ms)^```.*?^```", "", read(page))
+            for target, heading in re.findall(r"\]\(([^)#\s]*)#?([^)\s]*)\)", prose):
                 if "://" in target:
                     continue
                 path = os.path.join(os.path.dirname(page), target) if target else page
