@@ -4,60 +4,29 @@
 //
 // The response is {"result": what the CLI prints as JSON, "notes": [...]}.
 
+#include "console/api/commands.h"
+
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
 
-#include "client/acls/changes.h"
-#include "client/acls/decisions.h"
 #include "client/admin_grpc.h"
 #include "client/health/health.h"
 #include "client/operations/configs.h"
 #include "client/operations/dead_letters.h"
-#include "client/operations/moves.h"
-#include "client/operations/nodes.h"
-#include "client/operations/quotas.h"
 #include "client/operations/share_groups.h"
 #include "client/operations/topics.h"
 #include "client/operations/transactions.h"
 #include "client/operations/trim.h"
-#include "client/operations/users.h"
 #include "client/text/message_json.h"
 #include "common/escape.h"
-#include "console/api/command_options.h"
 
 namespace barnabas::console {
 namespace {
 
-using Response = client::Result<std::string>;
-using Notes = std::vector<std::string>;
-
-// Empty notes are left out.
-Response respond(Json result, const Notes& notes = {}, std::vector<client::Problem> problems = {}) {
-  if (problems.size() > 1) {
-    absl::StrAppend(&problems[0].came_back, " (the first of ", problems.size(), " errors)");
-  }
-  if (!problems.empty()) return problems[0];
-  Notes lines;
-  for (const std::string& note : notes) {
-    const Notes split = absl::StrSplit(escape_text(note, "\n\t"), '\n', absl::SkipEmpty());
-    lines.insert(lines.end(), split.begin(), split.end());
-  }
-  return client::json_text({{"result", std::move(result)}, {"notes", lines}});
-}
-
-template <class Items, class ProblemOf>
-std::vector<client::Problem> problems_of(const Items& items, ProblemOf problem_of) {
-  std::vector<client::Problem> problems;
-  for (const auto& item : items) {
-    if (auto problem = std::invoke(problem_of, item)) problems.push_back(*std::move(problem));
-  }
-  return problems;
-}
-
 template <class Answer>
-Response respond_with_topics(const Answer& answer, const Notes& notes = {}) {
+CommandResponse respond_with_topics(const Answer& answer, const Notes& notes = {}) {
   const auto problem = [](const auto& topic) { return client::topic_problem(topic); };
   return respond(client::message_json(answer), notes, problems_of(answer.topics(), problem));
 }
@@ -69,7 +38,7 @@ Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
   return notes;
 }
 
-Response show_status(Call& call, CommandOptions& given) {
+CommandResponse show_status(Call& call, CommandOptions& given) {
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
   if (const auto outage = call.outage()) {
     // cluster_status() would wait for an active controller, and so would any relayed request.
@@ -116,7 +85,7 @@ const char* scope_of(const client::Setting& setting) {
   return about->change == metadata::KeyChange::kCluster ? "cluster" : "node";
 }
 
-Response config_describe(Call& call, CommandOptions& given) {
+CommandResponse config_describe(Call& call, CommandOptions& given) {
   const client::TargetNames names{given.list("--topic"), given.list("--group"),
                                   given.list("--node"), given.flag("--cluster")};
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
@@ -133,7 +102,7 @@ Response config_describe(Call& call, CommandOptions& given) {
   return respond(std::move(result), {note});
 }
 
-Response config_set(Call& call, CommandOptions& given) {
+CommandResponse config_set(Call& call, CommandOptions& given) {
   const client::TargetNames names{given.list("--topic"), given.list("--group"),
                                   given.list("--node"), given.flag("--cluster")};
   const auto changes = given.list("changes");
@@ -150,7 +119,7 @@ Response config_set(Call& call, CommandOptions& given) {
                  effect_warnings(options.changes, {changed.value().note}));
 }
 
-Response topic_create(Call& call, CommandOptions& given) {
+CommandResponse topic_create(Call& call, CommandOptions& given) {
   client::TopicCreateOptions options;
   options.names = given.required_list("names");
   options.partitions =
@@ -164,7 +133,7 @@ Response topic_create(Call& call, CommandOptions& given) {
   return respond_with_topics(created.value(), effect_warnings(options.configs));
 }
 
-Response topic_add_partitions(Call& call, CommandOptions& given) {
+CommandResponse topic_add_partitions(Call& call, CommandOptions& given) {
   client::AddPartitionsOptions options;
   options.name = given.required_text("topic");
   options.total = static_cast<int32_t>(given.number("--partitions", 1, INT32_MAX).value_or(-1));
@@ -175,7 +144,7 @@ Response topic_add_partitions(Call& call, CommandOptions& given) {
   return respond_with_topics(added.value().answer);
 }
 
-Response topic_delete(Call& call, CommandOptions& given) {
+CommandResponse topic_delete(Call& call, CommandOptions& given) {
   const auto names = given.required_list("topics");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   const auto deleted = client::delete_topics(call.controllers, names);
@@ -183,7 +152,7 @@ Response topic_delete(Call& call, CommandOptions& given) {
   return respond_with_topics(deleted.value());
 }
 
-Response topic_trim(Call& call, CommandOptions& given) {
+CommandResponse topic_trim(Call& call, CommandOptions& given) {
   const std::string topic = given.required_text("topic");
   const std::string before = given.required_text("--before");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
@@ -212,7 +181,7 @@ client::ShareContext connect_shares(Call& call) {
 }
 
 template <bool kIsShareGroup>
-Response group_seek(Call& call, CommandOptions& given) {
+CommandResponse group_seek(Call& call, CommandOptions& given) {
   client::GroupSeekOptions options;
   options.group = given.required_text("group");
   const auto topics = given.list("--topic");
@@ -233,7 +202,7 @@ Response group_seek(Call& call, CommandOptions& given) {
                  problems_of(plan.value().offsets, &client::OffsetChange::problem));
 }
 
-Response group_delete(Call& call, CommandOptions& given) {
+CommandResponse group_delete(Call& call, CommandOptions& given) {
   const auto names = given.required_list("groups");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   const auto groups = client::delete_named_groups(call.brokers, names);
@@ -242,7 +211,7 @@ Response group_delete(Call& call, CommandOptions& given) {
                  problems_of(groups.value(), &client::DeletedGroup::problem));
 }
 
-Response share_delete(Call& call, CommandOptions& given) {
+CommandResponse share_delete(Call& call, CommandOptions& given) {
   const std::string group = given.required_text("group");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   client::ShareContext shares = connect_shares(call);
@@ -250,7 +219,7 @@ Response share_delete(Call& call, CommandOptions& given) {
   return respond(client::deleted_share_json(group, /*whole=*/true, {}));
 }
 
-Response share_redrive(Call& call, CommandOptions& given) {
+CommandResponse share_redrive(Call& call, CommandOptions& given) {
   constexpr int64_t kMaxRedriven = 10'000;
   client::RedriveOptions options;
   options.group = given.required_text("group");
@@ -275,7 +244,7 @@ Response share_redrive(Call& call, CommandOptions& given) {
   return respond(std::move(result));
 }
 
-Response txn_describe(Call& call, CommandOptions& given) {
+CommandResponse txn_describe(Call& call, CommandOptions& given) {
   const auto ids = given.required_list("ids");
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
   const auto views = call.brokers.transactions().describe({ids.begin(), ids.end()});
@@ -287,14 +256,14 @@ Response txn_describe(Call& call, CommandOptions& given) {
                  problems_of(views.value(), problem));
 }
 
-Response txn_find_hanging(Call& call, CommandOptions& given) {
+CommandResponse txn_find_hanging(Call& call, CommandOptions& given) {
   if (auto problem = given.begin(/*changes=*/false)) return *problem;
   const auto found = client::find_hanging(call.brokers, {});
   if (!found.ok()) return found.problem();
   return respond(client::found_transactions_json(found.value()), {}, found.value().problems);
 }
 
-Response txn_abort(Call& call, CommandOptions& given) {
+CommandResponse txn_abort(Call& call, CommandOptions& given) {
   client::TxnAbortOptions options;
   options.id = given.text("id");
   const std::string topic = given.text("--topic").value_or("");
@@ -305,200 +274,6 @@ Response txn_abort(Call& call, CommandOptions& given) {
   if (!result.ok()) return result.problem();
   return respond(client::abort_json(options, result.value()));
 }
-
-Response partition_move(Call& call, CommandOptions& given) {
-  client::PartitionMoveOptions options;
-  options.word = given.required_text("topic");
-  options.to = given.text("--to");
-  options.factor = given.number("--replication-factor", 1, INT16_MAX);
-  const auto throttle = given.text("--throttle");
-  options.cancel = given.flag("--cancel");
-  given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_throttle(throttle, options.throttle)) return *problem;
-  if (auto problem = client::parse_move(options)) return *problem;
-  const client::Patience patience = client::real_patience();
-  const auto moved = client::move_partitions({call.controllers, patience, call.timeout}, options);
-  if (!moved.ok()) return moved.problem();
-  return respond(client::moves_json(options.choice.topic, moved.value().moves.size(),
-                                    options.cancel ? "cancelled" : "moving"),
-                 {}, moved.value().problems);
-}
-
-Response balance_plan(Call& call, CommandOptions& given) {
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  const client::Patience patience = client::real_patience();
-  const auto plan = client::plan_balance({call.controllers, patience, call.timeout});
-  if (!plan.ok()) return plan.problem();
-  return respond(client::message_json(plan.value()),
-                 {client::in_progress_note(plan.value()), client::uneven_note(plan.value())});
-}
-
-Response balance(Call& call, CommandOptions& given) {
-  const auto rate = given.text("--throttle");
-  const bool cancel = given.flag("--cancel");
-  given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  std::optional<int64_t> throttle;
-  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
-  const client::Patience patience = client::real_patience();
-  const client::MoveRequests requests(call.controllers, patience, call.timeout);
-  if (cancel) {
-    const auto cancelled = client::cancel_all_moves(requests);
-    if (!cancelled.ok()) return cancelled.problem();
-    return respond(client::cancelled_json(cancelled.value()), {}, cancelled.value().problems);
-  }
-  const auto planned = client::plan_balance(requests);
-  if (!planned.ok()) return planned.problem();
-  const proto::PlanBalanceAnswer& plan = planned.value();
-  if (plan.moves().empty() && plan.moves_in_progress() == 0) {
-    return respond(client::message_json(plan));
-  }
-  const auto started = client::start_balance(requests, plan, throttle);
-  if (!started.ok()) return started.problem();
-  return respond(client::message_json(plan),
-                 {client::in_progress_note(plan), client::kBalanceStarted},
-                 started.value().problems);
-}
-
-int32_t read_node(CommandOptions& given) {
-  given.required_text("node");
-  return static_cast<int32_t>(given.number("node", 0, INT32_MAX).value_or(0));
-}
-
-template <bool kUndo>
-Response node_drain(Call& call, CommandOptions& given) {
-  const int32_t node = read_node(given);
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto leaders = client::drain_broker(
-      call.controllers, node, kUndo, absl::StrCat(kUndo ? "undrain node " : "drain node ", node));
-  if (!leaders.ok()) return leaders.problem();
-  return respond({{"node", node}, {"draining", !kUndo}, {"leaders", leaders.value()}});
-}
-
-Response node_may_restart(Call& call, CommandOptions& given) {
-  proto::AdminRequest request;
-  request.mutable_may_restart()->set_id(read_node(given));
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  const auto answer =
-      call.controllers.call(std::move(request), "check whether the node may restart");
-  if (!answer.ok()) return answer.problem();
-  return respond(client::message_json(answer.value().may_restart()));
-}
-
-Response node_decommission(Call& call, CommandOptions& given) {
-  proto::DecommissionBrokersRequest asked;
-  asked.add_brokers(read_node(given));
-  asked.set_cancel(given.flag("--cancel"));
-  asked.set_validate_only(given.flag("--dry-run"));
-  const auto rate = given.text("--throttle");
-  given.exclude("--cancel", "--dry-run");
-  given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/!asked.validate_only())) return *problem;
-  std::optional<int64_t> throttle;
-  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
-  if (throttle.has_value()) asked.set_throttle(*throttle);
-  const client::Patience patience = client::real_patience();
-  const auto answer = client::decommission_brokers(
-      {call.controllers, patience, call.timeout}, asked,
-      absl::StrCat(asked.cancel() ? "cancel the decommission of node " : "decommission node ",
-                   asked.brokers(0)));
-  if (!answer.ok()) return answer.problem();
-  return respond({{"replicas", answer.value().replicas()}, {"bytes", answer.value().bytes()}});
-}
-
-template <bool kSets>
-Response quota_change(Call& call, CommandOptions& given) {
-  proto::EntityQuotas change;
-  const auto read_part = [&](const char* type, const char* named, const char* by_default) {
-    const auto name = given.text(named);
-    given.exclude(named, by_default);
-    if (!given.flag(by_default) && !name.has_value()) return;
-    proto::QuotaEntityPart& part = *change.add_entity();
-    part.set_type(type);
-    if (name.has_value()) part.set_name(*name);
-  };
-  read_part("user", "--user", "--default-user");
-  read_part("client-id", "--client", "--default-client");
-  read_part("ip", "--ip", "--default-ip");
-  const auto words = given.list(kSets ? "quotas" : "keys");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_quota_entity(change)) return *problem;
-  if (kSets) {
-    client::KeyValues limits;
-    if (auto problem = client::parse_pairs("a quota", words, limits)) return *problem;
-    if (auto problem = client::add_quota_limits(limits, change)) return *problem;
-  } else {
-    client::add_quota_removals(words, change);
-  }
-  if (auto problem = client::change_quotas(call.controllers, change)) return *problem;
-  return respond(client::message_json(change));
-}
-
-template <bool kIsNew>
-Response user_password(Call& call, CommandOptions& given) {
-  const client::NewPassword user{given.required_text("name"), given.required_text("--password")};
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_user_argument(user.name, kIsNew)) return *problem;
-  if (auto problem = client::check_password_size(user.password)) return *problem;
-  if (auto problem = client::set_password(call.controllers, user, kIsNew)) return *problem;
-  return respond({{"name", user.name}});
-}
-
-Response user_delete(Call& call, CommandOptions& given) {
-  const std::string name = given.required_text("name");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_user_argument(name, /*is_new=*/false)) return *problem;
-  const auto note = client::delete_user(call.controllers, name);
-  if (!note.ok()) return note.problem();
-  return respond({{"name", name}}, {note.value()});
-}
-
-client::AclFlags read_acl_flags(CommandOptions& given) {
-  client::AclFlags flags;
-  flags.principal = given.required_text("principal");
-  flags.operation_words = given.list("--op");
-  flags.topics = given.list("--topic");
-  flags.groups = given.list("--group");
-  flags.transactional_ids = given.list("--transactional-id");
-  flags.cluster = given.flag("--cluster");
-  return flags;
-}
-
-template <bool kAdds>
-Response acl_change(Call& call, CommandOptions& given) {
-  client::AclFlags flags = read_acl_flags(given);
-  client::AclChange change;
-  change.prefix = given.flag("--prefix");
-  change.hosts = given.list("--host");
-  change.deny = given.flag("--deny");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
-  const auto parse = kAdds ? client::parse_new_acls : client::parse_removed_acls;
-  if (auto problem = parse(flags, change)) return *problem;
-  const auto changed = kAdds ? client::add_acls(call.controllers, call.brokers, change)
-                             : client::remove_acls(call.controllers, call.brokers, flags, change);
-  if (!changed.ok()) return changed.problem();
-  return respond(client::changed_acls_json(changed.value()), changed.value().notes,
-                 changed.value().problems);
-}
-
-Response acl_test(Call& call, CommandOptions& given) {
-  client::AclFlags flags = read_acl_flags(given);
-  const std::string host = given.text("--host").value_or("");
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
-  if (auto problem = client::check_one_action(flags)) return *problem;
-  const auto test =
-      client::test_access(call.controllers, call.brokers, flags, host, /*as_node=*/false);
-  if (!test.ok()) return test.problem();
-  return respond(client::access_test_json(test.value()), test.value().notes);
-}
-
-struct AllowedCommand {
-  const char* name;
-  Response (*run)(Call& call, CommandOptions& given);
-};
 
 constexpr AllowedCommand kAllowedCommands[] = {
     {"status", show_status},
@@ -516,33 +291,40 @@ constexpr AllowedCommand kAllowedCommands[] = {
     {"txn describe", txn_describe},
     {"txn find-hanging", txn_find_hanging},
     {"txn abort", txn_abort},
-    {"partition move", partition_move},
-    {"balance --plan", balance_plan},
-    {"balance", balance},
-    {"node drain", node_drain<false>},
-    {"node undrain", node_drain<true>},
-    {"node may-restart", node_may_restart},
-    {"node decommission", node_decommission},
-    {"quota set", quota_change<true>},
-    {"quota delete", quota_change<false>},
-    {"user add", user_password<true>},
-    {"user passwd", user_password<false>},
-    {"user delete", user_delete},
-    {"acl add", acl_change<true>},
-    {"acl remove", acl_change<false>},
-    {"acl test", acl_test},
 };
+
+const AllowedCommand* find_command(const std::string& name) {
+  for (const auto commands : {std::span<const AllowedCommand>(kAllowedCommands),
+                              placement_commands(), access_commands()}) {
+    const auto found = std::ranges::find(commands, name, &AllowedCommand::name);
+    if (found != commands.end()) return &*found;
+  }
+  return nullptr;
+}
 
 }  // namespace
 
+CommandResponse respond(Json result, const Notes& notes, std::vector<client::Problem> problems) {
+  if (problems.size() > 1) {
+    absl::StrAppend(&problems[0].came_back, " (the first of ", problems.size(), " errors)");
+  }
+  if (!problems.empty()) return problems[0];
+  Notes lines;
+  for (const std::string& note : notes) {
+    const Notes split = absl::StrSplit(escape_text(note, "\n\t"), '\n', absl::SkipEmpty());
+    lines.insert(lines.end(), split.begin(), split.end());
+  }
+  return client::json_text({{"result", std::move(result)}, {"notes", lines}});
+}
+
 client::Result<std::string> run_command(Call& call) {
   const std::string name = call.params.required_text("command");
-  const auto* const allowed = std::ranges::find(kAllowedCommands, name, &AllowedCommand::name);
-  if (allowed == std::end(kAllowedCommands)) {
+  const AllowedCommand* const allowed = find_command(name);
+  if (allowed == nullptr) {
     return bad_request("the console does not run the command " + name.substr(0, 100));
   }
   CommandOptions given(call, name);
-  Response response = allowed->run(call, given);
+  CommandResponse response = allowed->run(call, given);
   if (response.ok() || response.problem().tried != client::kUsageTried) return response;
   client::Problem problem = response.problem();
   problem.tried = "run " + name;

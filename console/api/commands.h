@@ -1,0 +1,39 @@
+// What the files of POST /api/command share. commands.cc describes the call.
+
+#pragma once
+
+#include <functional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "console/api/command_options.h"
+
+namespace barnabas::console {
+
+using CommandResponse = client::Result<std::string>;
+using Notes = std::vector<std::string>;
+
+struct AllowedCommand {
+  const char* name;
+  CommandResponse (*run)(Call& call, CommandOptions& given);
+};
+
+std::span<const AllowedCommand> placement_commands();  // moves, balance and nodes
+std::span<const AllowedCommand> access_commands();     // quotas, users and ACLs
+
+// The first problem, if there is one. Empty notes are left out.
+CommandResponse respond(Json result, const Notes& notes = {},
+                        std::vector<client::Problem> problems = {});
+
+template <class Items, class ProblemOf>
+std::vector<client::Problem> problems_of(const Items& items, ProblemOf problem_of) {
+  std::vector<client::Problem> problems;
+  for (const auto& item : items) {
+    if (auto problem = std::invoke(problem_of, item)) problems.push_back(*std::move(problem));
+  }
+  return problems;
+}
+
+}  // namespace barnabas::console
