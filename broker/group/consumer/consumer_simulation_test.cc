@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <map>
 
+#include "broker/group/testing/first_violation.h"
 #include "broker/group/testing/simulated_consumer.h"
 #include "common/sim/probes.h"
 
@@ -218,18 +219,11 @@ class ConsumerHistory {
   std::string violation_;
 };
 
-std::string first_violation(uint64_t seeds, const std::string& containing = "") {
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    const std::string violation = ConsumerHistory(seed).run();
-    if (violation.empty() || violation.find(containing) == std::string::npos) continue;
-    return absl::StrCat("seed ", seed, ": ", violation);
-  }
-  return "";
-}
-
 TEST(ConsumerSimulation, HoldsInRandomHistories) {
   const char* seeds = std::getenv("BARNABAS_SEEDS");
-  EXPECT_EQ(first_violation(seeds == nullptr ? 200 : std::strtoull(seeds, nullptr, 10)), "");
+  EXPECT_EQ(
+      first_violation<ConsumerHistory>(seeds == nullptr ? 200 : std::strtoull(seeds, nullptr, 10)),
+      "");
   EXPECT_GT(reached_branches()["group: a live group was upgraded"], 50U);
   EXPECT_GT(reached_branches()["group: a live group was downgraded"], 50U);
 }
@@ -243,7 +237,7 @@ TEST(ConsumerSimulation, FindsInjectedBugs) {
            {"group: ignores changed topics", "does not converge"},
            {"group: skips the member epoch check", "after the partition had moved"}}) {
     const Planted injected(bug);
-    EXPECT_NE(first_violation(1000, violation), "") << bug;
+    EXPECT_NE(first_violation<ConsumerHistory>(1000, violation), "") << bug;
   }
 }
 

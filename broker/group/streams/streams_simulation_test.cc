@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "broker/group/testing/consumer_world.h"
+#include "broker/group/testing/first_violation.h"
 #include "common/sim/probes.h"
 #include "tools/sanitizers/seeds.h"
 
@@ -237,26 +238,17 @@ class StreamsHistory {
   std::string violation_;
 };
 
-std::string first_streams_violation(uint64_t seeds, const std::string& containing = "") {
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    const std::string violation = StreamsHistory(seed).run();
-    if (violation.empty() || violation.find(containing) == std::string::npos) continue;
-    return absl::StrCat("seed ", seed, ": ", violation);
-  }
-  return "";
-}
-
 TEST(StreamsSimulation, HoldsInRandomHistories) {
   const char* asked = std::getenv("BARNABAS_SEEDS");
   const uint64_t seeds = asked == nullptr ? seeds_in_this_build(200) : std::stoull(asked);
-  EXPECT_EQ(first_streams_violation(seeds), "");
+  EXPECT_EQ(first_violation<StreamsHistory>(seeds), "");
   EXPECT_GT(reached_branches()["group: a task was revoked"], seeds);
 }
 
 TEST(StreamsSimulation, FindsATaskThatMovesBeforeItsRevocation) {
   const Planted injected("group: does not wait for a task's revocation");
   for (const char* violation : {"two active owners", "two copies"}) {
-    EXPECT_NE(first_streams_violation(200, violation), "") << violation;
+    EXPECT_NE(first_violation<StreamsHistory>(200, violation), "") << violation;
   }
 }
 
