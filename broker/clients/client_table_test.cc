@@ -69,6 +69,15 @@ TEST_F(ClientTableTest, RecentCountsCoverTheLastTwoWindows) {
   EXPECT_EQ(idle.counters[kBytesIn].total(), 110);
 }
 
+TEST_F(ClientTableTest, TheFirstStepOfAClassicJoinIsNoError) {
+  constexpr int16_t kJoinGroup = 11, kMemberIdRequired = 79, kUnknownMemberId = 25;
+  const auto account = open("a");
+  account->answered(kJoinGroup, 0, 0, kMemberIdRequired, Duration(1), now_);
+  EXPECT_TRUE(account->activity(now_).errors.empty());
+  account->answered(kJoinGroup, 0, 0, kUnknownMemberId, Duration(1), now_);
+  EXPECT_EQ(account->activity(now_).errors.size(), 1U);
+}
+
 TEST_F(ClientTableTest, AnAccountKeepsOnlyItsLatestTopicsGroupsAndErrors) {
   const auto account = open("a");
   const auto random = seeded_random(2);

@@ -199,6 +199,17 @@ TEST_F(TlsSessions, ReplacedStoresAreCheckedFirstAndReloadedAfterwards) {
   EXPECT_FALSE(Connected(alice_, server).ok);
 }
 
+TEST_F(TlsSessions, AKeyStoreThatDoesNotLoadLeavesTheOldOneAndItsClients) {
+  TlsSettings settings = ca_.settings("broker-1");
+  settings.client_auth = ClientAuth::kRequired;
+  const auto server = Context::create(settings).value();
+  const auto first = server->loaded();
+  const Stores missing{ca_.settings("missing").keystore, settings.truststore};
+  EXPECT_FALSE(server->replace_stores(missing, /*validate_only=*/false).ok());
+  EXPECT_EQ(server->loaded(), first);
+  EXPECT_TRUE(Connected(alice_, server).ok);
+}
+
 TEST_F(TlsSessions, TheFirstTrustStoreAdmitsNobodyWhileItsReplacementDoesNotLoad) {
   TlsSettings settings = ca_.settings("broker-1");
   settings.client_auth = ClientAuth::kRequired;

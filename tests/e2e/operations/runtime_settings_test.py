@@ -136,7 +136,7 @@ class Settings(harness.ClusterTest):
         self.assertEqual(self.described(calls.LOGGER), {"root": "INFO", requests: "INFO"})
 
 
-class KeyStores(TlsTest):
+class KeyStoreTest(TlsTest):
     PASSWORD = "store-secret-4711"
     LOCATION_KEY, PASSWORD_KEY = (f"listener.name.ssl.ssl.keystore.{key}" for key in ("location", "password"))
 
@@ -158,6 +158,8 @@ class KeyStores(TlsTest):
         openssl("pkcs12", "-export", "-in", pem, "-out", store, "-passout", f"pass:{self.PASSWORD}")
         return store, ssl.PEM_cert_to_DER_cert(openssl("x509", "-in", pem).decode())
 
+
+class KeyStores(KeyStoreTest):
     def test_a_listeners_key_store_is_replaced_and_its_password_stays_secret(self):
         broker, original = self.cluster.node("broker", 1), self.presented()
         store, renewed = self.renewed_store()
@@ -197,6 +199,20 @@ class KeyStores(TlsTest):
         self.assertEqual([place for place, text in shown.items() if self.PASSWORD in text], [])
 
         self.assertEqual(calls.alter_configs(later, calls.BROKER, "1", dict.fromkeys(changes)), 0)
+        wait_until("the file's certificate is presented again", lambda: self.presented() == original)
+
+
+class UnsetKeyStores(KeyStoreTest):
+    def test_the_cli_refuses_to_unset_a_password_that_the_store_needs(self):
+        original = self.presented()
+        store, renewed = self.renewed_store()
+        change = ("config", "set", "--node", 1)
+        self.cluster.barnabas(*change, f"{self.LOCATION_KEY}={store}", f"{self.PASSWORD_KEY}={self.PASSWORD}")
+        wait_until("the new certificate is presented", lambda: self.presented() == renewed)
+        refused = self.cluster.barnabas(*change, "--unset", self.PASSWORD_KEY, check=False)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("broker-1.p12", refused.stderr)
+        self.cluster.barnabas(*change, "--unset", self.PASSWORD_KEY, "--unset", self.LOCATION_KEY)
         wait_until("the file's certificate is presented again", lambda: self.presented() == original)
 
 
