@@ -60,18 +60,23 @@ class Clients:
 
     def progressed(self, since: int, writes_only: bool = False) -> bool:
         """Whether every running workload has succeeded on each of its partitions since then."""
+        return not self.stalled(since, writes_only)
+
+    def stalled(self, since: int, writes_only: bool = False) -> list[str]:
+        """The workloads without such a success, or else the missing events."""
         self.follow_history()
+        names = []
         for topic, guarantee in self.bed.topics.items():
             kinds = [history.ACK, history.READ, history.COMMIT_ACKED][:1 if writes_only else 2 + guarantee.group]
             kinds += [history.ACCEPT_CONFIRMED] if guarantee.shared and not writes_only else []
             if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
                                              for kind in kinds for partition in range(guarantee.partitions)):
-                return False
+                names.append(topic)
         wanted = {kind for name in self.running for kind in PROGRESS_EVENTS.get(name, [])}
-        if writes_only or not wanted:
-            return True
+        if names or writes_only or not wanted:
+            return names
         events = history.History(self.bed.history).all_events
-        return wanted <= {event["kind"] for event in events if event["time"] > since}
+        return sorted(wanted - {event["kind"] for event in events if event["time"] > since})
 
     def stop(self, drain_seconds: float) -> None:
         for child in self.running.values():

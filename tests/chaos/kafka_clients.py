@@ -1,6 +1,7 @@
 """Producers and consumers on librdkafka that record their operations in the history."""
 
 import dataclasses
+import math
 import threading
 import time
 from pathlib import Path
@@ -11,6 +12,9 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaExcepti
 from history import Guarantee, Writer
 
 TICK_SECONDS = 0.02
+# An idempotent librdkafka producer sends no more to a partition while this many records are in flight, and spins if
+# it has others. A few such producers starve a small machine, which keeps the acknowledgements slow.
+IDEMPOTENT_IN_FLIGHT = 5
 FLUSH_SECONDS = 10
 MAX_PENDING_RECORDS = 20_000
 MAX_LATENCY_US = (1 << 31) - 1
@@ -97,10 +101,14 @@ def produce(context: Context, settings: dict[str, Any], number: int = 1, through
     # No record times out: librdkafka would then reset its sequence numbers, and may write duplicates.
     producer = Producer({**context.config(), "linger.ms": 2, "message.timeout.ms": 0, "log_level": 4, **settings})
     one_attempt = settings.get("retries") == 0
+    window = IDEMPOTENT_IN_FLIGHT if settings.get("enable.idempotence") else MAX_PENDING_RECORDS
+    in_flight = [0] * context.guarantee.partitions
+    held: list[list[tuple[int, int]]] = [[] for _ in in_flight]  # values and their times
     with context.writer(f"producer-{number}") as writer:
 
         def send(partition: int, value: int, sent: int) -> None:
             def delivered(error: KafkaError | None, message: Message) -> None:
+                in_flight[partition] -= 1
                 if error:
                     kind = history.FAIL if one_attempt and error.code() in REJECTIONS else history.UNKNOWN
                     writer.add(kind, partition, value, detail=error.code())
@@ -110,24 +118,35 @@ def produce(context: Context, settings: dict[str, Any], number: int = 1, through
                                min((time.monotonic_ns() - sent) // 1000, MAX_LATENCY_US))
 
             key, payload = encode(context, partition, value)
+            in_flight[partition] += 1
             producer.produce(through or context.topic, payload, key, partition, delivered,
                              headers=[("id", b"%d" % value)])
+
+        def send_held(limit: float) -> None:
+            for partition, records in enumerate(held):
+                if in_flight[partition] < limit:
+                    for value, sent in records:
+                        send(partition, value, sent)
+                    records.clear()
 
         sequence, due, last = 0, 0.0, time.monotonic()
         while not context.stopping.is_set():
             now = time.monotonic()
             due, last = min(due + (now - last) * context.rate, context.rate), now
-            count = max(0, min(int(due), MAX_PENDING_RECORDS - len(producer)))
+            count = max(0, min(int(due), MAX_PENDING_RECORDS - len(producer) - sum(map(len, held))))
             values = [history.value_of(number, sequence + i) for i in range(count)]
             sequence, due, sent = sequence + count, due - count, time.monotonic_ns()
             for value in values:
-                writer.add(history.SEND, key_of(value) % context.guarantee.partitions, value, detail=key_of(value))
+                partition = key_of(value) % context.guarantee.partitions
+                writer.add(history.SEND, partition, value, detail=key_of(value))
+                held[partition].append((value, sent))
             writer.flush()
-            for value in values:
-                send(key_of(value) % context.guarantee.partitions, value, sent)
+            send_held(window)
             while (left := now + TICK_SECONDS - time.monotonic()) > 0.001:
                 producer.poll(left)
+                send_held(window)
             producer.poll(0)
+        send_held(math.inf)
         producer.flush(FLUSH_SECONDS)
         producer.purge()  # the remaining outcomes stay unknown
         producer.poll(0)

@@ -179,7 +179,8 @@ class Runner:
 
     def wait_for_first_progress(self) -> None:
         if not self.bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
-            raise CannotRun("the workloads made no progress before the first fault")
+            raise CannotRun("the workloads made no progress before the first fault: "
+                            + ", ".join(self.clients.stalled(0)))
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed
