@@ -248,13 +248,7 @@ class TxnWorld {
       return;
     }
     if (result.error != ErrorCode::kNone) {
-      if (result.error == ErrorCode::kInvalidTxnState) {
-        // Only a version 2 commit learns in this way that the coordinator has aborted.
-        const auto* end = std::get_if<EndCommand>(&*instance.request);
-        check(end != nullptr && end->commit && end->bump_epoch,
-              "a correct client is in a wrong state");
-        if (instance.txn != nullptr) instance.txn->acknowledged = false;
-      }
+      check(result.error != ErrorCode::kInvalidTxnState, "a correct client is in a wrong state");
       instance.stopped = true;
       return;
     }

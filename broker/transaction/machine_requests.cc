@@ -30,6 +30,8 @@ Result repeated_end(const Metadata& metadata, bool commit) {
   if (metadata.state == State::kEmpty || metadata.current().epoch == kFinalEpoch) {
     return {.error = ErrorCode::kProducerFenced};
   }
+  // The transaction has timed out. Kafka Streams recovers from this error, but not from the next.
+  if (commit && !metadata.commits()) return {.error = ErrorCode::kProducerFenced};
   if (commit != metadata.commits()) return {.error = ErrorCode::kInvalidTxnState};
   return {.producer = metadata.current()};
 }

@@ -206,7 +206,7 @@ TEST_F(TxnMachine, ATimeoutSurvivesAFailoverAndAbortsWithANewEpoch) {
   write_markers();
   EXPECT_EQ(state().state, State::kCompleteAbort);
   expect_refused(end(producer, true), ErrorCode::kProducerFenced);
-  expect_refused(end(producer, true, true), ErrorCode::kInvalidTxnState);
+  expect_refused(end(producer, true, true), ErrorCode::kProducerFenced);
   EXPECT_EQ(call(end(producer, false, true)).producer.epoch, producer.epoch + 1);
 }
 
