@@ -269,6 +269,17 @@ TEST_F(StreamsTest, AnOldEpochCommitsOnlyForTasksThatItHasOwnedSince) {
   EXPECT_EQ(commit("c", 3, 0), ErrorCode::kUnknownMemberId);
 }
 
+TEST_F(StreamsTest, AnExpiredMemberStillFetchesOffsets) {
+  const auto fetch = [&](int32_t epoch) {
+    return world.get<FetchOffsetsAnswer>(world.fetch_offsets({"g", {}, false, "a", epoch})).error;
+  };
+  EXPECT_EQ(told(joining("a")), "epoch 2 [0 1]");
+  EXPECT_EQ(fetch(1), ErrorCode::kStaleMemberEpoch);
+  pass(60);
+  EXPECT_EQ(told(staying("a", 2)), "UNKNOWN_MEMBER_ID");
+  EXPECT_EQ(fetch(2), ErrorCode::kNone);
+}
+
 TEST_F(StreamsTest, AShutdownReachesEveryMemberUntilTheGroupIsEmpty) {
   begin_revocation();
   Beat fatal = staying("a", kLeaveEpoch);
