@@ -1,18 +1,18 @@
-// Many producers with one record in flight each. They are plain sockets on one thread, because
-// librdkafka starts five threads per producer and would be all that is measured.
+// Many producers that each repeat one prebuilt request. They are plain sockets on one thread,
+// because librdkafka starts five threads per producer and would be all that is measured.
 
 #include <sys/epoll.h>
-#include <unistd.h>
 
 #include <array>
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
+#include <deque>
 
 #include "benchmarks/kload/client.h"
 #include "benchmarks/kload/modes.h"
+#include "benchmarks/kload/raw_requests.h"
 #include "benchmarks/kload/sockets.h"
-#include "common/bytes.h"
 #include "kafka/records/builder.h"
 
 namespace barnabas::kload {
@@ -21,39 +21,30 @@ namespace {
 struct Sender {
   int socket;
   std::string request;
-  int64_t sent_at = 0;
+  std::deque<int64_t> sent_at{};  // of the requests in flight
 
   void send() {
-    sent_at = now_ns();
-    if (write(socket, request.data(), request.size()) != static_cast<ssize_t>(request.size())) {
-      die("write: " + std::string(std::strerror(errno)));
-    }
+    sent_at.push_back(now_ns());
+    send_frame(socket, request);
   }
 };
 
 // Produce version 3 with acks=all.
-std::string produce_frame(const std::string& topic, int32_t partition, size_t size) {
+std::string produce_frame(const std::string& topic, int32_t partition, int64_t records,
+                          size_t size) {
   kafka::BatchBuilder builder;
-  builder.append(int64_t{std::time(nullptr)} * 1000, std::nullopt, std::string(size, 'x'));
+  for (int64_t i = 0; i < records; ++i) {
+    builder.append(int64_t{std::time(nullptr)} * 1000, std::nullopt, std::string(size, 'x'));
+  }
   const std::string batch = builder.finish();
-  ByteWriter out;
-  out.write_int32(0);   // length
-  out.write_int16(0);   // API key
-  out.write_int16(3);   // version
-  out.write_int32(0);   // correlation id
-  out.write_int16(-1);  // client id
+  ByteWriter out = begin_request(0, 3);
   out.write_int16(-1);  // transactional id
   out.write_int16(-1);  // acks
   out.write_int32(30'000);
-  out.write_int32(1);
-  out.write_int16(static_cast<int16_t>(topic.size()));
-  out.write_bytes(topic);
-  out.write_int32(1);
-  out.write_int32(partition);
+  write_partition(out, topic, partition);
   out.write_int32(static_cast<int32_t>(batch.size()));
   out.write_bytes(batch);
-  out.patch<int32_t>(0, static_cast<int32_t>(out.size() - sizeof(int32_t)));
-  return out.take();
+  return finish_request(std::move(out));
 }
 
 bool is_acknowledged(const std::string& response, const std::string& topic) {
@@ -62,42 +53,32 @@ bool is_acknowledged(const std::string& response, const std::string& topic) {
   return in.read_int16() == 0 && in.ok();
 }
 
-std::vector<Sender> connect_senders(const Options& options, const std::string& topic) {
-  Tally unused;
-  const Client client(options, RD_KAFKA_PRODUCER, &unused);
-  if (client.leaders(topic) <= 0) die("topic " + topic + " has no leaders");
-  rd_kafka_topic_t* handle = rd_kafka_topic_new(client.get(), topic.c_str(), nullptr);
-  const rd_kafka_metadata_t* metadata = nullptr;
-  if (rd_kafka_metadata(client.get(), 0, handle, &metadata, 5000) != 0) die("no metadata");
-  std::vector<Sender> senders;
-  for (int64_t i = 0; i < options.number("producers", 100); ++i) {
-    const auto& partition = metadata->topics[0].partitions[i % metadata->topics[0].partition_cnt];
-    for (int b = 0; b < metadata->broker_cnt; ++b) {
-      const rd_kafka_metadata_broker& broker = metadata->brokers[b];
-      if (broker.id != partition.leader) continue;
-      senders.push_back(
-          {connect_to(broker.host, broker.port),
-           produce_frame(topic, partition.id, static_cast<size_t>(options.number("size", 1024)))});
-    }
-  }
-  rd_kafka_metadata_destroy(metadata);
-  rd_kafka_topic_destroy(handle);
-  return senders;
-}
-
 }  // namespace
 
 int crowd(const Options& options, const Servers& servers) {
   const std::string topic = options.text("topic", "kload");
-  std::vector<Sender> senders = connect_senders(options, topic);
+  const int64_t per_batch = options.number("batch-records", 1);
+  const int64_t in_flight = options.number("in-flight", 1);
+  const int64_t size = options.number("size", 1024);
+  if (per_batch < 1 || in_flight < 1 || size < 0) {
+    die("--batch-records and --in-flight must be positive, and --size not negative");
+  }
+  const std::vector<Leader> leaders = leaders_of(options, topic);
+  std::vector<Sender> senders;
+  for (int64_t i = 0; i < options.number("producers", 100); ++i) {
+    const Leader& leader = leaders[static_cast<size_t>(i) % leaders.size()];
+    senders.push_back(
+        {connect_to(leader.host, leader.port),
+         produce_frame(topic, leader.partition, per_batch, static_cast<size_t>(size))});
+  }
   const int poller = epoll_create1(0);
-  const double cpu_before = servers.cpu_seconds();
+  const double cpu_before = servers.cpu_seconds(), own_before = own_cpu_seconds();
   const int64_t start = now_ns();
   const int64_t end = start + options.number("seconds", 10) * 1'000'000'000;
   for (Sender& sender : senders) {
     epoll_event event{.events = EPOLLIN, .data = {.ptr = &sender}};
     if (epoll_ctl(poller, EPOLL_CTL_ADD, sender.socket, &event) != 0) die("epoll_ctl failed");
-    sender.send();
+    for (int64_t i = 0; i < in_flight; ++i) sender.send();
   }
   Tally tally;
   std::array<epoll_event, 256> events{};
@@ -106,23 +87,23 @@ int crowd(const Options& options, const Servers& servers) {
     if (count == 0) die("no response within 60 s");
     for (int i = 0; i < count; ++i) {
       auto& sender = *static_cast<Sender*>(events[static_cast<size_t>(i)].data.ptr);
-      ++(is_acknowledged(read_frame(sender.socket), topic) ? tally.acked : tally.failed);
+      (is_acknowledged(read_frame(sender.socket), topic) ? tally.acked : tally.failed) +=
+          static_cast<uint64_t>(per_batch);
       const int64_t now = now_ns();
-      tally.ack.add(now - sender.sent_at);
-      if (now < end) {
-        sender.send();
-      } else {
-        --waiting;
-      }
+      tally.ack.add(now - sender.sent_at.front());
+      sender.sent_at.pop_front();
+      if (now < end) sender.send();
+      if (sender.sent_at.empty()) --waiting;
     }
   }
   const auto records = static_cast<double>(tally.acked);
-  const double bytes = records * static_cast<double>(options.number("size", 1024));
+  const double bytes = records * static_cast<double>(size);
+  const double took = static_cast<double>(now_ns() - start) / 1e9;
   std::printf(R"({"mode":"crowd","records":%)" PRIu64 R"(,"errors":%)" PRIu64
-              R"(,"records_s":%.0f,"ack_us":%s%s})"
+              R"(,"records_s":%.0f,"mb_s":%.2f,"client_cpu_s":%.2f,"ack_us":%s%s})"
               "\n",
-              tally.acked, tally.failed, records * 1e9 / static_cast<double>(now_ns() - start),
-              tally.ack.json().c_str(),
+              tally.acked, tally.failed, records / took, bytes / took / 1e6,
+              own_cpu_seconds() - own_before, tally.ack.json().c_str(),
               servers_json(servers, servers.cpu_seconds() - cpu_before, bytes, records).c_str());
   return tally.failed == 0 ? 0 : 3;
 }

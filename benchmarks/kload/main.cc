@@ -10,12 +10,15 @@ namespace {
 
 constexpr const char* kUsage = R"(kload MODE [--name value]...
 modes
-  produce   produce for --seconds (or --count records), print rates and ack latency
+  produce   produce for --seconds (or --count records, or until SIGTERM), print rates and ack latency
   e2e       the same with a consumer of the same topic; adds end-to-end latency
   sync      one record in flight at a time; prints round trips per second
   consume   read the topic from the beginning until --count records or the end of every partition
-  txn       --producers (1) producers commit transactions of --records (2) records, after --warmup (1) seconds
-  crowd     --producers (100) connections, each with one record in flight, for --seconds
+  txn       --producers (1) producers commit transactions of --records (2) records, after --warmup (1) seconds;
+            --rate limits the transactions per second of all together
+  crowd     --producers (100) connections repeat one request of --batch-records (1) records, --in-flight (1) at a time
+  reread    fetch the topic from offset 0 to its end and discard the records, which have --size bytes
+  delay     relay the loopback --ports FROM:TO[,FROM:TO] with a delay of --one-way-us (500), until stdin ends
   delete    delete the topic
   conns     open --conns TCP connections, send ApiVersions on each, hold for --seconds
   lookups   --conns (32) connections ask the schema registry at --port (8081) for random ids up to --ids, for --seconds
@@ -28,6 +31,7 @@ options (defaults)
   --queue 100000  records held locally before the producer waits   --timeout-ms 30000 (delivery timeout)
   --warmup 0  seconds of the run whose latencies are not counted   --payload random|zero|text|words (random)
   --value-file PATH  every record has the first --size bytes of this file; not for e2e
+  --keys 0  each partition's records cycle through this many keys
   --set k=v  any further librdkafka property (may be repeated)
 produced rate counts records acknowledged; latency is from rd_kafka_produce() to the delivery report (us).
 max_ack_gap_ms is the longest time from a successful ack to the next one, or to a failure, and max_ack_gap_from_s when it began; errors counts failed records.
@@ -55,6 +59,8 @@ int main(int argc, char** argv) {
   if (mode == "consume") return consume(options, servers);
   if (mode == "txn") return transactions(options, servers);
   if (mode == "crowd") return crowd(options, servers);
+  if (mode == "reread") return reread(options, servers);
+  if (mode == "delay") return delay(options);
   if (mode == "delete") return remove(options);
   if (mode == "conns") return conns(options, servers);
   if (mode == "lookups") return lookups(options, servers);

@@ -13,6 +13,8 @@ int transactions(const Options& options, const Servers& servers);
 int create(const Options& options);
 int remove(const Options& options);
 int crowd(const Options& options, const Servers& servers);
+int reread(const Options& options, const Servers& servers);
+int delay(const Options& options);
 int lookups(const Options& options, const Servers& servers);
 int conns(const Options& options, const Servers& servers);
 

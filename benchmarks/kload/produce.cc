@@ -1,6 +1,7 @@
 #include <unistd.h>
 
 #include <cinttypes>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <fstream>
@@ -14,6 +15,8 @@
 namespace barnabas::kload {
 
 namespace {
+
+std::atomic<bool> told_to_stop = false;
 
 // Made-up words with a skewed frequency. LZ4 about halves them, as it does prose.
 std::string words(size_t size) {
@@ -87,9 +90,11 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
   const double cpu_before = servers.cpu_seconds(), own_before = own_cpu_seconds();
   const int64_t start = now_ns(), end = start + static_cast<int64_t>(seconds * 1e9);
   count_from = tally.count_from = start + options.number("warmup", 0) * 1'000'000'000;
+  (void)std::signal(SIGTERM, [](int) { told_to_stop = true; });
+  const auto keys = static_cast<uint64_t>(options.number("keys", 0));
   uint64_t sent = 0;
   int partition = 0;
-  for (;;) {
+  while (!told_to_stop) {
     const int64_t now = now_ns();
     if (count > 0 ? sent >= static_cast<uint64_t>(count) : now >= end) break;
     if (rate > 0) {  // open loop: record i is due at start + i/rate
@@ -107,7 +112,9 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
     if (!text.empty()) std::memcpy(payload.data(), &text[sent * size % kTextBytes], size);
     const Stamp stamp{now_ns(), run};
     if (value_file.empty()) std::memcpy(payload.data(), &stamp, sizeof stamp);
-    if (rd_kafka_produce(handle, partition, RD_KAFKA_MSG_F_COPY, payload.data(), size, nullptr, 0,
+    const uint64_t key = keys == 0 ? 0 : sent / static_cast<uint64_t>(partitions) % keys;
+    if (rd_kafka_produce(handle, partition, RD_KAFKA_MSG_F_COPY, payload.data(), size,
+                         keys == 0 ? nullptr : &key, keys == 0 ? 0 : sizeof key,
                          reinterpret_cast<void*>(static_cast<intptr_t>(stamp.sent_ns))) == -1) {
       if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL)
         die(rd_kafka_err2str(rd_kafka_last_error()));

@@ -5,6 +5,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -15,17 +16,34 @@
 
 namespace barnabas::kload {
 
-inline int connect_to(const std::string& host, int port) {
+inline sockaddr_in address_of(const std::string& host, int port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(static_cast<uint16_t>(port));
   if (inet_pton(AF_INET, host.c_str(), &address.sin_addr) != 1) {
     die("this mode needs an IPv4 address, not " + host);
   }
+  return address;
+}
+
+// Accepted sockets inherit the option.
+inline int socket_without_delay() {
   const int fd = socket(AF_INET, SOCK_STREAM, 0);
-  if (fd < 0 || connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
-    die("connect: " + std::string(std::strerror(errno)));
+  const int on = 1;
+  if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0) {
+    die("socket: " + std::string(std::strerror(errno)));
   }
+  return fd;
+}
+
+inline bool try_connect(int fd, const sockaddr_in& address) {
+  return connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+}
+
+inline int connect_to(const std::string& host, int port) {
+  const int fd = socket_without_delay();
+  if (!try_connect(fd, address_of(host, port)))
+    die("connect: " + std::string(std::strerror(errno)));
   return fd;
 }
 

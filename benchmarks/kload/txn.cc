@@ -31,7 +31,12 @@ void run_transactions(const Options& options, rd_kafka_t* producer, int64_t numb
   std::string value(static_cast<size_t>(options.number("size", 1024)), 'x');
   rd_kafka_topic_t* topic =
       rd_kafka_topic_new(producer, options.text("topic", "kload").c_str(), nullptr);
-  for (int64_t began = now_ns(); began < until; began = now_ns()) {
+  const int64_t producers = options.number("producers", 1), rate = options.number("rate", 0);
+  const int64_t interval_ns = rate > 0 ? producers * 1'000'000'000 / rate : 0;
+  for (int64_t due = now_ns() + interval_ns * number / producers;; due += interval_ns) {
+    std::this_thread::sleep_for(std::chrono::nanoseconds(due - now_ns()));
+    const int64_t began = now_ns();
+    if (began >= until) break;
     check_call(rd_kafka_begin_transaction(producer));
     for (int64_t i = 0; i < records; ++i) {
       if (rd_kafka_produce(topic, static_cast<int32_t>(number++ % partitions), 0, value.data(),
