@@ -38,10 +38,10 @@ class Bench:
 
     # ---- the cluster
 
-    def fresh(self, settings=None):
+    def fresh(self, settings=None, kind=Cluster):
         """A new, empty cluster that does not run yet."""
         directory = tempfile.mkdtemp(prefix="run-", dir=self.args.dir)
-        cluster = Cluster(directory)
+        cluster = kind(directory)
         cluster.settings = dict(settings or {})
         cluster.bin = self.binaries
         apart = 20 * len(self.clusters)  # from the ports of those that still run

@@ -65,13 +65,14 @@ def run(command):
 class Kafka:
     """As much of a Cluster as Bench uses."""
 
-    def __init__(self, directory, kafka_port, controller_port, more_settings=lambda role, number, port: {}):
+    def __init__(self, directory, kafka_port, controller_port, more_settings=lambda role, number, port: {},
+                 environment=None):
         self.directory = directory
         self.nodes = []
         self.bootstrap = ",".join(f"127.0.0.1:{kafka_port + i}" for i in range(3))
         voters = ",".join(f"{100 + i}@127.0.0.1:{controller_port + i}" for i in range(3))
         os.makedirs(directory)
-        files = []
+        files = self.files = []
         for i in range(6):
             controller = i < 3
             name, port = ("CONTROLLER", controller_port + i) if controller else (
@@ -91,7 +92,7 @@ class Kafka:
             }))
         for file in files:
             node = Server(["java", *JVM, "-cp", f"{JARS}/*"], Path(f"{file}.out"),
-                          lambda reason: ClusterError("start Apache Kafka", reason))
+                          lambda reason: ClusterError("start Apache Kafka", reason), env=environment)
             node.format(file)
             self.nodes.append(node)
         for node, file in zip(self.nodes, files):

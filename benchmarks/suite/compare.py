@@ -1,12 +1,18 @@
 """Measures Barnabas and Apache Kafka in turn, each at its defaults, and writes JSON, a table and a chart.
 
-    benchmarks/run.sh                           every workload; about an hour
-    benchmarks/run.sh compare single catch_up   some of them
-    benchmarks/run.sh compare --without-kafka   Barnabas alone, for profiling
+    benchmarks/run.sh                              every workload in every setup; about two hours
+    benchmarks/run.sh compare java --setup cloud   some of them
+    benchmarks/run.sh compare --other DIRECTORY    against another build of Barnabas, in place of Kafka
+    benchmarks/run.sh compare --without-kafka      Barnabas alone, for profiling
+
+local    loopback, and the machine's disk
+tmpfs    no disk
+cloud    1 ms more for a round trip between brokers, and 1.5 ms more for each sync or synced write
+secured  SASL_SSL with ACLs for clients, and mutual TLS between nodes
 
 Both clusters have three controllers and three brokers. Topics have three replicas, and producers use acks=all.
 Barnabas syncs every replica before it acknowledges; Kafka does not, except in the flush.messages=1 column.
-Needs java, Maven, 25 GB of disk, and 12 GB of tmpfs for the repeats without a disk.
+Needs java, Maven, 25 GB of disk, and 12 GB of tmpfs.
 """
 
 import argparse
@@ -26,8 +32,9 @@ import report
 from bench import Bench, main
 from beside_kafka import VERSION
 from report import KAFKA, KAFKA_SYNCED
-from systems import Figures, System, add_options, start_barnabas, start_kafka, with_fsync
-from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Run, Workload
+from setups import SETUPS, Local
+from systems import APART, Figures, Run, System, add_options, start_barnabas, start_kafka, with_fsync
+from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Workload
 
 AGREEMENT = 1.15
 AGREEING_RUNS = 3
@@ -51,48 +58,65 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
                                         "disk": [], "workloads": []}
 
     def run_sections(self, names: list[str]) -> None:
-        chosen = [workload for workload in WORKLOADS if workload.name in names]
-        self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
-        print(f"disk: {self.results['disk'][0]}", flush=True)
-        with self.systems() as systems:
-            idle = {system.name: system.memory_mib() for system in systems}
-            for workload in chosen:
-                self.measure(workload, workload.title, systems, with_synced=workload.writes)
-            memory = {each.name: [{"idle_mib": idle[each.name], "loaded_mib": each.memory_mib()}] for each in systems}
-            self.keep(MEMORY_TITLE, MEMORY_MEASURES, memory)
+        self.probe_disk()
+        for setup in self.args.setup or SETUPS:
+            chosen = [workload for workload in WORKLOADS if workload.name in names and setup in workload.setups]
+            if not chosen or (setup == "tmpfs" and not self.args.tmpfs):
+                continue
+            with self.systems(setup) as systems:
+                if setup == Local.name:
+                    self.measure_with_memory(chosen, systems)
+                    continue
+                for workload in chosen:
+                    self.measure(workload, f"{workload.title} ({setup})", systems)
         machine.settle(self.args.settle)
-        self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
-        repeated = [workload for workload in chosen if workload.disk_bound]
-        if self.args.tmpfs and repeated:
-            self.repeat_on_tmpfs(repeated)
+        self.probe_disk()
 
-    def repeat_on_tmpfs(self, workloads: list[Workload]) -> None:
-        disk, self.args.dir = self.args.dir, tempfile.mkdtemp(prefix="barnabas-measure-", dir=self.args.tmpfs)
-        try:
-            with self.systems() as systems:
-                for workload in workloads:
-                    self.measure(workload, f"{workload.title} (tmpfs)", systems)
-        finally:
-            shutil.rmtree(self.args.dir)
-            self.args.dir = disk
+    def probe_disk(self) -> None:
+        self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
+        print(f"disk: {self.results['disk'][-1]}", flush=True)
+
+    def measure_with_memory(self, workloads: list[Workload], systems: list[System]) -> None:
+        """Memory is read before the workloads that interfere, because one of them restarts the brokers."""
+        idle = {system.name: system.memory_mib() for system in systems}
+        for workload in (each for each in workloads if not each.interferes):
+            self.measure(workload, workload.title, systems, with_synced=workload.writes)
+        memory = {each.name: [{"idle_mib": idle[each.name], "loaded_mib": each.memory_mib()}] for each in systems}
+        for workload in (each for each in workloads if each.interferes):
+            self.measure(workload, workload.title, systems)
+        self.keep(MEMORY_TITLE, MEMORY_MEASURES, memory)
 
     @contextlib.contextmanager
-    def systems(self) -> Iterator[list[System]]:
+    def systems(self, name: str) -> Iterator[list[System]]:
+        disk = self.args.dir
+        self.args.dir = tempfile.mkdtemp(prefix="barnabas-measure-", dir=self.args.tmpfs if name == "tmpfs" else disk)
         try:
-            systems = [start_barnabas(self)] + ([] if self.args.without_kafka else [start_kafka(self)])
-            machine.settle(self.args.settle)
-            self.kafka_is_new = True
-            yield systems
+            setup = SETUPS[name](self.binaries, self.args.dir)
+            with setup.network([self.args.kafka_port + apart + i for apart in (0, APART) for i in range(3)]):
+                systems = [start_barnabas(self, setup)]
+                if self.args.other:
+                    systems.append(start_barnabas(self, setup, self.args.other))
+                elif not self.args.without_kafka:
+                    systems.append(start_kafka(self, setup))
+                machine.settle(self.args.settle)
+                self.kafka_is_new = True
+                yield systems
         finally:
             for cluster in list(self.clusters):
                 self.end(cluster)
+            shutil.rmtree(self.args.dir)
+            self.args.dir = disk
 
     def measure(self, workload: Workload, title: str, systems: list[System], with_synced: bool = False) -> None:
         print(title, flush=True)
         with contextlib.ExitStack() as stack:
             sessions = {system.name: stack.enter_context(workload.session(system)) for system in systems}
-            warm_up = self.warm_up(sessions[KAFKA], workload.measures[0].key) if KAFKA in sessions else None
-            sessions[systems[0].name](1)
+            warm_up = None
+            if KAFKA in sessions and not workload.interferes:
+                warm_up = self.warm_up(sessions[KAFKA], workload.measures[0].key)
+            for name, run in sessions.items():
+                if name != KAFKA or warm_up is None:
+                    run(1)
             runs = self.in_turn(sessions)
         # Afterwards, because it takes Kafka through other code, which its JIT then compiles.
         if with_synced and warm_up is not None:
@@ -103,9 +127,9 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
     def in_turn(self, sessions: dict[str, Run]) -> dict[str, list[Figures]]:
         runs: dict[str, list[Figures]] = {name: [] for name in sessions}
-        for _ in range(self.args.runs):
-            for name, run in sessions.items():
-                runs[name].append(run(self.args.seconds))
+        for turn in range(self.args.runs):
+            for name in sorted(sessions, reverse=turn % 2 == 1):
+                runs[name].append(sessions[name](self.args.seconds))
                 print(f"  {name}: {report.brief(runs[name][-1])}", flush=True)
         return runs
 
@@ -129,6 +153,8 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
         print(f"\n{report.table(self.results)}")
         out = Path(self.args.out)
         out.write_text(json.dumps(self.results, indent=1) + "\n", encoding="utf-8")
+        if self.args.other:
+            return
         out.with_suffix(".svg").write_text(report.chart(self.results), encoding="utf-8")
         print(f"Wrote {out} and {out.with_suffix('.svg')}. To update the docs: benchmarks/run.sh publish {out}")
 
@@ -137,7 +163,9 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warm-up", type=int, default=120, metavar="SECONDS",
                         help="the longest time to warm Kafka on each workload but the first (default: 120)")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
-                        help="where disk-bound workloads are repeated; '' skips that (default: /dev/shm)")
+                        help="the directory of the setup tmpfs; '' skips it (default: /dev/shm)")
+    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="may be repeated (default: all)")
+    parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
     add_options(parser)
@@ -145,5 +173,5 @@ def options(parser: argparse.ArgumentParser) -> None:
 
 
 if __name__ == "__main__":
-    sys.exit(main(Comparison, [workload.name for workload in WORKLOADS], __doc__, {"kload": "benchmarks/kload"},
-                  options))
+    sys.exit(main(Comparison, [workload.name for workload in WORKLOADS], __doc__,
+                  {"kload": "benchmarks/kload", "libslow_disk.so": "tests/harness"}, options))

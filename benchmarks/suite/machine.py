@@ -5,12 +5,14 @@ import os
 import platform
 import statistics
 import time
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 BULK_BYTES = 4 << 20
 BULK_FILE_BYTES = 512 << 20
 BLOCK_BYTES = 4096
+SECTOR_BYTES = 512
 QUIET_SHARE = 0.15  # of the machine's CPU
 
 
@@ -31,11 +33,27 @@ def jit_seconds(pid: int) -> float:
     return total / 1e9
 
 
-def device_writes(directory: str) -> int | None:
-    """Write and flush requests that the directory's device has completed. None: it has no device, as on tmpfs."""
+class Writes(NamedTuple):
+    requests: int  # with flushes
+    size: int
+
+
+def device_writes(directory: str) -> Writes | None:
+    """What the directory's device has completed. None: it has no device, as on tmpfs."""
     device = os.stat(directory).st_dev
     counters = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
-    return int(counters.read_text().split()[4]) if counters.exists() else None
+    if not counters.exists():
+        return None
+    words = counters.read_text().split()
+    return Writes(int(words[4]), int(words[6]) * SECTOR_BYTES)
+
+
+def evict(files: Iterable[Path]) -> None:
+    """Drops the files from the page cache."""
+    for path in files:
+        with path.open("rb") as file:
+            os.fsync(file.fileno())
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def probe_disk(directory: str, seconds: float) -> dict[str, float]:

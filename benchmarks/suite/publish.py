@@ -20,7 +20,7 @@ BEGIN, END = "<!-- benchmarks/run.sh publish: begin -->\n", "<!-- benchmarks/run
 
 
 def with_results(page: str, results: report.Results) -> str:
-    if not all(row.ratios() for row in report.rows(results)):
+    if not all(report.KAFKA in row.values for row in report.rows(results)):
         raise ValueError("it has no figures of Kafka")
     tables = "\n".join([report.conditions(results), report.table(results), report.writes_table(results)])
     return f"{page[:page.index(BEGIN)]}{BEGIN}\n{tables}\n{page[page.index(END):]}"

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 BARNABAS, KAFKA, KAFKA_SYNCED = "Barnabas", "Kafka", "Kafka, flush.messages=1"
+OTHER_BUILD = "Other build"
 Results = dict[str, Any]
 
 
@@ -24,8 +25,9 @@ class Row:
         return statistics.median(self.values[system]) if system in self.values else None
 
     def ratios(self) -> list[float]:
-        """Barnabas / Kafka within each turn, so that a change in the machine's speed cancels out."""
-        return [ours / theirs for ours, theirs in zip(self.values[BARNABAS], self.values.get(KAFKA, []), strict=False)]
+        """Barnabas / the other system within each turn, so that a change in the machine's speed cancels out."""
+        other = self.values.get(KAFKA) or self.values.get(OTHER_BUILD, [])
+        return [ours / theirs for ours, theirs in zip(self.values[BARNABAS], other, strict=False)]
 
     def is_short(self) -> bool:
         if self.target is None:
@@ -72,14 +74,16 @@ def ratio_cell(row: Row) -> str:
 
 
 def table(results: Results) -> str:
+    other = OTHER_BUILD if any(OTHER_BUILD in row.values for row in rows(results)) else KAFKA
     lines, last = [], ""
     for row in rows(results):
         title = "" if row.workload == last else row.workload + ("" if row.warm else " †")
         last = row.workload
         target = "" if row.target is None else f"{'≥' if row.higher_is_better else '≤'} {row.target:g}"
-        lines.append([title, row.label, *(number(row.median(name)) for name in (BARNABAS, KAFKA, KAFKA_SYNCED)),
+        lines.append([title, row.label, *(number(row.median(name)) for name in (BARNABAS, other, KAFKA_SYNCED)),
                       ratio_cell(row), target])
-    return markdown(["Workload", "Measure", BARNABAS, KAFKA, "Kafka with fsync", "Barnabas / Kafka", "Target"], lines)
+    return markdown(["Workload", "Measure", BARNABAS, other, "Kafka with fsync", f"Barnabas / {other}", "Target"],
+                    lines)
 
 
 def writes_table(results: Results) -> str:

@@ -3,21 +3,30 @@
 import argparse
 import contextlib
 import itertools
+import json
 import os
+import subprocess
 import time
+import unittest.mock
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, ClassVar
 
 import machine
-from bench import ClusterError, processes
+from bench import FAST, Cluster, ClusterError, each, processes
 from beside_kafka import Kafka, fetch_jars
-from report import BARNABAS, KAFKA, KAFKA_SYNCED
+from report import BARNABAS, KAFKA, KAFKA_SYNCED, OTHER_BUILD
+from setups import TOPIC_PREFIX, Local
 
 START_SECONDS_MAX = 180
 TOPIC_NUMBERS = itertools.count()
+APART = 20  # the ports of the second cluster, as in Bench.fresh()
+QUICK_CLEANER = {"log.cleaner.backoff.ms": 500}  # so that a compaction starts soon after it is asked for
+REPLICAS = 3
 
 Figures = dict[str, float]
+Run = Callable[[int], Figures]  # takes seconds
 
 
 @dataclass
@@ -25,18 +34,47 @@ class System:
     name: str
     bench: Any
     cluster: Any
+    setup: Local
     topic_config: str = "min.insync.replicas=2"
+    broker_ids: ClassVar[tuple[int, ...]] = (1, 2, 3)
 
-    def kload(self, mode: str, topic: str, *words: object) -> dict[str, Any]:
-        result: dict[str, Any] = self.bench.kload(self.cluster, mode, "--topic", topic, *words)
-        if result.get("errors"):
-            raise ClusterError(f"measure {self.name}", f"{result['errors']} records failed: {result.get('last_error')}")
+    def admin(self, tool: str, *words: object) -> str:
+        """Runs our version of kafka-TOOL, which works with both systems."""
+        ports = [int(address.rpartition(":")[2]) for address in self.cluster.bootstrap.split(",")]
+        command = self.bench.tool("barnabas", f"kafka-{tool}", *self.setup.admin_options(ports), *words)
+        ran = subprocess.run(command, capture_output=True, text=True, check=False)
+        if ran.returncode != 0:
+            raise ClusterError(f"run kafka-{tool} on {self.name}", ran.stdout + ran.stderr)
+        return ran.stdout
+
+    def restart(self, broker: int) -> None:
+        """Stops the broker cleanly and starts it, without waiting for that."""
+        node = self.cluster.node("broker", broker)
+        self.cluster.stop([node])
+        self.cluster.start(node)
+
+    def start_kload(self, mode: str, topic: str, *words: object) -> "subprocess.Popen[str]":
+        settings = each("--set", [*FAST, *self.setup.client_settings()])
+        return subprocess.Popen(self.bench.tool("kload", mode, "--bootstrap", self.cluster.bootstrap, "--topic", topic,
+                                                *settings, *words),
+                                stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    def result_of(self, kload: "subprocess.Popen[str]") -> dict[str, Any]:
+        output, errors = kload.communicate()
+        result: dict[str, Any] = json.loads(output or "{}")
+        if kload.returncode != 0:
+            raise ClusterError(f"measure {self.name}",
+                               errors or f"{result.get('errors')} records failed: {result.get('last_error')}")
         return result
 
-    def create(self, partitions: int, replicas: int = 3) -> tuple[str, float]:
+    def kload(self, mode: str, topic: str, *words: object) -> dict[str, Any]:
+        return self.result_of(self.start_kload(mode, topic, *words))
+
+    def create(self, partitions: int, replicas: int = REPLICAS, config: str = "") -> tuple[str, float]:
         """The new topic's name, and the seconds until a client saw all its leaders."""
-        name = f"load-{next(TOPIC_NUMBERS)}"
-        result = self.kload("create", name, "--partitions", partitions, "--rf", replicas, "--config", self.topic_config)
+        name = f"{TOPIC_PREFIX}{next(TOPIC_NUMBERS)}"
+        result = self.kload("create", name, "--partitions", partitions, "--rf", replicas,
+                            "--config", ",".join(filter(None, (self.topic_config, config))))
         return name, result["leaders_s"]
 
     def touch(self, topic: str, partitions: int) -> float:
@@ -47,17 +85,15 @@ class System:
     def delete(self, topic: str) -> None:
         """Returns when the files are gone."""
         self.kload("delete", topic)
-        directories = [entry.path for entry in os.scandir(self.cluster.directory) if entry.is_dir()]
-        deadline = time.monotonic() + START_SECONDS_MAX
-        while any(name.startswith(f"{topic}-") for directory in directories for name in os.listdir(directory)):
-            if time.monotonic() > deadline:
-                raise ClusterError(f"delete {topic} on {self.name}", "its directories are still there")
-            time.sleep(0.05)
+        wait_until(f"{self.name} has deleted {topic}", lambda: not self.replica_directories(topic))
+
+    def replica_directories(self, topic: str) -> list[Path]:
+        return list(Path(self.cluster.directory).glob(f"*/{topic}-*"))
 
     @contextlib.contextmanager
-    def topic(self, partitions: int) -> Iterator[str]:
+    def topic(self, partitions: int, replicas: int = REPLICAS, config: str = "") -> Iterator[str]:
         """A topic whose replicas all exist and hold a record."""
-        name, _ = self.create(partitions)
+        name, _ = self.create(partitions, replicas, config)
         self.touch(name, partitions)
         yield name
         self.delete(name)
@@ -89,8 +125,9 @@ class System:
         if writes is not None:
             if self.bench.args.settle:
                 os.sync()  # counts the writeback that a system has put off
-            written = (machine.device_writes(self.cluster.directory) or 0) - writes
-            figures["device_writes_per_record"] = written / records
+            now = machine.device_writes(self.cluster.directory) or writes
+            figures["device_writes_per_record"] = (now.requests - writes.requests) / records
+            figures["device_bytes_per_byte"] = (now.size - writes.size) / (records * record_bytes * REPLICAS)
         return figures
 
 
@@ -100,32 +137,71 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(runs=3, seconds=3, dir="/var/tmp")
 
 
-def start_barnabas(bench: Any, settings: dict[str, object] | None = None) -> System:
-    cluster = bench.fresh(settings)
-    cluster.patience = START_SECONDS_MAX
-    cluster.up()
-    return System(BARNABAS, bench, cluster)
+def wait_until(what: str, condition: Callable[[], object]) -> None:
+    deadline = time.monotonic() + START_SECONDS_MAX
+    while not condition():
+        if time.monotonic() > deadline:
+            raise ClusterError(f"wait until {what}", f"not within {START_SECONDS_MAX} s")
+        time.sleep(0.1)
 
 
-def start_kafka(bench: Any) -> System:
-    fetch_jars()
-    # Deleted topics must not fill the disk. No measured path reads these settings.
-    settings = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100,
-                "log.retention.check.interval.ms": 300_000}
-    cluster = Kafka(os.path.join(bench.args.dir, "kafka"), bench.args.kafka_port + 10, bench.args.controller_port + 10,
-                    lambda role, number, port: settings)
-    bench.clusters.append(cluster)
-    system = System(KAFKA, bench, cluster)
+class OwnCluster(Cluster):  # type: ignore[misc, unused-ignore]
+    setup: Local
+
+    def properties_of(self, node: Any) -> dict[str, Any]:
+        return {**super().properties_of(node), **self.setup.node_settings(node.role, node.number, node.port)}
+
+    def start(self, node: Any) -> None:
+        with unittest.mock.patch.dict(os.environ, self.setup.node_environment()):
+            super().start(node)
+
+    def knows(self, port: int, ids: set[int]) -> bool:
+        """The client port may need a login."""
+        return all(self.metrics_of(node) and self.ready(node) for node in self.of("broker"))
+
+
+class KafkaSystem(System):
+    broker_ids = (3, 4, 5)
+
+    def restart(self, broker: int) -> None:
+        self.cluster.nodes[broker].stop()
+        self.cluster.nodes[broker].start(self.cluster.files[broker])
+
+
+def once_serving(system: System) -> System:
     deadline = time.monotonic() + START_SECONDS_MAX
     while True:
         try:
+            system.setup.admit_clients(system)
             system.delete(system.create(1)[0])
             return system
         except ClusterError:
-            if time.monotonic() > deadline or not all(node.alive() for node in cluster.nodes):
+            if time.monotonic() > deadline or not all(node.alive() for node in system.cluster.nodes):
                 raise
             time.sleep(0.5)
 
 
+def start_barnabas(bench: Any, setup: Local | None = None, other: str | None = None) -> System:
+    """`other`: the binaries of another build."""
+    cluster = bench.fresh(QUICK_CLEANER, OwnCluster)
+    cluster.setup = setup or Local(bench.binaries, bench.args.dir)
+    cluster.bin = os.path.abspath(other or cluster.bin)
+    cluster.patience = START_SECONDS_MAX
+    cluster.up()
+    return once_serving(System(OTHER_BUILD if other else BARNABAS, bench, cluster, cluster.setup))
+
+
+def start_kafka(bench: Any, setup: Local) -> System:
+    fetch_jars()
+    # Deleted topics must not fill the disk. No measured path reads these settings.
+    settings = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100,
+                "log.retention.check.interval.ms": 300_000, **QUICK_CLEANER}
+    cluster = Kafka(os.path.join(bench.args.dir, "kafka"), bench.args.kafka_port + APART,
+                    bench.args.controller_port + APART, lambda *node: settings | setup.node_settings(*node),
+                    os.environ | setup.node_environment())
+    bench.clusters.append(cluster)
+    return once_serving(KafkaSystem(KAFKA, bench, cluster, setup))
+
+
 def with_fsync(kafka: System) -> System:
-    return System(KAFKA_SYNCED, kafka.bench, kafka.cluster, f"{kafka.topic_config},flush.messages=1")
+    return replace(kafka, name=KAFKA_SYNCED, topic_config=f"{kafka.topic_config},flush.messages=1")

@@ -10,15 +10,17 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+import interference
 from bench import ClusterError
 from beside_kafka import JARS, fetch_jars
-from systems import Figures, System
+from systems import Figures, Run, System
 
 PARTITIONS = 6
 MANY_PARTITIONS = 1000
 CATCH_UP_RECORDS = 1_000_000
+REPLAY_PRODUCERS, REPLAY_IN_FLIGHT = 12, 5
+TRANSACTIONAL_PRODUCERS, TRANSACTIONS_PER_SECOND = 50, 50
 
-Run = Callable[[int], Figures]  # takes seconds
 Session = contextlib.AbstractContextManager[Run]
 
 
@@ -26,8 +28,8 @@ Session = contextlib.AbstractContextManager[Run]
 class Measure:
     key: str
     label: str
-    target: float | None  # Barnabas / Kafka
     higher_is_better: bool = False
+    target: None = None  # a field of the released JSON
 
 
 @dataclass(frozen=True)
@@ -36,8 +38,9 @@ class Workload:
     title: str
     session: Callable[[System], Session]
     measures: tuple[Measure, ...]  # the first one decides when Kafka is warm
-    disk_bound: bool = False  # repeated on tmpfs
+    setups: tuple[str, ...] = ("local",)
     writes: bool = True  # repeated with flush.messages=1
+    interferes: bool = False  # Kafka gets one run to warm up, because its tails never agree
 
 
 def kload_run(system: System, topic: str, seconds: int, mode: str, size: int, *words: object) -> Figures:
@@ -67,10 +70,31 @@ def paced(system: System, rate: int, partitions: int) -> Iterator[Run]:
 
 
 @contextlib.contextmanager
-def catch_up(system: System) -> Iterator[Run]:
+def replay(system: System, size: int, batch_records: int) -> Iterator[Run]:
+    def run(seconds: int) -> Figures:
+        with system.topic(PARTITIONS) as topic:
+            return kload_run(system, topic, seconds, "crowd", size, "--batch-records", batch_records,
+                             "--producers", REPLAY_PRODUCERS, "--in-flight", REPLAY_IN_FLIGHT)
+    yield run
+
+
+@contextlib.contextmanager
+def transactions(system: System) -> Iterator[Run]:
+    with system.topic(PARTITIONS) as topic:
+        def run(seconds: int) -> Figures:
+            system.settle()
+            result = system.kload("txn", topic, "--producers", TRANSACTIONAL_PRODUCERS, "--partitions", PARTITIONS,
+                                  "--rate", TRANSACTIONS_PER_SECOND, "--seconds", 3 * seconds, "--warmup", 2)
+            return {"p50_ms": result["commit_us"]["p50"] / 1000, "p99_ms": result["commit_us"]["p99"] / 1000,
+                    "transactions_s": result["transactions_s"]}
+        yield run
+
+
+@contextlib.contextmanager
+def catch_up(system: System, mode: str = "consume") -> Iterator[Run]:
     with system.topic(PARTITIONS) as topic:
         system.kload("produce", topic, "--count", CATCH_UP_RECORDS)
-        yield lambda seconds: system.metered(lambda: system.kload("consume", topic, "--count", CATCH_UP_RECORDS))
+        yield lambda seconds: system.metered(lambda: system.kload(mode, topic, "--count", CATCH_UP_RECORDS))
 
 
 @contextlib.contextmanager
@@ -112,39 +136,49 @@ def java_defaults(system: System) -> Iterator[Run]:
     yield run
 
 
-def throughput(target: float) -> Measure:
-    return Measure("mb_s", "MB/s", target, higher_is_better=True)
+THROUGHPUT = Measure("mb_s", "MB/s", higher_is_better=True)
+CPU_PER_GB = Measure("cpu_s_per_gb", "CPU-s per GB")
+RATE_AND_CPU = (THROUGHPUT, CPU_PER_GB)
+RECORDS_AND_CPU = (Measure("records_s", "records/s", higher_is_better=True), CPU_PER_GB)
+LATENCY = (Measure("p50_ms", "p50, ms"), Measure("p99_ms", "p99, ms"))
+TAILS = (LATENCY[1], Measure("p999_ms", "p99.9, ms"), Measure("work_s", "s that it took"))
 
 
-def cpu_per_gb(target: float) -> Measure:
-    return Measure("cpu_s_per_gb", "CPU-s per GB", target)
-
-
-def latency(p50: float, p99: float) -> tuple[Measure, Measure]:
-    return Measure("p50_ms", "p50, ms", p50), Measure("p99_ms", "p99, ms", p99)
+def interfering(name: str, work: str, session: Callable[[System], Session]) -> Workload:
+    return Workload(name, f"1,000 records/s during {work}", session, TAILS, writes=False, interferes=True)
 
 
 WORKLOADS = (
-    Workload("bulk", "1 KiB records, full rate", full_rate, (throughput(2), cpu_per_gb(0.3)), disk_bound=True),
-    Workload("small", "100 B records, full rate", lambda system: full_rate(system, 100),
-             (Measure("records_s", "records/s", 2.5, higher_is_better=True), cpu_per_gb(0.2)), disk_bound=True),
+    Workload("bulk", "1 KiB records, full rate", full_rate, RATE_AND_CPU, ("local", "tmpfs", "cloud", "secured")),
+    Workload("small", "100 B records, full rate", lambda system: full_rate(system, 100), RECORDS_AND_CPU,
+             ("local", "tmpfs")),
     Workload("lz4", "LZ4 text, full rate",
              lambda system: full_rate(system, 1024, PARTITIONS, "--compression", "lz4", "--payload", "words"),
-             (cpu_per_gb(0.3),)),
-    Workload("java", "Java producer at its defaults", java_defaults, (throughput(2.5), cpu_per_gb(0.15)),
-             disk_bound=True),
+             (CPU_PER_GB,)),
+    Workload("java", "Java producer at its defaults", java_defaults, RATE_AND_CPU, ("local", "tmpfs", "cloud")),
+    Workload("replay", "Replay of 16 KiB batches", lambda system: replay(system, 1024, 15), RATE_AND_CPU,
+             ("local", "cloud")),
+    Workload("replay_small", "Replay of 1 KiB batches", lambda system: replay(system, 100, 9), RECORDS_AND_CPU),
     Workload("single", "One record in flight", one_in_flight,
-             (*latency(0.7, 0.8), Measure("cpu_us_per_record", "CPU µs per record", 0.3)), disk_bound=True),
-    Workload("paced", "200 records/s, end to end", lambda system: paced(system, 200, PARTITIONS), latency(0.5, 0.25)),
-    Workload("catch_up", "Catch-up read", catch_up, (throughput(1.3), cpu_per_gb(0.5)), disk_bound=True,
+             (*LATENCY, Measure("cpu_us_per_record", "CPU µs per record")), ("local", "tmpfs", "cloud")),
+    Workload("paced", "200 records/s, end to end", lambda system: paced(system, 200, PARTITIONS), LATENCY,
+             ("local", "cloud", "secured")),
+    Workload("catch_up", "Catch-up read", catch_up, RATE_AND_CPU, ("local", "tmpfs", "secured"), writes=False),
+    Workload("reread", "Catch-up read that discards the records", lambda system: catch_up(system, "reread"),
+             RATE_AND_CPU, writes=False),
+    Workload("transactions", "Commits of 50 transactional producers, 50 per second", transactions, LATENCY,
              writes=False),
     Workload("create", "Create 1,000 partitions", create,
-             (Measure("written_s", "s until each has a record", None),
-              Measure("led_s", "s until all have leaders", 0.3)), writes=False),
+             (Measure("written_s", "s until each has a record"), Measure("led_s", "s until all have leaders")),
+             writes=False),
     Workload("many", "1,000 partitions, full rate", lambda system: full_rate(system, 1024, MANY_PARTITIONS),
-             (throughput(15), cpu_per_gb(0.03))),
+             RATE_AND_CPU),
     Workload("many_paced", "1,000 partitions, 100 records/s", lambda system: paced(system, 100, MANY_PARTITIONS),
-             latency(0.15, 0.1)),
+             LATENCY),
+    interfering("cold_read", "a cold read", interference.cold_read),
+    interfering("move", "a move", interference.move),
+    interfering("compaction", "compaction", interference.compaction),
+    interfering("restart", "a rolling restart", interference.rolling_restart),  # the last: it leaves Kafka cold
 )
 MEMORY_TITLE = "Memory of six processes"
-MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle", 0.07), Measure("loaded_mib", "MiB, after all loads", 0.02))
+MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after all loads"))

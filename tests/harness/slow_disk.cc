@@ -6,30 +6,40 @@
 //   BARNABAS_FAILING_DISK    a symbolic link. While it exists, syncs below its target get EIO
 //   BARNABAS_HANGING_DISK    the same, but the syncs wait until the link is removed
 //   BARNABAS_FROZEN_DISK     the same, but all reads and writes wait too
+//   BARNABAS_CLOUD_SYNC_US   added to each sync and to each O_DSYNC write. The process gets no
+//                            io_uring, as under Docker, because its writes could not be delayed
 //
-// Only the last affects journal writes, and only without io_uring.
+// Only the last two affect journal writes, and only without io_uring.
 
 // Otherwise glibc defines pread inline.
 #undef _FORTIFY_SOURCE
 
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <climits>
+#include <cstddef>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <ctime>
+#include <iterator>
 
 namespace {
 
-void delay(const char* variable) {
+constexpr const char* kCloudSync = "BARNABAS_CLOUD_SYNC_US";
+
+void delay(const char* variable, long microseconds_per_unit = 1000) {
   const char* const value = std::getenv(variable);
   if (value == nullptr) return;
-  const long milliseconds = std::strtol(value, nullptr, 10);
-  timespec left{milliseconds / 1000, milliseconds % 1000 * 1'000'000};
+  const long microseconds = std::strtol(value, nullptr, 10) * microseconds_per_unit;
+  timespec left{microseconds / 1'000'000, microseconds % 1'000'000 * 1000};
   while (::nanosleep(&left, &left) != 0 && errno == EINTR) {
   }
 }
@@ -63,6 +73,7 @@ void wait_while_frozen(int descriptor) {
 
 int sync_with_faults(long call, int descriptor) {
   delay("BARNABAS_SLOW_SYNC_MS");
+  delay(kCloudSync, 1);
   wait_while_frozen(descriptor);
   while (is_on_disk(descriptor, "BARNABAS_HANGING_DISK")) ::usleep(50'000);
   if (is_on_disk(descriptor, "BARNABAS_FAILING_DISK")) {
@@ -70,6 +81,28 @@ int sync_with_faults(long call, int descriptor) {
     return -1;
   }
   return static_cast<int>(::syscall(call, descriptor));
+}
+
+void delay_if_synced(int descriptor) {
+  if (std::getenv(kCloudSync) != nullptr && (::fcntl(descriptor, F_GETFL) & O_DSYNC) != 0) {
+    delay(kCloudSync, 1);
+  }
+}
+
+[[gnu::constructor]] void give_up_io_uring() {
+  if (std::getenv(kCloudSync) == nullptr) return;
+  sock_filter steps[] = {
+      {BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(seccomp_data, nr)},
+      {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, SYS_io_uring_setup},
+      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ERRNO | EPERM},
+      {BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW},
+  };
+  const sock_fprog filter{std::size(steps), steps};
+  if (::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+      ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0) {
+    std::perror("cannot turn off io_uring for BARNABAS_CLOUD_SYNC_US");
+    ::_exit(1);
+  }
 }
 
 }  // namespace
@@ -86,6 +119,7 @@ extern "C" ssize_t write(int descriptor, const void* bytes, size_t size) {
 
 extern "C" ssize_t pwrite(int descriptor, const void* bytes, size_t size, off_t at) {
   wait_while_frozen(descriptor);
+  delay_if_synced(descriptor);
   return ::syscall(SYS_pwrite64, descriptor, bytes, size, at);
 }
 
