@@ -77,7 +77,7 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
         print(f"disk: {self.results['disk'][-1]}", flush=True)
 
     def measure_with_memory(self, workloads: list[Workload], systems: list[System]) -> None:
-        """Memory is read before the workloads that interfere, because one of them restarts the brokers."""
+        """Memory is read before the workloads that interfere, because some of them restart the brokers."""
         idle = {system.name: system.memory_mib() for system in systems}
         for workload in (each for each in workloads if not each.interferes):
             self.measure(workload, workload.title, systems, with_synced=workload.writes)

@@ -93,15 +93,12 @@ def compaction(system: System) -> Iterator[Run]:
 @contextlib.contextmanager
 def rolling_restart(system: System) -> Iterator[Run]:
     with system.topic(PARTITIONS) as topic:
-        def is_in_sync() -> bool:
-            return not system.admin("topics", "--describe", "--topic", topic, "--under-replicated-partitions")
-
         def roll() -> None:
             for broker in system.broker_ids:
-                system.restart(broker)
-                wait_until("all replicas are in sync", is_in_sync)
+                system.stop(broker, cleanly=True)
+                system.start(broker, topic)
 
         def run(seconds: int) -> Figures:
-            system.admin("leader-election", "--election-type", "preferred", "--all-topic-partitions")
+            system.elect_preferred_leaders()
             return during(system, topic, roll)
         yield run

@@ -47,11 +47,23 @@ class System:
             raise ClusterError(f"run kafka-{tool} on {self.name}", ran.stdout + ran.stderr)
         return ran.stdout
 
-    def restart(self, broker: int) -> None:
-        """Stops the broker cleanly and starts it, without waiting for that."""
+    def stop(self, broker: int, cleanly: bool) -> None:
         node = self.cluster.node("broker", broker)
-        self.cluster.stop([node])
-        self.cluster.start(node)
+        if cleanly:
+            self.cluster.stop([node])
+        self.cluster.kill(node)
+
+    def spawn(self, broker: int) -> None:
+        self.cluster.start(self.cluster.node("broker", broker))
+
+    def start(self, broker: int, topic: str) -> None:
+        """Returns when all replicas of the topic are in sync."""
+        self.spawn(broker)
+        wait_until("all replicas are in sync",
+                   lambda: not self.admin("topics", "--describe", "--topic", topic, "--under-replicated-partitions"))
+
+    def elect_preferred_leaders(self) -> None:
+        self.admin("leader-election", "--election-type", "preferred", "--all-topic-partitions")
 
     def start_kload(self, mode: str, topic: str, *words: object) -> "subprocess.Popen[str]":
         settings = each("--set", [*FAST, *self.setup.client_settings()])
@@ -163,8 +175,12 @@ class OwnCluster(Cluster):  # type: ignore[misc, unused-ignore]
 class KafkaSystem(System):
     broker_ids = (3, 4, 5)
 
-    def restart(self, broker: int) -> None:
-        self.cluster.nodes[broker].stop()
+    def stop(self, broker: int, cleanly: bool) -> None:
+        if cleanly:
+            self.cluster.nodes[broker].stop()
+        self.cluster.nodes[broker].kill()
+
+    def spawn(self, broker: int) -> None:
         self.cluster.nodes[broker].start(self.cluster.files[broker])
 
 

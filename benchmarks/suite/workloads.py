@@ -1,23 +1,28 @@
 """The workloads of the comparison, their measures and their targets."""
 
+import concurrent.futures
 import contextlib
 import functools
 import glob
 import json
 import os
 import subprocess
+import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
 import interference
-from bench import ClusterError
+from bench import ClusterError, each
 from beside_kafka import JARS, fetch_jars
 from systems import Figures, Run, System
 
 PARTITIONS = 6
 MANY_PARTITIONS = 1000
 CATCH_UP_RECORDS = 1_000_000
+# They undo the short waits that the other workloads use.
+LIBRDKAFKA_DEFAULTS = ("retry.backoff.ms=100", "reconnect.backoff.ms=100", "reconnect.backoff.max.ms=10000",
+                       "topic.metadata.refresh.fast.interval.ms=250")
 REPLAY_PRODUCERS, REPLAY_IN_FLIGHT = 12, 5
 TRANSACTIONAL_PRODUCERS, TRANSACTIONS_PER_SECOND = 50, 50
 
@@ -118,10 +123,10 @@ def java_producer() -> "subprocess.Popen[str]":
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
 
 
-def java_load(system: System, topic: str, seconds: int) -> dict[str, Any]:
+def java_load(system: System, topic: str, seconds: int, pause_ms: int = 0) -> dict[str, Any]:
     producer = java_producer()
     assert producer.stdin is not None and producer.stdout is not None
-    print(system.cluster.bootstrap, topic, seconds, file=producer.stdin, flush=True)
+    print(system.cluster.bootstrap, topic, seconds, pause_ms, file=producer.stdin, flush=True)
     result: dict[str, Any] = json.loads(producer.stdout.readline() or '{"errors": "it has ended"}')
     if result["errors"]:
         raise ClusterError(f"run the Java producer on {system.name}", f"errors: {result['errors']}")
@@ -134,6 +139,26 @@ def java_defaults(system: System) -> Iterator[Run]:
         with system.topic(PARTITIONS) as topic:
             return system.metered(lambda: java_load(system, topic, seconds))
     yield run
+
+
+@contextlib.contextmanager
+def failover(system: System) -> Iterator[Run]:
+    """Two producers at their defaults send 200 records/s each, and a broker gets SIGKILL after 2 s."""
+    broker = system.broker_ids[0]
+    with system.topic(PARTITIONS) as topic, concurrent.futures.ThreadPoolExecutor() as pool:
+        java_load(system, topic, 1, 5)
+
+        def run(seconds: int) -> Figures:
+            system.elect_preferred_leaders()
+            java = pool.submit(java_load, system, topic, 3, 5)
+            native = pool.submit(system.kload, "produce", topic, "--rate", 200, "--seconds", 3, "--warmup", 1,
+                                 *each("--set", LIBRDKAFKA_DEFAULTS))
+            time.sleep(2)
+            system.stop(broker, cleanly=False)
+            figures = {"java_ms": java.result()["longest_ms"], "librdkafka_ms": native.result()["ack_us"]["max"] / 1000}
+            system.start(broker, topic)
+            return figures
+        yield run
 
 
 THROUGHPUT = Measure("mb_s", "MB/s", higher_is_better=True)
@@ -178,7 +203,11 @@ WORKLOADS = (
     interfering("cold_read", "a cold read", interference.cold_read),
     interfering("move", "a move", interference.move),
     interfering("compaction", "compaction", interference.compaction),
-    interfering("restart", "a rolling restart", interference.rolling_restart),  # the last: it leaves Kafka cold
+    # The last two leave Kafka cold.
+    Workload("failover", "Longest write when a leader is killed", failover,
+             (Measure("java_ms", "Java, ms"), Measure("librdkafka_ms", "librdkafka, ms")), writes=False,
+             interferes=True),
+    interfering("restart", "a rolling restart", interference.rolling_restart),
 )
 MEMORY_TITLE = "Memory of six processes"
 MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after all loads"))
