@@ -1,7 +1,7 @@
 #!/bin/bash
 # Runs a benchmark. Each takes --help, and builds what it needs unless --bin names a directory of binaries.
 #
-#   benchmarks/run.sh [compare]     Barnabas and Apache Kafka in turn: JSON, a table and a chart
+#   benchmarks/run.sh [compare]     Barnabas and Apache Kafka, or another build, in turn: JSON, a table and a chart
 #   benchmarks/run.sh publish FILE  writes such results into the performance page, and its chart
 #   benchmarks/run.sh sizing        real brokers with many partitions, producers and gigabytes
 #   benchmarks/run.sh main          start-up, idle cost and failover of Barnabas alone

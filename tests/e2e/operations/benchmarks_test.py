@@ -9,6 +9,7 @@ import unittest
 from xml.etree import ElementTree
 
 import harness
+import slow_disk
 
 sys.path[:0] = [os.path.join(harness.ROOT, "benchmarks", folder) for folder in ("", "suite")]
 
@@ -66,6 +67,7 @@ class Runs(unittest.TestCase):
         for name in ("barnabas", "barnabas-broker", "barnabas-controller"):
             os.symlink(os.path.join(harness.binaries(), name), os.path.join(self.directory, name))
         os.symlink(os.path.join(harness.ROOT, "benchmarks/kload/kload"), os.path.join(self.directory, "kload"))
+        os.symlink(slow_disk.library(), os.path.join(self.directory, "libslow_disk.so"))
 
     def run_sh(self, *words):
         return subprocess.run([os.path.join(harness.ROOT, "benchmarks/run.sh"), *words], capture_output=True,
@@ -78,12 +80,23 @@ class Runs(unittest.TestCase):
         with open(self.out, encoding="utf-8") as file:
             return json.load(file)
 
+    def compare(self, *words):
+        measured = self.measure("compare", *words, "--settle", "0", "--probe-seconds", "0.05")
+        return {workload["title"]: workload["runs"] for workload in measured["workloads"]}
+
+    def test_another_build_is_measured_on_a_secured_cluster(self):
+        runs, = self.compare("paced", "--setup", "secured", "--other", self.directory).values()
+        self.assertEqual(sorted(runs), [report.BARNABAS, report.OTHER_BUILD])
+        self.assertGreater(runs[report.OTHER_BUILD][0]["records_s"], 0)
+        self.assertEqual(self.run_sh("publish", self.out).returncode, 1)
+
     def test_a_comparison_without_kafka_is_measured_but_not_published(self):
-        measured = self.measure("compare", "single", "--without-kafka", "--tmpfs", "", "--settle", "0",
-                                "--probe-seconds", "0.05")
-        run = measured["workloads"][0]["runs"][report.BARNABAS][0]
+        runs = self.compare("single", "--without-kafka", "--tmpfs", "")
+        run = runs["One record in flight"][report.BARNABAS][0]
         self.assertGreater(run["cpu_us_per_record"], 0)
         self.assertGreaterEqual(run["p99_ms"], run["p50_ms"])
+        # A lower bound, which a slow machine cannot break: a round trip and a sync.
+        self.assertGreater(runs["One record in flight (cloud)"][report.BARNABAS][0]["p50_ms"], 2.5)
         refused = self.run_sh("publish", self.out)
         self.assertEqual(refused.returncode, 1)
         self.assertIn("no figures of Kafka", refused.stderr)
