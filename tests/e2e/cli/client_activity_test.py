@@ -55,7 +55,7 @@ class Activity(harness.ClusterTest):
 
     def test_doctor_names_a_throttled_client(self):
         self.cluster.create("limited", replicas=1)
-        self.cluster.barnabas("quota", "set", "--client", "greedy", "producer_byte_rate=100000")
+        self.cluster.barnabas("quota", "set", "--default-user", "--client", "greedy", "producer_byte_rate=100000")
         producer = self.producer("greedy")
 
         def is_named():

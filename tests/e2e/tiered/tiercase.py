@@ -123,8 +123,15 @@ class Topic:
         return self.wait_tiered()
 
     def delete_below(self, offset):
+        """Follows the leader, as offsets() does. librdkafka's admin client does not."""
         admin, place = AdminClient(self.config), TopicPartition(self.name, 0, offset)
-        return admin.delete_records([place], request_timeout=SECONDS)[place].result(SECONDS).low_watermark
+
+        def ask_leader():
+            call = admin.delete_records([place], request_timeout=SECONDS)[place]
+            error = call.exception(SECONDS)
+            return None if error and error.args[0].code() in NEW_LEADER_ERRORS else call
+
+        return wait_until(f"the leader of {self.name} responds", ask_leader, SECONDS, every=0.05).result().low_watermark
 
     # ---- reading
 
