@@ -123,10 +123,11 @@ class Topic:
         return self.wait_tiered()
 
     def delete_below(self, offset):
-        """Follows the leader, as offsets() does. librdkafka's admin client does not."""
-        admin, place = AdminClient(self.config), TopicPartition(self.name, 0, offset)
+        """Follows the leader, as offsets() does. A librdkafka admin client keeps the leader that it saw first."""
+        place = TopicPartition(self.name, 0, offset)
 
         def ask_leader():
+            admin = AdminClient(self.config)
             call = admin.delete_records([place], request_timeout=SECONDS)[place]
             error = call.exception(SECONDS)
             return None if error and error.args[0].code() in NEW_LEADER_ERRORS else call
