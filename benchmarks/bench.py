@@ -9,6 +9,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 
 sys.dont_write_bytecode = True
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
@@ -25,6 +26,14 @@ FAST = ["retry.backoff.ms=20", "reconnect.backoff.ms=10", "reconnect.backoff.max
 
 def each(flag, settings):
     return [word for setting in settings for word in (flag, setting)]
+
+
+def wait_until(what, condition, seconds=180, every=0.1):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise ClusterError(f"wait until {what}", f"not within {seconds} s")
+        time.sleep(every)
 
 
 class Bench:

@@ -34,7 +34,7 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from bench import ROOT, Bench, ClusterError, main, processes
+from bench import ROOT, Bench, ClusterError, main, processes, wait_until
 from beside_kafka import JVM
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec  # type: ignore[attr-defined]
@@ -57,11 +57,7 @@ IDLE_KIB = "memory per idle mirrored partition, KiB"
 
 
 def wait(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + SECONDS_MAX
-    while not condition():
-        if time.monotonic() > deadline:
-            raise ClusterError(f"wait until {what}", f"not within {SECONDS_MAX} s")
-        time.sleep(0.02)
+    wait_until(what, condition, SECONDS_MAX, every=0.02)
 
 
 class Client:

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import machine
-from systems import Figures, Run, System, wait_until
+from bench import wait_until
+from systems import Figures, Run, System
 
 PARTITIONS = 6
 RATE = 1000

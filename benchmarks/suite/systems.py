@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, ClassVar
 
 import machine
-from bench import FAST, Cluster, ClusterError, each, processes
+from bench import FAST, Cluster, ClusterError, each, processes, wait_until
 from beside_kafka import Kafka, fetch_jars
 from report import BARNABAS, KAFKA, KAFKA_SYNCED, OTHER_BUILD
 from setups import TOPIC_PREFIX, Local
@@ -147,14 +147,6 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--settle", type=float, default=5, metavar="SECONDS",
                         help="the longest wait for a quiet machine before a run (default: 5)")
     parser.set_defaults(runs=3, seconds=3, dir="/var/tmp")
-
-
-def wait_until(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + START_SECONDS_MAX
-    while not condition():
-        if time.monotonic() > deadline:
-            raise ClusterError(f"wait until {what}", f"not within {START_SECONDS_MAX} s")
-        time.sleep(0.1)
 
 
 class OwnCluster(Cluster):  # type: ignore[misc, unused-ignore]
