@@ -32,7 +32,7 @@ import report
 from bench import Bench, main
 from beside_kafka import VERSION
 from report import KAFKA, KAFKA_SYNCED
-from setups import SETUPS, Local
+from setups import SETUPS, SLOW_DISK, Local
 from systems import APART, Figures, Run, System, add_options, start_barnabas, start_kafka, with_fsync
 from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Workload
 
@@ -62,6 +62,9 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
         for setup in self.args.setup or SETUPS:
             chosen = [workload for workload in WORKLOADS if workload.name in names and setup in workload.setups]
             if not chosen or (setup == "tmpfs" and not self.args.tmpfs):
+                continue
+            if setup == "cloud" and not self.args.setup and not Path(self.binaries, SLOW_DISK).exists():
+                print(f"skipped the setup cloud: {self.binaries} has no {SLOW_DISK}", flush=True)
                 continue
             with self.systems(setup) as systems:
                 if setup == Local.name:
@@ -174,4 +177,4 @@ def options(parser: argparse.ArgumentParser) -> None:
 
 if __name__ == "__main__":
     sys.exit(main(Comparison, [workload.name for workload in WORKLOADS], __doc__,
-                  {"kload": "benchmarks/kload", "libslow_disk.so": "tests/harness"}, options))
+                  {"kload": "benchmarks/kload", SLOW_DISK: "tests/harness"}, options))
