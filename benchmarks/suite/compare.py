@@ -1,6 +1,6 @@
 """Measures Barnabas and Apache Kafka in turn, each at its defaults, and writes JSON, a table and a chart.
 
-    benchmarks/run.sh                              every workload in every setup; about two hours
+    benchmarks/run.sh                              every workload, local and on tmpfs
     benchmarks/run.sh compare java --setup cloud   some of them
     benchmarks/run.sh compare --other DIRECTORY    against another build of Barnabas, in place of Kafka
     benchmarks/run.sh compare --without-kafka      Barnabas alone, for profiling
@@ -32,7 +32,7 @@ import report
 from bench import Bench, main
 from beside_kafka import VERSION
 from report import KAFKA, KAFKA_SYNCED
-from setups import SETUPS, SLOW_DISK, Local
+from setups import SETUPS, Local
 from systems import APART, Figures, Run, System, add_options, start_barnabas, start_kafka, with_fsync
 from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Workload
 
@@ -59,12 +59,9 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
     def run_sections(self, names: list[str]) -> None:
         self.probe_disk()
-        for setup in self.args.setup or SETUPS:
+        for setup in self.args.setup or ("local", "tmpfs"):
             chosen = [workload for workload in WORKLOADS if workload.name in names and setup in workload.setups]
             if not chosen or (setup == "tmpfs" and not self.args.tmpfs):
-                continue
-            if setup == "cloud" and not self.args.setup and not Path(self.binaries, SLOW_DISK).exists():
-                print(f"skipped the setup cloud: {self.binaries} has no {SLOW_DISK}", flush=True)
                 continue
             with self.systems(setup) as systems:
                 if setup == Local.name:
@@ -167,7 +164,7 @@ def options(parser: argparse.ArgumentParser) -> None:
                         help="the longest time to warm Kafka on each workload but the first (default: 120)")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="the directory of the setup tmpfs; '' skips it (default: /dev/shm)")
-    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="may be repeated (default: all)")
+    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="may be repeated (default: local, tmpfs)")
     parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
@@ -177,4 +174,4 @@ def options(parser: argparse.ArgumentParser) -> None:
 
 if __name__ == "__main__":
     sys.exit(main(Comparison, [workload.name for workload in WORKLOADS], __doc__,
-                  {"kload": "benchmarks/kload", SLOW_DISK: "tests/harness"}, options))
+                  {"kload": "benchmarks/kload", "libslow_disk.so": "tests/harness"}, options))

@@ -16,7 +16,6 @@ TOPIC_PREFIX = "load-"
 # Added to a broker's port.
 NODES_PORT, RELAY_PORT = 100, 200
 ONE_WAY_US, SYNC_US = 500, 1500
-SLOW_DISK = "libslow_disk.so"
 USER, PASSWORD = "load", "benchmark"
 
 
@@ -71,7 +70,7 @@ class Cloud(Local):
                 "inter.broker.listener.name": "NODES"}
 
     def node_environment(self) -> dict[str, str]:
-        library = os.path.abspath(os.path.join(self.binaries, SLOW_DISK))
+        library = os.path.abspath(os.path.join(self.binaries, "libslow_disk.so"))
         if not os.path.exists(library):  # the loader would only warn
             raise ClusterError("slow down the disk", f"{library} is missing", "",
                                "bazel build //tests/harness:libslow_disk.so, and copy it there")

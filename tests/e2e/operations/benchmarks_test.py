@@ -91,7 +91,7 @@ class Runs(unittest.TestCase):
         self.assertEqual(self.run_sh("publish", self.out).returncode, 1)
 
     def test_a_comparison_without_kafka_is_measured_but_not_published(self):
-        runs = self.compare("single", "--without-kafka", "--tmpfs", "")
+        runs = self.compare("single", "--without-kafka", "--setup", "local", "--setup", "cloud")
         run = runs["One record in flight"][report.BARNABAS][0]
         self.assertGreater(run["cpu_us_per_record"], 0)
         self.assertGreaterEqual(run["p99_ms"], run["p50_ms"])
