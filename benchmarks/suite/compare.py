@@ -164,7 +164,7 @@ def options(parser: argparse.ArgumentParser) -> None:
                         help="the longest time to warm Kafka on each workload but the first (default: 120)")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="the directory of the setup tmpfs; '' skips it (default: /dev/shm)")
-    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="may be repeated (default: local, tmpfs)")
+    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="repeatable (default: local, tmpfs)")
     parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
