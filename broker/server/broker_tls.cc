@@ -77,11 +77,9 @@ absl::Status BrokerTls::use_stores(const BrokerConfig& config, bool validate_onl
       std::ranges::find(config.listeners, config.inter_broker_listener, &ListenerConfig::name);
   for (const ListenerConfig& listener : config.listeners) {
     if (!uses_tls(listener.protocol)) continue;
-    tls::Context& context = *listeners_.at(listener.name);
-    // As in load(): a listener that gets CAs of its own no longer accepts brokers.
-    use(&context, listener.tls,
-        inter_broker_ == nullptr || listener.tls.truststore == context.settings().truststore ||
-            listener.tls.truststore == inter_broker->tls.truststore);
+    // As in load(): a listener with other CAs than the inter-broker one accepts no broker.
+    use(listeners_.at(listener.name).get(), listener.tls,
+        inter_broker_ == nullptr || listener.tls.truststore == inter_broker->tls.truststore);
   }
   use(controllers_.get(), config.controller_tls.value_or(TlsSettings()), true);
   use(metrics_.get(), config.metrics_tls.value_or(TlsSettings()), true);

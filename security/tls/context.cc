@@ -159,10 +159,12 @@ absl::Status Context::replace_stores(const Stores& stores, bool validate_only) {
   const MutexLock lock(reload_mutex_);
   absl::Status status =
       stores == stores_ ? absl::OkStatus() : switch_to(stores, validate_only).status();
-  if (!validate_only) {
-    trusts_clients_ =
-        stores_.truststore == stores.truststore || stores_.truststore != settings_.truststore;
-  }
+  if (validate_only) return status;
+  // A key store that does not load must not hold back a change of trust.
+  const Stores trust_alone{stores_.keystore, stores.truststore, stores.accepts_nodes};
+  if (trust_alone != stores_ && trust_alone != stores) switch_to(trust_alone, false).IgnoreError();
+  trusts_clients_ =
+      stores_.truststore == stores.truststore || stores_.truststore != settings_.truststore;
   return status;
 }
 

@@ -133,7 +133,9 @@ int Session::verify_peer(X509_STORE_CTX* check, void* /*unused*/) {
   const bool is_server = SSL_is_server(ssl) == 1;
   const CertificateInfo& certificate =
       self.peer_certificate_.emplace(describe(X509_STORE_CTX_get0_cert(check)));
-  const bool has_trust = !is_server || self.context_->trusts_clients();
+  // Controllers stay reachable, so that an operator can remove a value that does not load.
+  const bool dials_controller = !is_server && self.context_->usage().accepts_nodes != Role::kBroker;
+  const bool has_trust = dials_controller || self.context_->trusts_clients();
   if (!has_trust) X509_STORE_CTX_set_error(check, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY);
   if (!has_trust || X509_verify_cert(check) != 1) {
     // Only nodes were meant to send one. This client stays anonymous, as it would in Kafka.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <filesystem>
 #include <random>
 
 #include "security/tls/testing.h"
@@ -222,6 +223,31 @@ TEST_F(TlsSessions, TheFirstTrustStoreAdmitsNobodyWhileItsReplacementDoesNotLoad
       server->replace_stores({settings.keystore, settings.truststore}, /*validate_only=*/false)
           .ok());
   EXPECT_TRUE(Connected(alice_, server).ok);
+}
+
+TEST_F(TlsSessions, ATrustStoreIsReplacedThoughTheKeyStoreDoesNotLoad) {
+  TlsSettings settings = ca_.settings("broker-1");
+  settings.client_auth = ClientAuth::kRequired;
+  const auto server = Context::create(settings).value();
+  Stores stores{ca_.settings("missing").keystore, settings.truststore};
+  stores.truststore.location += ".copy";
+  std::filesystem::copy_file(settings.truststore.location, stores.truststore.location);
+  EXPECT_FALSE(server->replace_stores(stores, /*validate_only=*/false).ok());
+  EXPECT_TRUE(Connected(alice_, server).ok);
+}
+
+TEST_F(TlsSessions, ABrokerDialsNoBrokerWhileItsTrustStoreDoesNotLoad) {
+  const TlsSettings settings = ca_.settings("broker-1");
+  const auto server = Context::create(settings).value();
+  Stores missing{settings.keystore, settings.truststore};
+  missing.truststore.location += ".missing";
+  for (const bool to_broker : {false, true}) {
+    Usage usage;
+    if (to_broker) usage.accepts_nodes = Role::kBroker;
+    const auto client = Context::create(settings, usage).value();
+    EXPECT_FALSE(client->replace_stores(missing, /*validate_only=*/false).ok());
+    EXPECT_NE(Connected(client, server).ok, to_broker);
+  }
 }
 
 TEST_F(TlsSessions, RandomPiecesArriveIntactThroughAFullSocket) {

@@ -1,8 +1,10 @@
 """On a secured cluster only a node can act as a node, and only as itself. There is no authorizer."""
 
 import os
+import shutil
 import struct
 import subprocess
+from pathlib import Path
 
 import harness
 import wire
@@ -122,6 +124,31 @@ class NodeIdentity(TlsTest):
                                   f"barnabas.{method}"],
                                  capture_output=True, text=True, timeout=60, check=False)
             self.assertIn(f"it needs a {role}'s certificate", ran.stderr)
+
+
+class RemovedAuthority(TlsTest):
+    @classmethod
+    def prepare(cls):
+        cluster = cls.cluster
+        broker, file, old = cluster.node("broker", 1), cluster.tls_file, Path(cluster.directory, "old")
+        cluster.tls_init("--broker", 2, directory=old)
+        shutil.copy(old / "broker-2.pem", file("old-broker.pem"))
+        Path(file("both.pem")).write_text(Path(file("ca.pem")).read_text() + (old / "ca.pem").read_text())
+        cluster.changes[broker.name] = {
+            "listeners": f"SSL://127.0.0.1:{broker.port},NODES://127.0.0.1:{harness.free_ports(1)}",
+            "listener.security.protocol.map": "CONTROLLER:SSL,SSL:SSL,NODES:SSL",
+            "inter.broker.listener.name": "NODES", "ssl.truststore.location": file("both.pem")}
+
+    def test_no_listener_accepts_brokers_of_a_ca_that_the_inter_broker_listener_has_dropped(self):
+        cluster, broker, file = self.cluster, self.cluster.node("broker", 1), self.cluster.tls_file
+
+        def commit_marker():
+            with cluster.connect(broker.port, "old-broker") as connection:
+                return marker(connection, True)
+
+        self.assertEqual(commit_marker(), 3)
+        cluster.barnabas("config", "set", "--node", 1, f"listener.name.nodes.ssl.truststore.location={file('ca.pem')}")
+        wait_until("it is refused", lambda: commit_marker() == CLUSTER_AUTHORIZATION_FAILED)
 
 
 if __name__ == "__main__":
