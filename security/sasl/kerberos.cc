@@ -143,7 +143,8 @@ class KerberosInitiator {
 
 absl::Status check_keytab(const KerberosSettings& listener) {
   RETURN_IF_ERROR(listener_credential(listener).status());
-  if (listener.name_rules.find("DEFAULT") == std::string::npos || !home_realm(listener).empty()) {
+  // A RULE works without a default realm. A refused login names the missing one.
+  if (listener.name_rules.find("RULE:") != std::string::npos || !home_realm(listener).empty()) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
