@@ -190,7 +190,7 @@ void ConsumerProtocol::append_changes(ConsumerGroup& group, Now now, Effects& ef
   base.state_timestamp_ms = group.assignment_ms;
   if (base.state == GroupState::kStable || base.state == GroupState::kEmpty) {
     const bool was_rebalancing = std::exchange(group.rebalancing, false);
-    if (was_rebalancing && base.state == GroupState::kStable) ++table_.counted.completed_rebalances;
+    if (was_rebalancing && base.state == GroupState::kStable) table_.complete_rebalance();
   }
   if (group.changes.empty()) return;
   std::vector<LogRecord> records = changed_records(group);

@@ -85,6 +85,14 @@ TEST_F(ConsumerProtocolTest, APartitionMovesOnlyAfterItsOwnerHasGivenItUp) {
   EXPECT_EQ(world.shard().statistics().completed_rebalances, 2U);
 }
 
+TEST_F(ConsumerProtocolTest, AJoinThatIsNotStoredIsNoRebalance) {
+  world.commits_at_once = false;
+  world.send(ConsumerWorld::joining("a", {"t"}));
+  world.fail_next(kafka::ErrorCode::kNotEnoughReplicas);
+  EXPECT_TRUE(world.rebalances().empty());
+  EXPECT_EQ(world.shard().statistics().completed_rebalances, 0U);
+}
+
 TEST_F(ConsumerProtocolTest, AnIdleHeartbeatWritesNothing) {
   settle_two();
   const size_t records = world.log().size();

@@ -45,6 +45,7 @@ bool GroupTable::visible(const Group& group) {
 
 void GroupTable::clear() {
   groups_.clear();
+  unstored_ = {};
   timers.clear();
   pending_offsets.clear();
 }
@@ -84,8 +85,17 @@ void GroupTable::begin_rebalance(Group& group, RebalanceKind kind, std::string t
   const int64_t before = group.last_rebalance == nullptr ? 0 : group.last_rebalance->number;
   group.last_rebalance = std::make_unique<RebalanceReason>(
       RebalanceReason{kind, std::move(text), now.wall, generation, before + 1});
-  ++counted.rebalances[static_cast<size_t>(kind)];
-  effects.rebalances.push_back({group.id(), *group.last_rebalance, group.member_count()});
+  RebalanceBegun begun{group.id(), *group.last_rebalance, group.member_count()};
+  if (group.modern == nullptr) return report({.begun = {std::move(begun)}}, effects);
+  unstored_.begun.push_back(std::move(begun));
+}
+
+void GroupTable::report(Rebalances rebalances, Effects& effects) {
+  counted.completed_rebalances += rebalances.completed;
+  for (RebalanceBegun& begun : rebalances.begun) {
+    ++counted.rebalances[static_cast<size_t>(begun.reason.kind)];
+    effects.rebalances.push_back(std::move(begun));
+  }
 }
 
 AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Effects& effects,
@@ -108,8 +118,12 @@ AppendId GroupTable::append_records(std::vector<LogRecord> records, Now now, Eff
 void GroupTable::append_state(Group& group, std::vector<LogRecord> records, Now now,
                               Effects& effects) {
   group.record_appended = true;
-  group.last_append = append_records(std::move(records), now, effects,
-                                     [&group](Now, Effects&) { group.record_committed = true; });
+  group.last_append = append_records(
+      std::move(records), now, effects,
+      [this, &group, rebalances = std::exchange(unstored_, {})](Now, Effects& committed) mutable {
+        group.record_committed = true;
+        report(std::move(rebalances), committed);
+      });
   if (!planted("group: sends an assignment before its commit")) {
     group.last_state_append = group.last_append;
   }

@@ -67,9 +67,12 @@ class GroupTable {
   void reply(const Group* group, Token token, Result result, Effects& effects);
   // Restarts the member's session timeout, as a heartbeat does.
   void keep_alive(Member& member, Now now);
-  // Records, counts and logs the start of a rebalance, which ends `generation`.
+  // Records, counts and logs the start of a rebalance, which ends `generation`. A group that is not
+  // classic stores the change first, so this waits for the commit of the next append_state().
   void begin_rebalance(Group& group, RebalanceKind kind, std::string text, int32_t generation,
                        Now now, Effects& effects);
+  // Counts the end of such a group's rebalance with that commit too.
+  void complete_rebalance() { ++unstored_.completed; }
 
   // Appends at least one batch, and more if the records exceed max_append_bytes. A crash may keep
   // only the first batches. `apply` runs when the last one, whose id is returned, is committed.
@@ -87,7 +90,14 @@ class GroupTable {
                           Effects& effects);
 
  private:
+  struct Rebalances {
+    std::vector<RebalanceBegun> begun;
+    uint64_t completed = 0;
+  };
+  void report(Rebalances rebalances, Effects& effects);
+
   Groups groups_;
+  Rebalances unstored_;
 };
 
 }  // namespace barnabas::group

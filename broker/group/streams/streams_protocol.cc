@@ -213,7 +213,7 @@ void StreamsProtocol::append_changes(StreamsGroup& group, Now now, Effects& effe
   base.state_timestamp_ms = group.assignment_ms;
   if (base.state == GroupState::kStable || base.state == GroupState::kEmpty) {
     const bool was_rebalancing = std::exchange(group.rebalancing, false);
-    if (was_rebalancing && base.state == GroupState::kStable) ++table_.counted.completed_rebalances;
+    if (was_rebalancing && base.state == GroupState::kStable) table_.complete_rebalance();
   }
   table_.append_state(base, std::move(records), now, effects);
 }
