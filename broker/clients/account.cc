@@ -31,6 +31,7 @@ void Account::begin_window(Instant now) {
   window_began_ += passed * kClientWindow;
   activity_.recent_since = window_began_ - kClientWindow;
   for (Tally& tally : activity_.counters) tally.roll(passed == 1);
+  for (ErrorSeen& error : activity_.errors) error.count.roll(passed == 1);
   for (TopicUse& topic : activity_.topics) {
     topic.produced.roll(passed == 1);
     topic.fetched.roll(passed == 1);
@@ -66,7 +67,7 @@ void Account::answered(int16_t api_key, size_t bytes_in, size_t bytes_out, int16
   ErrorSeen& seen = recent_entry(
       activity_.errors, kMaxClientErrors, ErrorSeen{api_key, error},
       [&](const ErrorSeen& one) { return one.api_key == api_key && one.code == error; });
-  ++seen.count;
+  seen.count.add(1);
   seen.last = now;
 }
 

@@ -68,7 +68,7 @@ struct TopicUse {
 struct ErrorSeen {
   int16_t api_key = 0;
   int16_t code = 0;
-  int64_t count = 0;
+  Tally count = {};
   Instant last{};
 };
 

@@ -1,8 +1,10 @@
 #include "broker/clients/exposition.h"
 
+#include <absl/container/flat_hash_set.h>
+#include <absl/hash/hash.h>
+
 #include <algorithm>
 #include <map>
-#include <set>
 #include <tuple>
 #include <utility>
 
@@ -15,10 +17,33 @@ struct PointSummary {
   double sum = 0;
 };
 
+// How many series each user may export. What one user does not need is shared by the others.
+template <class Reports>
+std::map<std::string_view, size_t> share_series(const Reports& reports) {
+  // Hashes of a client id and a metric. A collision costs one series.
+  std::map<std::string_view, absl::flat_hash_set<size_t>> wanted;
+  for (const auto& report : reports) {
+    absl::flat_hash_set<size_t>& series = wanted[report->identity.user];
+    report->metrics.each([&](const MetricPoint& point) {
+      if (series.size() == kMaxExportedClientMetrics) return;
+      series.insert(absl::HashOf(report->identity.client_id, std::string_view(point.name)));
+    });
+  }
+  std::multimap<size_t, std::string_view> by_demand;
+  for (const auto& [user, series] : wanted) by_demand.emplace(series.size(), user);
+  std::map<std::string_view, size_t> room;
+  size_t left = kMaxExportedClientMetrics;
+  for (const auto& [demand, user] : by_demand) {
+    const size_t share = std::min(demand, left / (by_demand.size() - room.size()));
+    room[user] = share;
+    left -= share;
+  }
+  return room;
+}
+
 void collect_pushed(const Telemetry& telemetry, Exposition& into) {
   std::map<std::pair<std::string, std::string>, std::map<std::string, PointSummary, std::less<>>>
       by_client;
-  size_t exported = 0;
   size_t not_kept = 0;
   size_t not_exported = 0;
   auto reports = telemetry.reports();
@@ -26,14 +51,9 @@ void collect_pushed(const Telemetry& telemetry, Exposition& into) {
   // The same clients are exported at each scrape.
   std::ranges::sort(reports,
                     [](const auto& a, const auto& b) { return a->identity < b->identity; });
-  std::set<std::string_view> waiting_users;
-  for (const auto& report : reports) waiting_users.insert(report->identity.user);
-  size_t allowed = 0;
+  std::map<std::string_view, size_t> room = share_series(reports);
   for (const auto& report : reports) {
-    // Each user gets an equal share of what the users before it have left.
-    if (waiting_users.erase(report->identity.user) > 0) {
-      allowed = exported + (kMaxExportedClientMetrics - exported) / (waiting_users.size() + 1);
-    }
+    size_t& left = room[report->identity.user];
     not_kept += static_cast<size_t>(report->metrics.dropped());
     auto& summaries = by_client[{report->identity.user, report->identity.client_id}];
     report->metrics.each([&](const MetricPoint& point) {
@@ -41,8 +61,8 @@ void collect_pushed(const Telemetry& telemetry, Exposition& into) {
         PointSummary& summary = found->second;
         summary = {std::min(summary.min, point.value), std::max(summary.max, point.value),
                    summary.sum + point.value};
-      } else if (exported < allowed) {
-        ++exported;
+      } else if (left > 0) {
+        --left;
         summaries.emplace(point.name, PointSummary{point.value, point.value, point.value});
       } else {
         ++not_exported;

@@ -162,7 +162,7 @@ TEST_F(TelemetryTest, AUserWithManySeriesLeavesRoomForTheOthers) {
   Exposition page;
   collect_clients(table, telemetry, page);
   EXPECT_THAT(page.text(), testing::HasSubstr(R"(user="zoe")"));
-  EXPECT_THAT(page.text(), testing::HasSubstr(R"(dropped_points{limit="series"} 2500)"));
+  EXPECT_THAT(page.text(), testing::HasSubstr(R"(dropped_points{limit="series"} 100)"));
 }
 
 }  // namespace

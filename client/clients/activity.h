@@ -64,7 +64,8 @@ struct ClientList {
 
   std::vector<ClientActivity> clients = {};
   std::vector<ClientListGap> gaps = {};
-  int32_t subscriptions = 0;  // to client metrics
+  int32_t subscriptions = 0;                         // to client metrics
+  std::map<std::string, int64_t> group_lag_ms = {};  // of some groups, where a caller adds it
 };
 
 // Milliseconds from the arrival of a recent Produce to its response, on average; 0 if none arrived.

@@ -78,7 +78,7 @@ bool is_refused_join(const proto::ClientError& error) {
 std::optional<ClientFinding> find_rebalance_storm(const proto::ClientView& view) {
   int64_t joins = view.recent().group_joins();
   for (const proto::ClientError& error : view.errors()) {
-    if (error.age_ms() <= view.window_ms() && is_refused_join(error)) joins -= error.count();
+    if (is_refused_join(error)) joins -= error.recent_count();
   }
   const int64_t limit = view.age_ms() > view.window_ms() ? kStormJoins : kStormJoinsAtStart;
   if (!is_steady(view.window_ms(), view.idle_ms()) || joins < limit ||
@@ -114,9 +114,25 @@ std::optional<ClientFinding> find_throttling(const ClientActivity& client) {
       "barnabas quota list; raise the quota, or reduce the client's traffic"};
 }
 
+// The poll idle ratio of a consumer instance that hardly waits for records.
+std::optional<double> busy_idle_ratio(const proto::ClientTelemetry& push) {
+  const std::optional<double> idle = pushed_value(push, kPollIdleMetric);
+  return is_current(push) && idle.value_or(1) < kBusyPollIdleRatio ? idle : std::nullopt;
+}
+
+// Empty if none of the client's groups is far behind.
+std::string lag_text(const ClientActivity& client, const ClientList& list) {
+  for (const auto& [group, lag_ms] : list.group_lag_ms) {
+    if (lag_ms < kSlowGroupLagMs || !client.groups.contains(group)) continue;
+    return absl::StrFormat("its group %s is %d s behind", group, lag_ms / 1000);
+  }
+  return "";
+}
+
 // A low idle ratio alone also describes a fast consumer of a busy topic. librdkafka fetches in the
 // background, and stops when the application leaves its queue full.
-std::optional<ClientFinding> find_slow_application(const ClientActivity& client) {
+std::optional<ClientFinding> find_slow_application(const ClientActivity& client,
+                                                   const ClientList& list) {
   const auto has_fetched = [](const TopicActivity& topic) { return topic.fetched_bytes > 0; };
   if (client.open_connections == 0 || std::ranges::none_of(client.topics, has_fetched)) {
     return std::nullopt;
@@ -124,17 +140,20 @@ std::optional<ClientFinding> find_slow_application(const ClientActivity& client)
   const bool stalled = client.window_ms >= kMinSteadyWindowMs &&
                        client.rate(&proto::ClientCounters::fetch_requests) < kStalledFetchRate;
   for (const proto::ClientTelemetry& push : client.telemetry) {
-    const std::optional<double> idle = pushed_value(push, kPollIdleMetric);
-    if (!is_current(push) || !idle.has_value() || *idle >= kBusyPollIdleRatio) continue;
+    const std::optional<double> idle = busy_idle_ratio(push);
+    if (!idle.has_value()) continue;
     const std::optional<double> interval = pushed_value(push, kPollIntervalMetric);
-    if (interval.has_value() ? *interval < kSlowPollIntervalMs : !stalled) continue;
+    std::string evidence = lag_text(client, list);
+    if (!interval.has_value() && stalled) evidence = "it hardly fetches";
+    if (interval >= kSlowPollIntervalMs) {
+      evidence = absl::StrFormat("it polls every %.1f s", *interval / 1000);
+    }
+    if (evidence.empty()) continue;
     const std::string who = client_text(client.identity());
     return ClientFinding{
         "slow_application", who,
         absl::StrFormat("%s is a slow consumer: its poll idle ratio is %.2f, and %s", who, *idle,
-                        interval.has_value()
-                            ? absl::StrFormat("it polls every %.1f s", *interval / 1000)
-                            : "it hardly fetches"),
+                        evidence),
         "the application spends its time on processing records, not on waiting for the brokers",
         "speed up the processing, or add consumers to its group"};
   }
@@ -190,6 +209,17 @@ std::vector<std::string> finding_metrics() {
   return {kProduceLatencyMetric, kNodeLatencyMetric, kPollIdleMetric, kPollIntervalMetric};
 }
 
+std::vector<std::string> groups_of_busy_consumers(const ClientList& list) {
+  std::set<std::string> groups;
+  for (const ClientActivity& client : list.clients) {
+    const auto is_busy = [](const auto& push) { return busy_idle_ratio(push).has_value(); };
+    if (groups.size() < kMaxGroupsWithLag && std::ranges::any_of(client.telemetry, is_busy)) {
+      groups.insert(client.groups.begin(), client.groups.end());
+    }
+  }
+  return {groups.begin(), groups.end()};
+}
+
 std::vector<ClientFinding> find_client_problems(const ClientActivity& client,
                                                 const ClientList& list) {
   std::vector<ClientFinding> findings;
@@ -201,7 +231,7 @@ std::vector<ClientFinding> find_client_problems(const ClientActivity& client,
   add(find_tiny_batches(client));
   for (const auto& [broker, view] : client.by_broker) add(find_rebalance_storm(view));
   add(find_throttling(client));
-  add(find_slow_application(client));
+  add(find_slow_application(client, list));
   add(find_slow_produce(client, list.is_complete()));
   return findings;
 }

@@ -26,6 +26,8 @@ inline constexpr int64_t kNotableThrottleMs = 1000;
 inline constexpr double kBusyPollIdleRatio = 0.05;
 inline constexpr double kSlowPollIntervalMs = 5000;
 inline constexpr double kStalledFetchRate = 0.2;
+inline constexpr int64_t kSlowGroupLagMs = 60'000;
+inline constexpr size_t kMaxGroupsWithLag = 20;
 // A slow network or broker.
 inline constexpr double kSlowProduceMs = 200;
 inline constexpr int64_t kMinTimedProduces = 10;
@@ -44,6 +46,9 @@ struct ClientFinding {
 
 // The telemetry metrics that find_client_problems() reads.
 std::vector<std::string> finding_metrics();
+
+// The groups whose entry in ClientList::group_lag_ms can lead to a finding.
+std::vector<std::string> groups_of_busy_consumers(const ClientList& list);
 
 // `client` is one of `list`. Barnabas's own clients, whose ids begin with "barnabas-", have none.
 std::vector<ClientFinding> find_client_problems(const ClientActivity& client,

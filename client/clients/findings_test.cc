@@ -60,13 +60,15 @@ TEST_F(ClientFindings, AStormNamesTheGroupOfTheCoordinator) {
   ASSERT_EQ(kinds("groups: 'calm'", storm), "rebalance_storm");
   EXPECT_EQ(found[0].subject, "group pay day");
   EXPECT_THAT(found[0].fix, HasSubstr("barnabas group describe 'pay day'"));
-  EXPECT_EQ(kinds(storm + "errors { api: 'JoinGroup' code: 79 count: 6 }"), "rebalance_storm");
-  EXPECT_EQ(kinds(storm + "errors { api: 'JoinGroup' code: 14 count: 9 age_ms: 90000 }"),
+  EXPECT_EQ(kinds(storm + "errors { api: 'JoinGroup' code: 79 recent_count: 6 }"),
+            "rebalance_storm");
+  EXPECT_EQ(kinds(storm + "errors { api: 'JoinGroup' code: 14 count: 100 recent_count: 1 }"),
             "rebalance_storm");
   EXPECT_EQ(kinds(storm + "age_ms: 40000 recent { group_joins: 30 }"), "rebalance_storm");
-  for (const char* change : {"recent { group_joins: 4 }", "open_connections: 6", "age_ms: 40000",
-                             "idle_ms: 20000", "errors { api: 'JoinGroup' code: 14 count: 9 }",
-                             "errors { api: 'ConsumerGroupHeartbeat' code: 16 count: 9 }"}) {
+  for (const char* change :
+       {"recent { group_joins: 4 }", "open_connections: 6", "age_ms: 40000", "idle_ms: 20000",
+        "errors { api: 'JoinGroup' code: 14 recent_count: 9 }",
+        "errors { api: 'ConsumerGroupHeartbeat' code: 16 recent_count: 9 }"}) {
     EXPECT_EQ(kinds(storm + change), "") << change;
   }
 }
@@ -99,6 +101,22 @@ TEST_F(ClientFindings, ASlowLibrdkafkaApplicationStopsFetching) {
   EXPECT_EQ(kinds(busy + reads + "recent { fetch_requests: 2 }"), "slow_application");
   EXPECT_EQ(kinds(busy + reads + "recent { fetch_requests: 80 }"), "");
   EXPECT_EQ(kinds(busy), "");  // it has no partition
+}
+
+TEST_F(ClientFindings, ABusyConsumerIsSlowIfItsGroupIsFarBehind) {
+  const auto consumer = [](double idle) {
+    return "groups: 'g' topics { name: 't' fetched_bytes: 9 } recent { fetch_requests: 80 } "
+           "telemetry {" +
+           metric("consumer.poll.idle.ratio.avg", idle) + "}";
+  };
+  list.group_lag_ms = {{"g", 6000}, {"other", 600'000}};
+  EXPECT_EQ(kinds(consumer(0.001)), "");
+  EXPECT_THAT(groups_of_busy_consumers(list), testing::ElementsAre("g"));
+  list.group_lag_ms["g"] = 106'000;
+  ASSERT_EQ(kinds(consumer(0.001)), "slow_application");
+  EXPECT_THAT(found[0].text, HasSubstr("its group g is 106 s behind"));
+  EXPECT_EQ(kinds(consumer(0.5)), "");
+  EXPECT_THAT(groups_of_busy_consumers(list), testing::IsEmpty());
 }
 
 TEST_F(ClientFindings, TheBrokersTimeTellsASlowNetworkFromASlowBroker) {

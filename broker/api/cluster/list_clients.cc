@@ -115,7 +115,8 @@ class ClientLister {
       const kafka::ApiInfo* const api = kafka::find_api(seen.api_key);
       error.set_api(api == nullptr ? std::to_string(seen.api_key) : std::string(api->name));
       error.set_code(seen.code);
-      error.set_count(seen.count);
+      error.set_count(seen.count.total());
+      error.set_recent_count(seen.count.recent());
       error.set_age_ms(whole_ms(now_ - seen.last));
     }
     bytes_ += out.ByteSizeLong();

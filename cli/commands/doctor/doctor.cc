@@ -338,7 +338,7 @@ class Doctor {
             [](ClusterPort& cluster) { return advise_groups(cluster, wall_ms()); });
     examine("shares", kafka::ApiKey::kDescribeShareGroupOffsets, advise_shares);
     examine("clients", kafka::ApiKey::kDescribeCluster,
-            [](client::WireCluster& cluster) { return advise_clients(cluster.pool()); });
+            [](client::WireCluster& cluster) { return advise_clients(cluster, wall_ms()); });
   }
 
   // Through the broker, if the addresses that it named cannot be reached from here.

@@ -8,6 +8,7 @@
 
 #include "client/clients/ask_brokers.h"
 #include "client/clients/findings.h"
+#include "client/operations/group_facts.h"
 
 namespace barnabas::cli {
 
@@ -29,9 +30,17 @@ std::vector<Advice> advise_client_list(const client::ClientList& list) {
   return advice;
 }
 
-std::vector<Advice> advise_clients(client::BrokerPool& pool) {
-  const auto list = client::ask_for_clients(pool, {.metric_prefixes = client::finding_metrics()});
+std::vector<Advice> advise_clients(client::WireCluster& cluster, int64_t now_ms) {
+  auto list =
+      client::ask_for_clients(cluster.pool(), {.metric_prefixes = client::finding_metrics()});
   if (!list.ok()) return {};
+  // One at a time, so that a group that the user may not read hides no other.
+  for (const std::string& name : client::groups_of_busy_consumers(list.value())) {
+    const auto facts = client::gather(cluster, {name}, now_ms);
+    if (!facts.ok()) continue;
+    for (const client::GroupFacts& group : facts.value())
+      list.value().group_lag_ms[name] = group.lag_ms();
+  }
   return advise_client_list(list.value());
 }
 

@@ -7,7 +7,7 @@
 
 #include "cli/commands/doctor/doctor_advice.h"
 #include "client/clients/activity.h"
-#include "client/kafka_admin/broker_pool.h"
+#include "client/kafka_admin/wire_cluster.h"
 
 namespace barnabas::cli {
 
@@ -16,6 +16,6 @@ inline constexpr size_t kMaxClientAdvice = 10;
 // One piece of advice for a group or a broker, however many clients show its problem.
 std::vector<Advice> advise_client_list(const client::ClientList& list);
 // Empty if the brokers are too old or deny access.
-std::vector<Advice> advise_clients(client::BrokerPool& pool);
+std::vector<Advice> advise_clients(client::WireCluster& cluster, int64_t now_ms);
 
 }  // namespace barnabas::cli
