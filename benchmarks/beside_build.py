@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures this build beside others: one cluster of each, the same load on one after the other.
+"""Measures this build beside any number of others, with three workloads of `run.sh compare`.
 
     benchmarks/beside_build.py --other /tmp/before          /tmp/before holds the two daemons
     benchmarks/beside_build.py sync --other /tmp/before --runs 15 --seconds 1
@@ -12,54 +12,44 @@ and what counts is the median of the ratios within a turn.
 import os
 import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ("", "suite")]
 
-from bench import Bench, main  # noqa: E402
+from bench import main  # noqa: E402
+from systems import add_options, start_barnabas  # noqa: E402
+from turns import Turns  # noqa: E402
+from workloads import PARTITIONS, full_rate, one_in_flight, paced  # noqa: E402
 
 
-class BesideBuild(Bench):
+class BesideBuild(Turns):
     def sync(self):
-        self.in_turn("sync", 1, {"CPU us per record": lambda out: out["server_cpu_us_per_record"],
-                                 "p50 us": lambda out: out["ack_us"]["p50"]})
+        self.in_turn(one_in_flight, {"CPU us per record": ("cpu_us_per_record", 1), "p50 us": ("p50_ms", 1000)})
 
     def throughput(self):
-        self.in_turn("produce", 6, {"CPU-s per GB": lambda out: out["server_cpu_s_per_gb"],
-                                    "MB/s": lambda out: out["mb_s"]})
+        self.in_turn(full_rate, {"CPU-s per GB": ("cpu_s_per_gb", 1), "MB/s": ("mb_s", 1)})
 
     def paced(self):
-        self.in_turn("e2e", 6, {"end to end p50 us": lambda out: out["e2e_us"]["p50"],
-                                "end to end p99 us": lambda out: out["e2e_us"]["p99"]},
-                     "--rate", 1000, "--linger-ms", 0, "--warmup", 1, "--set", "max.in.flight=5")
+        self.in_turn(lambda system: paced(system, 1000, PARTITIONS),
+                     {"end to end p50 us": ("p50_ms", 1000), "end to end p99 us": ("p99_ms", 1000)})
 
-    def in_turn(self, mode, partitions, figures, *words):
-        def load(cluster):
-            return self.kload(cluster, mode, "--topic", "load", "--seconds", self.args.seconds, *words)
-
-        clusters = {}
-        for name, binaries in [("this", self.binaries), *zip(self.args.other, self.args.other)]:
-            cluster = clusters[name] = self.fresh()
-            cluster.bin = os.path.abspath(binaries)
-            cluster.up()
-            self.create(cluster, "load", partitions, "-c", f"acks.durability={self.args.durability}")
-            load(cluster)  # files and memory are made
-        order = list(clusters)
-        for _ in range(self.args.runs):
-            order.reverse()
-            turn = {name: load(clusters[name]) for name in order}
-            for figure, of in figures.items():
-                for name in clusters:
-                    self.note(f"{figure}: {name}", of(turn[name]))
+    def in_turn(self, session, figures):
+        builds = {"this": None, **{other: other for other in self.args.other}}
+        systems = [start_barnabas(self, other=binaries).with_config(f"acks.durability={self.args.durability}", name)
+                   for name, binaries in builds.items()]
+        for turn in self.turns(session, systems):
+            for figure, (key, scale) in figures.items():
+                for name in builds:
+                    self.note(f"{figure}: {name}", round(turn[name][key] * scale, 3))
                 for name in self.args.other:
-                    self.note(f"{figure}: this / {name}", round(of(turn["this"]) / of(turn[name]), 3))
-        for cluster in clusters.values():
-            self.end(cluster)
+                    self.note(f"{figure}: this / {name}", round(turn["this"][key] / turn[name][key], 3))
+        for system in systems:
+            self.end(system.cluster)
 
 
 def options(parser):
     parser.add_argument("--other", action="append", required=True, metavar="DIRECTORY",
                         help="the binaries of another build; may be given several times")
     parser.add_argument("--durability", choices=["durable", "replicated"], default="durable")
-    parser.set_defaults(runs=11, seconds=2)
+    add_options(parser, runs=11, seconds=2)
 
 
 if __name__ == "__main__":

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Measures the figures of docs/reference/performance.md on a cluster of three controllers and three brokers.
+"""Measures Barnabas alone, on a cluster of three controllers and three brokers.
 
     benchmarks/measure.py                      all sections, builds with --config=opt first
     benchmarks/measure.py start failover       some of them
     benchmarks/measure.py --runs 5 --out /tmp/figures.json
 
-Sections: start idle failover controller throughput sync paced.
+Sections: start idle failover controller throughput sync paced. The last three are workloads of
+`run.sh compare`, on durable and on replicated topics.
 Each run's figure goes to --out as JSON; the table at the end shows median (lowest-highest). The
 machine should do nothing else: the load average before each run is kept with it.
 """
@@ -17,9 +18,13 @@ import subprocess
 import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+sys.path[:0] = [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ("", "suite")]
 
-from bench import FAST, Bench, each, main, processes  # noqa: E402
+from bench import FAST, each, main, processes  # noqa: E402
+from report import BARNABAS  # noqa: E402
+from systems import add_options, start_barnabas  # noqa: E402
+from turns import Turns  # noqa: E402
+from workloads import PARTITIONS, full_rate, one_in_flight, paced  # noqa: E402
 
 # librdkafka as it is: kload has settings of its own.
 DEFAULTS = ["retry.backoff.ms=100", "reconnect.backoff.ms=100", "linger.ms=5",
@@ -36,7 +41,7 @@ TARGETS = {
 }
 
 
-class MainJob(Bench):
+class MainJob(Turns):
     targets = TARGETS
 
     def start(self):
@@ -120,49 +125,36 @@ class MainJob(Bench):
                 for q in [self.barnabas(cluster, "quorum", "status")] for v in q["voters"]))
         self.end(cluster)
 
-    def throughput(self):
+    def in_both_modes(self, session, figures, peak_memory=None):
+        """`figures` maps names, with {} for the mode, to keys. The first one also keeps the client's output."""
         for label, config in (("on disk", "durable"), ("replicated", "replicated")):
-            cluster = self.fresh()
-            cluster.up()
-            self.create(cluster, "load", 6, "-c", f"acks.durability={config}")
-            for _ in range(self.args.runs):
-                out = self.kload(cluster, "produce", "--topic", "load", "--size", 1024, "--seconds",
-                                 self.args.seconds)
-                self.note(f"throughput: 1 KiB {label}, MB/s", out["mb_s"], detail=out)
-                self.note(f"throughput: 1 KiB {label}, CPU-s per GB", out["server_cpu_s_per_gb"])
-            peak = max(processes.memory_kib(n.pid)[1] for n in cluster.nodes) / 1024
-            self.note(f"throughput: peak resident memory of a broker, {label}, MiB", round(peak, 1))
-            self.end(cluster)
+            system = start_barnabas(self).with_config(f"acks.durability={config}")
+            for turn in self.turns(session, [system]):
+                more = {"detail": system.last_metered}
+                for figure, key in figures.items():
+                    self.note(figure.format(label), round(turn[BARNABAS][key], 3), **more)
+                    more = {}
+            if peak_memory:
+                peak = max(processes.memory_kib(n.pid)[1] for n in system.cluster.nodes) / 1024
+                self.note(peak_memory.format(label), round(peak, 1))
+            self.end(system.cluster)
+
+    def throughput(self):
+        self.in_both_modes(full_rate, {"throughput: 1 KiB {}, MB/s": "mb_s",
+                                       "throughput: 1 KiB {}, CPU-s per GB": "cpu_s_per_gb"},
+                           "throughput: peak resident memory of a broker, {}, MiB")
 
     def sync(self):
-        for label, config in (("on disk", "durable"), ("replicated", "replicated")):
-            cluster = self.fresh()
-            cluster.up()
-            self.create(cluster, "one", 1, "-c", f"acks.durability={config}")
-            for _ in range(self.args.runs):
-                out = self.kload(cluster, "sync", "--topic", "one", "--seconds", self.args.seconds)
-                self.note(f"sync: {label}, p50 ms", round(out["ack_us"]["p50"] / 1000, 3), detail=out)
-                self.note(f"sync: {label}, p99 ms", round(out["ack_us"]["p99"] / 1000, 3))
-                self.note(f"sync: {label}, CPU us per record", out["server_cpu_us_per_record"])
-            self.end(cluster)
+        self.in_both_modes(one_in_flight, {"sync: {}, p50 ms": "p50_ms", "sync: {}, p99 ms": "p99_ms",
+                                           "sync: {}, CPU us per record": "cpu_us_per_record"})
 
     def paced(self):
-        for label, config in (("on disk", "durable"), ("replicated", "replicated")):
-            cluster = self.fresh()
-            cluster.up()
-            self.create(cluster, "paced", 6, "-c", f"acks.durability={config}")
-            for _ in range(self.args.runs):
-                out = self.kload(cluster, "e2e", "--topic", "paced", "--rate", 1000, "--linger-ms", 0,
-                                 "--seconds", self.args.seconds + 3, "--warmup", 3,
-                                 "--set", "max.in.flight=5")
-                self.note(f"paced: 1,000/s {label}, end to end p50 ms",
-                          round(out["e2e_us"]["p50"] / 1000, 3), detail=out)
-                self.note(f"paced: 1,000/s {label}, end to end p99 ms",
-                          round(out["e2e_us"]["p99"] / 1000, 3))
-            self.end(cluster)
+        self.in_both_modes(lambda system: paced(system, 1000, PARTITIONS),
+                           {"paced: 1,000/s {}, end to end p50 ms": "p50_ms",
+                            "paced: 1,000/s {}, end to end p99 ms": "p99_ms"})
 
 
 SECTIONS = ["start", "idle", "failover", "controller", "throughput", "sync", "paced"]
 
 if __name__ == "__main__":
-    sys.exit(main(MainJob, SECTIONS, __doc__, {"kload": "benchmarks/kload"}))
+    sys.exit(main(MainJob, SECTIONS, __doc__, {"kload": "benchmarks/kload"}, add_options))

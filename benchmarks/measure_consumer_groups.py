@@ -31,7 +31,7 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import Bench, ClusterError, main, processes  # noqa: E402
-from beside_kafka import Kafka, fetch_jars  # noqa: E402
+from kafka_cluster import Kafka, fetch_jars  # noqa: E402
 from measure_transactions import live_heap, string  # noqa: E402
 
 TOPICS, PARTITIONS, MEMBERS = [f"events-{number}" for number in range(10)], 500, 1000

@@ -35,9 +35,9 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import ROOT, Bench, ClusterError, main, processes, wait_until
-from beside_kafka import JVM
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec  # type: ignore[attr-defined]
+from kafka_cluster import JVM
 from suite import machine
 
 # isort: split

@@ -21,7 +21,7 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import Bench, ClusterError, main
-from beside_kafka import Kafka, fetch_jars
+from kafka_cluster import Kafka, fetch_jars
 
 PARTITIONS = 6
 RECORD_BYTES = 1024

@@ -20,7 +20,7 @@ from typing import Any
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import Bench, ClusterError, main, processes  # noqa: E402
-from beside_kafka import JARS, Kafka, fetch_jars  # noqa: E402
+from kafka_cluster import JARS, Kafka, fetch_jars  # noqa: E402
 
 MEMBERS = {"1 member": 1, "6 members": 6}
 # For both clusters. They only shorten the wait for a new group's assignment.

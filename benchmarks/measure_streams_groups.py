@@ -23,7 +23,7 @@ import time
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import ClusterError, main  # noqa: E402
-from beside_kafka import Kafka, fetch_jars  # noqa: E402
+from kafka_cluster import Kafka, fetch_jars  # noqa: E402
 from measure_consumer_groups import (  # noqa: E402
     LOADING,
     ConsumerGroups,

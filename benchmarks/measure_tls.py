@@ -17,8 +17,8 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from bench import FAST, Cluster, ClusterError, main  # noqa: E402
-from beside_kafka import BesideKafka, Kafka, fetch_jars, run  # noqa: E402
+from bench import FAST, Bench, Cluster, ClusterError, main  # noqa: E402
+from kafka_cluster import Kafka, fetch_jars, run  # noqa: E402
 
 PARTITIONS = 6
 FIGURES = {"mb_s": "MB/s", "server_cpu_s_per_gb": "CPU-s per GB"}
@@ -47,7 +47,7 @@ class TlsCluster(Cluster):  # type: ignore[misc, unused-ignore]
         return all(self.metrics_of(node) and self.ready(node) for node in self.of("broker"))
 
 
-class UnderTls(BesideKafka):  # type: ignore[misc, unused-ignore]
+class UnderTls(Bench):  # type: ignore[misc, unused-ignore]
     targets = {"produce, MB/s: Barnabas / Kafka": ">= 2", "produce, CPU-s per GB: Barnabas / Kafka": "<= 0.4"}
 
     def __init__(self, args: argparse.Namespace) -> None:
@@ -73,7 +73,7 @@ class UnderTls(BesideKafka):  # type: ignore[misc, unused-ignore]
                            self.args.controller_port + 10,
                            lambda role, number, port: tls_settings(certificates, role, number, port))
         self.clusters.append(self.kafka)
-        self.kafka_topic("warm", PARTITIONS, SMALL_TOPIC)
+        self.kafka.create_topic(self, "warm", PARTITIONS, SMALL_TOPIC)
         print(f"  warming Kafka up for {self.args.warm_up} s", flush=True)
         until = time.monotonic() + self.args.warm_up
         while time.monotonic() < until:

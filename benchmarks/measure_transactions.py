@@ -22,8 +22,8 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from bench import ClusterError, main, processes  # noqa: E402
-from beside_kafka import BesideKafka, Kafka, fetch_jars  # noqa: E402
+from bench import Bench, ClusterError, main, processes  # noqa: E402
+from kafka_cluster import Kafka, fetch_jars  # noqa: E402
 
 TOPIC, PARTITIONS = "transactions", 6
 PRODUCERS = {"1 producer": 1, "50 producers": 50}
@@ -72,7 +72,7 @@ def live_heap(pid: int) -> int:
     return int(total[1])
 
 
-class Transactions(BesideKafka):  # type: ignore[misc, unused-ignore]
+class Transactions(Bench):  # type: ignore[misc, unused-ignore]
     targets = {**{f"{name}, per second: Barnabas / Kafka": ">= 1.5" for name in PRODUCERS},
                **{f"{name}, commit p99 ms: Barnabas / Kafka": "<= 0.5" for name in PRODUCERS},
                f"{MEMORY}: Barnabas": "<= 1024"}
@@ -95,7 +95,7 @@ class Transactions(BesideKafka):  # type: ignore[misc, unused-ignore]
         self.kafka = self.systems["Kafka"] = Kafka(os.path.join(self.args.dir, "kafka"), self.args.kafka_port + 10,
                                                    self.args.controller_port + 10)
         self.clusters.append(self.kafka)
-        self.kafka_topic(TOPIC, PARTITIONS, "")
+        self.kafka.create_topic(self, TOPIC, PARTITIONS)
         print(f"  warming Kafka up for {self.args.warm_up} s", flush=True)
         self.load(self.kafka, 50, max(self.args.warm_up, 1))
 

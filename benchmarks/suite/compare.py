@@ -29,30 +29,17 @@ from typing import Any
 
 import machine
 import report
-from bench import Bench, main
-from beside_kafka import VERSION
-from report import KAFKA, KAFKA_SYNCED
+from bench import main
+from kafka_cluster import VERSION
 from setups import SETUPS, Local
-from systems import APART, Figures, Run, System, add_options, start_barnabas, start_kafka, with_fsync
+from systems import APART, Figures, System, add_options, start_barnabas, start_kafka, with_fsync
+from turns import Turns
 from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Workload
 
-AGREEMENT = 1.15
-AGREEING_RUNS = 3
-JIT_SHARE_MAX = 0.15
-FIRST_WARM_UP_FACTOR = 2.5  # a new JVM has the most to compile
 
-
-def is_warm(runs: list[Figures], key: str) -> bool:
-    """Runs also agree while the compilers take a steady share of the CPU, so that share must be small too."""
-    last = [run[key] for run in runs[-AGREEING_RUNS:]]
-    return (len(last) == AGREEING_RUNS and max(last) <= AGREEMENT * min(last)
-            and runs[-1].get("jit_share", 0) <= JIT_SHARE_MAX)
-
-
-class Comparison(Bench):  # type: ignore[misc, unused-ignore]
+class Comparison(Turns):  # type: ignore[misc, unused-ignore]
     def __init__(self, args: argparse.Namespace) -> None:
         super().__init__(args)
-        self.kafka_is_new = True
         self.results: dict[str, Any] = {"date": time.strftime("%Y-%m-%d"), "machine": machine.describe(),
                                         "kafka": VERSION, "seconds": args.seconds, "warm_up": args.warm_up,
                                         "disk": [], "workloads": []}
@@ -109,38 +96,22 @@ class Comparison(Bench):  # type: ignore[misc, unused-ignore]
 
     def measure(self, workload: Workload, title: str, systems: list[System], with_synced: bool = False) -> None:
         print(title, flush=True)
-        with contextlib.ExitStack() as stack:
-            sessions = {system.name: stack.enter_context(workload.session(system)) for system in systems}
-            warm_up = None
-            if KAFKA in sessions and not workload.interferes:
-                warm_up = self.warm_up(sessions[KAFKA], workload.measures[0].key)
-            for name, run in sessions.items():
-                if name != KAFKA or warm_up is None:
-                    run(1)
-            runs = self.in_turn(sessions)
+        runs = self.collect(self.turns(workload.session, systems,
+                                       None if workload.interferes else workload.measures[0].key))
+        warm_up = self.warm_up
         # Afterwards, because it takes Kafka through other code, which its JIT then compiles.
         if with_synced and warm_up is not None:
-            with workload.session(with_fsync(systems[1])) as run:
-                run(self.args.seconds)
-                runs |= self.in_turn({KAFKA_SYNCED: run})
+            runs |= self.collect(self.turns(workload.session, [with_fsync(systems[1])]))
         self.keep(title, workload.measures, runs, warm_up)
 
-    def in_turn(self, sessions: dict[str, Run]) -> dict[str, list[Figures]]:
-        runs: dict[str, list[Figures]] = {name: [] for name in sessions}
-        for turn in range(self.args.runs):
-            for name in sorted(sessions, reverse=turn % 2 == 1):
-                runs[name].append(sessions[name](self.args.seconds))
-                print(f"  {name}: {report.brief(runs[name][-1])}", flush=True)
+    @staticmethod
+    def collect(turns: Iterator[dict[str, Figures]]) -> dict[str, list[Figures]]:
+        runs: dict[str, list[Figures]] = {}
+        for turn in turns:
+            for name, figures in turn.items():
+                runs.setdefault(name, []).append(figures)
+                print(f"  {name}: {report.brief(figures)}", flush=True)
         return runs
-
-    def warm_up(self, run: Run, key: str) -> dict[str, Any]:
-        runs: list[Figures] = []
-        deadline = time.monotonic() + self.args.warm_up * (FIRST_WARM_UP_FACTOR if self.kafka_is_new else 1)
-        self.kafka_is_new = False
-        while not is_warm(runs, key) and time.monotonic() < deadline:
-            runs.append(run(self.args.seconds))
-            print(f"  warming Kafka: {report.brief(runs[-1])}", flush=True)
-        return {"warm": is_warm(runs, key), "runs": runs}
 
     def keep(self, title: str, measures: tuple[Measure, ...], runs: dict[str, list[Figures]],
              warm_up: dict[str, Any] | None = None) -> None:
@@ -168,8 +139,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
-    add_options(parser)
-    parser.set_defaults(out=os.path.join(tempfile.gettempdir(), "comparison.json"))
+    add_options(parser, runs=3, seconds=3, dir="/var/tmp", out=os.path.join(tempfile.gettempdir(), "comparison.json"))
 
 
 if __name__ == "__main__":

@@ -100,7 +100,7 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--partitions", type=int, nargs="+", default=[1000, 10_000, 50_000])
     parser.add_argument("--producers", type=int, nargs="+", default=[1, 100, 2000])
     parser.add_argument("--gigabytes", type=int, nargs="+", default=[2, 20])
-    add_options(parser)
+    add_options(parser, runs=3, seconds=3, dir="/var/tmp")
     parser.set_defaults(idle_seconds=10)
 
 

@@ -9,17 +9,16 @@ import subprocess
 import time
 import unittest.mock
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, ClassVar
 
 import machine
 from bench import FAST, Cluster, ClusterError, each, processes, wait_until
-from beside_kafka import Kafka, fetch_jars
+from kafka_cluster import START_SECONDS_MAX, Kafka, fetch_jars
 from report import BARNABAS, KAFKA, KAFKA_SYNCED, OTHER_BUILD
 from setups import TOPIC_PREFIX, Local
 
-START_SECONDS_MAX = 180
 TOPIC_NUMBERS = itertools.count()
 APART = 20  # the ports of the second cluster, as in Bench.fresh()
 QUICK_CLEANER = {"log.cleaner.backoff.ms": 500}  # so that a compaction starts soon after it is asked for
@@ -36,7 +35,12 @@ class System:
     cluster: Any
     setup: Local
     topic_config: str = "min.insync.replicas=2"
+    last_metered: dict[str, Any] = field(default_factory=dict)  # as the client printed it
     broker_ids: ClassVar[tuple[int, ...]] = (1, 2, 3)
+
+    def with_config(self, config: str, name: str = "") -> "System":
+        """The same cluster, whose new topics get one more setting."""
+        return replace(self, name=name or self.name, topic_config=f"{self.topic_config},{config}")
 
     def admin(self, tool: str, *words: object) -> str:
         """Runs our version of kafka-TOOL, which works with both systems."""
@@ -67,8 +71,9 @@ class System:
 
     def start_kload(self, mode: str, topic: str, *words: object) -> "subprocess.Popen[str]":
         settings = each("--set", [*FAST, *self.setup.client_settings()])
+        pids = ",".join(str(node.pid) for node in self.cluster.nodes if node.alive())
         return subprocess.Popen(self.bench.tool("kload", mode, "--bootstrap", self.cluster.bootstrap, "--topic", topic,
-                                                *settings, *words),
+                                                "--pids", pids, *settings, *words),
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     def result_of(self, kload: "subprocess.Popen[str]") -> dict[str, Any]:
@@ -126,7 +131,7 @@ class System:
         """Runs `load` on a settled machine. CPU is that of all six processes, less their JIT compilers."""
         self.settle()
         writes, jit, cpu = machine.device_writes(self.cluster.directory), self.jit_seconds(), self.cpu_seconds()
-        result = load()
+        result = self.last_metered = load()
         cpu, jit = self.cpu_seconds() - cpu, max(0, self.jit_seconds() - jit)
         records = result["records"]
         figures: Figures = {key: result[key] for key in ("mb_s", "records_s") if key in result}
@@ -143,10 +148,10 @@ class System:
         return figures
 
 
-def add_options(parser: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser, **defaults: object) -> None:
     parser.add_argument("--settle", type=float, default=5, metavar="SECONDS",
                         help="the longest wait for a quiet machine before a run (default: 5)")
-    parser.set_defaults(runs=3, seconds=3, dir="/var/tmp")
+    parser.set_defaults(**defaults)
 
 
 class OwnCluster(Cluster):  # type: ignore[misc, unused-ignore]
@@ -212,4 +217,4 @@ def start_kafka(bench: Any, setup: Local) -> System:
 
 
 def with_fsync(kafka: System) -> System:
-    return replace(kafka, name=KAFKA_SYNCED, topic_config=f"{kafka.topic_config},flush.messages=1")
+    return kafka.with_config("flush.messages=1", KAFKA_SYNCED)

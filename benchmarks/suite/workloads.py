@@ -14,7 +14,7 @@ from typing import Any
 
 import interference
 from bench import ClusterError, each
-from beside_kafka import JARS, fetch_jars
+from kafka_cluster import JARS, fetch_jars
 from systems import Figures, Run, System
 
 PARTITIONS = 6

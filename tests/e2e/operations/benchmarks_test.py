@@ -13,9 +13,9 @@ import slow_disk
 
 sys.path[:0] = [os.path.join(harness.ROOT, "benchmarks", folder) for folder in ("", "suite")]
 
-import compare  # noqa: E402
 import publish  # noqa: E402
 import report  # noqa: E402
+import turns  # noqa: E402
 
 
 def results(ours, theirs, higher_is_better, target, warm=True):
@@ -46,7 +46,7 @@ class Figures(unittest.TestCase):
 
     def test_kafka_is_warm_when_three_runs_agree_and_its_compilers_rest(self):
         def warm(values, jit_share=0):
-            return compare.is_warm([{"x": value, "jit_share": jit_share} for value in values], "x")
+            return turns.is_warm([{"x": value, "jit_share": jit_share} for value in values], "x")
 
         self.assertTrue(warm([10, 100, 114, 107]))
         self.assertFalse(warm([100, 100]))
@@ -104,6 +104,18 @@ class Runs(unittest.TestCase):
     def test_many_producers_get_their_records_acknowledged(self):
         runs = self.measure("sizing", "producers", "--producers", "20", "--settle", "0")["runs"]
         self.assertGreater({run["figure"]: run["value"] for run in runs}["20 producers: records_s"], 0)
+
+    def test_the_single_commands_keep_their_figures(self):
+        def figures(*words):
+            return {run["figure"]: run for run in self.measure(*words, "--settle", "0")["runs"]}
+
+        alone = figures("main", "sync")
+        self.assertEqual(sorted(alone), [f"sync: {mode}, {figure}" for mode in ("on disk", "replicated")
+                                         for figure in ("CPU us per record", "p50 ms", "p99 ms")])
+        self.assertGreater(alone["sync: on disk, p50 ms"]["detail"]["server_cpu_us_per_record"], 0)
+        beside = figures("beside-build", "sync", "--other", self.directory)
+        self.assertAlmostEqual(beside[f"p50 us: this / {self.directory}"]["value"],
+                               beside["p50 us: this"]["value"] / beside[f"p50 us: {self.directory}"]["value"], 2)
 
     def test_an_unknown_benchmark_is_named(self):
         ran = self.run_sh("nothing")
