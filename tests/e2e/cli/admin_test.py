@@ -206,6 +206,9 @@ class Confluent(AdminTest):
         self.addCleanup(self.heal)
         self.cluster.kill(preferred)
         self.cluster.wait_new_leader("returned", preferred.number)
+        # librdkafka waits for the broker that Metadata last named as the controller, even if that one has died.
+        harness.wait_until("the client knows a live controller",
+                           lambda: self.admin.list_topics(timeout=30).controller_id != preferred.number)
         gone = TopicPartition("returned", 0)
         told = self.admin.elect_leaders(ElectionType.PREFERRED, [gone]).result(30)
         self.assertEqual(told[gone].code(), KafkaError.PREFERRED_LEADER_NOT_AVAILABLE)
