@@ -150,12 +150,8 @@ PartitionCopy::Step PartitionCopy::failed(const CopyPosition& local, ErrorCode e
   back_off(now);
   trouble_ = absl::StrCat("the source responds ", std::string(kafka::error_name(error)));
   if (error != ErrorCode::kOffsetOutOfRange) return {.needs_leader = true};
-  if (refused_ != position(local).offset) return {.needs_start = true};
-  stop(
-      local, metadata::kSourceTruncated,
-      absl::StrCat("the source has dropped records that were copied here: it does not know offset ",
-                   refused_.value(), " or its leader epoch"));
-  return {};
+  refused_again_ = refused_ == position(local).offset;
+  return {.needs_start = true};
 }
 
 PartitionCopy::Step PartitionCopy::take(const CopyPosition& local, const Continuation& next,
@@ -237,9 +233,16 @@ WallTime PartitionCopy::synced(const CopyPosition& local) const {
 
 void PartitionCopy::source_starts_at(const CopyPosition& local, Offset start) {
   const Offset wanted = position(local).offset;
-  if (start <= wanted) {
-    // One more refusal proves it: a new leader's log may start lower than the one that refused.
-    refused_ = wanted;
+  const bool has_nothing = local.mirror->origin == kNoOffset && local.end == Offset{0};
+  if (start <= wanted && !has_nothing) {
+    // It takes two rounds: a new leader's log may start lower than the one that refused, and its
+    // start may have passed the offset by the second refusal.
+    const bool again = std::exchange(refused_again_, false);
+    if (std::exchange(refused_, wanted) != wanted || !again) return;
+    stop(local, metadata::kSourceTruncated,
+         absl::StrCat(
+             "the source has dropped records that were copied here: it does not know offset ",
+             wanted.value(), " or its leader epoch"));
   } else if (local.mirror->origin == kNoOffset ||
              planted("mirror: skips what the source has deleted")) {
     source_start_ = start;

@@ -122,6 +122,7 @@ class PartitionCopy {
   WallTime began_{};  // when the first records were asked for
   // The source refused this offset, although its log did not start later.
   Offset refused_ = kNoOffset;
+  bool refused_again_ = false;
   std::vector<Uncommitted> uncommitted_;
   size_t uncommitted_bytes_ = 0;
   std::optional<Quiet> quiet_;

@@ -82,10 +82,22 @@ TEST_F(PartitionCopyTest, OneRefusedOffsetIsNoProofOfATruncation) {
   EXPECT_TRUE(respond({.error = ErrorCode::kOffsetOutOfRange}).needs_start);
   copy.source_starts_at(local, Offset{0});
   EXPECT_FALSE(commit());
-  respond({.error = ErrorCode::kOffsetOutOfRange});
+  EXPECT_TRUE(respond({.error = ErrorCode::kOffsetOutOfRange}).needs_start);
+  EXPECT_FALSE(commit());
+  copy.source_starts_at(local, Offset{0});
   EXPECT_TRUE(commit());
   EXPECT_EQ(local.mirror->stop_cause, metadata::kSourceTruncated);
   EXPECT_EQ(copy.ask(local, now.time + seconds(9)), std::nullopt);
+}
+
+TEST_F(PartitionCopyTest, ACopyThatHasNotBegunFollowsAStartThatKeepsMoving) {
+  local.mirror = metadata::Mirror({.name = "m"});
+  for (const Offset start : {Offset{157}, Offset{157}, Offset{157}, Offset{200}}) {
+    respond({.error = ErrorCode::kOffsetOutOfRange});
+    copy.source_starts_at(local, start);
+    EXPECT_FALSE(commit());
+  }
+  EXPECT_EQ(copy.ask(local, now.time + seconds(9)).value_or(Ask{}).offset, Offset{200});
 }
 
 TEST_F(PartitionCopyTest, S56_AStopNamesTheOffsetsThatTheSourceDeleted) {
