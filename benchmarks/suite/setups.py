@@ -87,7 +87,10 @@ class Cloud(Local):
 
 
 class Secured(Local):
-    """Clients use SASL_SSL with SCRAM and need ACLs. Nodes use mutual TLS. The cipher is AES-128-GCM."""
+    """Clients use SASL_SSL and need ACLs. Nodes use mutual TLS. The cipher is AES-128-GCM.
+
+    The mechanism is PLAIN, because librdkafka 2.0.2 cannot log in to Kafka 4 with SCRAM.
+    """
 
     name = "secured"
 
@@ -111,13 +114,13 @@ class Secured(Local):
             settings |= {
                 "listeners": f"CLIENTS://127.0.0.1:{port},NODES://127.0.0.1:{port + NODES_PORT}",
                 "inter.broker.listener.name": "NODES", "listener.name.nodes.ssl.client.auth": "required",
-                "sasl.enabled.mechanisms": "SCRAM-SHA-256",
-                "listener.name.clients.scram-sha-256.sasl.jaas.config":
-                    "org.apache.kafka.common.security.scram.ScramLoginModule required;"}
+                "sasl.enabled.mechanisms": "PLAIN",
+                "listener.name.clients.plain.sasl.jaas.config":
+                    f'org.apache.kafka.common.security.plain.PlainLoginModule required user_{USER}="{PASSWORD}";'}
         return settings
 
     def client_settings(self) -> list[str]:
-        return ["security.protocol=SASL_SSL", "sasl.mechanism=SCRAM-SHA-256", f"sasl.username={USER}",
+        return ["security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", f"sasl.username={USER}",
                 f"sasl.password={PASSWORD}", f"ssl.ca.location={self.tls}/ca.pem"]
 
     def admin_options(self, ports: Sequence[int]) -> list[str]:
@@ -125,8 +128,6 @@ class Secured(Local):
                 "--command-config", f"{self.tls}/client-admin.properties"]
 
     def admit_clients(self, system: "System") -> None:
-        system.admin("configs", "--alter", "--entity-type", "users", "--entity-name", USER,
-                     "--add-config", f"SCRAM-SHA-256=[password={PASSWORD}]")
         system.admin("acls", "--add", "--allow-principal", f"User:{USER}", "--operation", "All",
                      "--topic", TOPIC_PREFIX, "--group", "kload-", "--resource-pattern-type", "prefixed")
 
