@@ -89,6 +89,11 @@ def wait_until(what, condition, seconds=30.0, every=0.01):
         time.sleep(every)
 
 
+def wait_leads(connection, topic):
+    """A broker opens a new replica after the controller has named the leader, and refuses requests until then."""
+    wait_until(f"the broker leads {topic}", lambda: connection.offset_at(topic, -1)[0] == 0)
+
+
 class Barnabas(Cluster):
     """A cluster and the ways to talk to it."""
 

@@ -159,7 +159,7 @@ class Kerberos(harness.ClusterTest):
             connection.ask(recorded.result())
         self.wait_failure_audited("replay")
 
-    def test_without_a_krb5_conf_the_default_rule_takes_the_brokers_realm(self):
+    def restart_without_krb5_conf(self, changes):
         def restart(settings):
             self.cluster.stop([self.broker])
             self.cluster.settings = settings
@@ -168,10 +168,18 @@ class Kerberos(harness.ClusterTest):
 
         self.addCleanup(restart, self.cluster.settings)
         with unittest.mock.patch.dict(os.environ, KRB5_CONFIG=os.devnull):
-            restart({**self.cluster.settings, "sasl.kerberos.principal.to.local.rules": "DEFAULT",
-                     JAAS_KEY: self.kdc.jaas(SERVICE).replace('keyTab="', 'keyTab="FILE:')})
+            restart({**self.cluster.settings, **changes})
+
+    def test_without_a_krb5_conf_the_default_rule_takes_the_brokers_realm(self):
+        self.restart_without_krb5_conf({"sasl.kerberos.principal.to.local.rules": "DEFAULT",
+                                        JAAS_KEY: self.kdc.jaas(SERVICE).replace('keyTab="', 'keyTab="FILE:')})
         self.assertIn("Topic authorization failed", self.kcat("web/host1", "-L", "-t", "alice", "-m", "30"))
         observed.wait_audited(self.cluster, event="denied", principal="User:web", resource="alice")
+
+    def test_without_any_realm_a_rule_still_applies(self):
+        self.restart_without_krb5_conf({"sasl.kerberos.principal.to.local.rules": RULES + ",DEFAULT",
+                                        JAAS_KEY: self.kdc.jaas(SERVICE).replace(f"{SERVICE}@{kdc.REALM}", "*")})
+        self.assertIn('topic "alice"', self.kcat("Alice", "-L", "-m", "30"))
 
     def test_a_removed_keytab_raises_a_condition_until_it_returns(self):
         self.assertFalse(observed.has_condition(self.cluster, self.broker, "kerberos_failing"))
