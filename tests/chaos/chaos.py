@@ -25,11 +25,14 @@ import harness
 import report
 import workloads
 from cluster import Cluster, ClusterError
+from endurance import verdict as endurance_verdict
+from endurance.run import Endurance
 from history import History
 from host import CannotRun, run
 from runner import Plan, Runner
 
 MAX_MINUTES = 24 * 60
+ENDURANCE_MINUTES = 60
 MAX_RATE = 100_000
 MAX_DISKS = 8
 BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
@@ -48,7 +51,8 @@ def parse_options() -> argparse.Namespace:
     parser = Parser(prog="tests/chaos/run.sh", description=__doc__, epilog="\n".join(lists),
                     formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    add("--minutes", type=float, default=1, metavar="N", help="how long to inject faults (default: 1)")
+    add("--minutes", type=float, metavar="N",
+        help=f"how long to inject faults (default: 1), or to endure (default: {ENDURANCE_MINUTES})")
     add("--seed", type=int, default=random.randrange(1 << 31), metavar="S", help="fault schedule (default: random)")
     add("--faults", default="kill-leader", metavar="LIST|all", help="comma-separated (default: kill-leader)")
     add("--workloads", default="all", metavar="LIST|all", help="comma-separated (default: all)")
@@ -59,9 +63,16 @@ def parse_options() -> argparse.Namespace:
     add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
     add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port; with an odd seed nodes log in too")
     add("--mirror", action="store_true", help="copy all topics to a second cluster, compare them, and promote it")
+    add("--endurance", action="store_true", help="in place of faults: churn on a secured cluster, whose memory, files "
+        "and latency must level off")
     add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
     add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
     options = parser.parse_args()
+    if options.minutes is None:
+        options.minutes = ENDURANCE_MINUTES if options.endurance else 1
+    for name in ("faults", "workloads", "disks", "topic_config", "mirror", "check") if options.endurance else ():
+        if getattr(options, name) != parser.get_default(name):
+            parser.error(f"--endurance does not take --{name.replace('_', '-')}")
     if not 0 < options.minutes <= MAX_MINUTES:
         parser.error(f"--minutes must be above 0 and at most {MAX_MINUTES}")
     if not 1 <= options.rate <= MAX_RATE:
@@ -117,6 +128,16 @@ def judge(directory: Path, page: Path) -> tuple[int, str]:
     return report.verdict(history, findings)
 
 
+def endure(plan: Plan, command: str, directory: Path, binaries: Path, page: Path) -> tuple[int, str]:
+    with contextlib.ExitStack() as cleanup:
+        result = Endurance(directory, binaries, plan.rate, cleanup).run(plan.seconds)
+    for name, error in result.failures:
+        print(f"{name}: {error}")
+    page.write_text(endurance_verdict.render(result, command), encoding="utf-8")
+    print(f"report: {page}")
+    return endurance_verdict.verdict(result)
+
+
 def handle_interrupts(handler: signal.Handlers | None = None) -> None:
     def interrupt(*_: object) -> None:
         handle_interrupts(signal.SIG_IGN)  # a second Ctrl-C must not cut the cleanup short
@@ -138,18 +159,25 @@ def remove_run(directory: Path, but: Path | None = None) -> None:
 
 def run_suite(options: argparse.Namespace) -> tuple[int, str]:
     plan = make_plan(options)
-    print(plan.command, flush=True)
+    command = plan.command
+    if options.endurance:
+        command = f"tests/chaos/run.sh --endurance --minutes {options.minutes:g} --rate {options.rate}"
+    print(command, flush=True)
     directory = Path(tempfile.mkdtemp(prefix="barnabas-chaos-", dir=harness.temporary())).resolve()
     page = options.report or directory / "report.html"
     keep = options.keep
     try:
         binaries = options.bin.resolve() if options.bin else build_binaries(directory)
         print(run(binaries / "barnabas", "version").splitlines()[0], flush=True)
-        with contextlib.ExitStack() as cleanup:
-            runner = Runner(plan, directory, binaries, cleanup)
-            keep = True  # from here on, the logs explain a failure
-            runner.run()
-        status, line = judge(directory, page)
+        if options.endurance:
+            keep = True
+            status, line = endure(plan, command, directory, binaries, page)
+        else:
+            with contextlib.ExitStack() as cleanup:
+                runner = Runner(plan, directory, binaries, cleanup)
+                keep = True  # from here on, the logs explain a failure
+                runner.run()
+            status, line = judge(directory, page)
         keep = options.keep or status == 1
         return status, line
     except KeyboardInterrupt:

@@ -8,9 +8,9 @@ from html import escape
 
 from checks.findings import ANOMALIES, Findings
 from history import Event, Guarantee, History
+from plots import BOTTOM, HEIGHT, TOP, WIDTH, linear_axis, plot, x_of
 from timeline import MIN_GAP_NS, Timeline
 
-WIDTH, HEIGHT, LEFT, TOP, BOTTOM = 1000, 170, 64, 8, 22
 LANE = 15
 STYLE = """
 body { font: 15px/1.45 system-ui, sans-serif; color: #1c2430; background: #fff; max-width: 1000px;
@@ -53,18 +53,13 @@ def table(headings: Sequence[str], rows: Iterable[Sequence[object]]) -> str:
             f"{''.join(row('td', cells) for cells in rows)}</table></div>")
 
 
-def round_step(span: float, ticks: int) -> float:
-    power = 10.0 ** math.floor(math.log10(span / ticks))
-    return next(power * factor for factor in (1, 2, 5, 10) if power * factor * ticks >= span)
-
-
 class Charts:
     def __init__(self, history: History, timeline: Timeline) -> None:
         self.history, self.timeline = history, timeline
         self.faults = sorted(history.events("fault"), key=lambda fault: fault["began"])
 
     def x(self, seconds: float) -> float:
-        return LEFT + (WIDTH - LEFT - 16) * seconds / self.timeline.seconds
+        return x_of(seconds, self.timeline.seconds)
 
     def band(self, fault: Event, top: float, height: float, opacity: float) -> str:
         left, right = (self.x(self.history.seconds(fault[key])) for key in ("began", "time"))
@@ -88,33 +83,13 @@ class Charts:
     def chart(self, label: str, ticks: dict[float, str], scale: Callable[[float], float],
               lines: dict[str, list[float | None]]) -> str:
         """`scale` maps a value to the range 0 to 1. `lines` has the values of each colour."""
-        def y(value: float) -> float:
-            return TOP + (HEIGHT - TOP - BOTTOM) * (1 - min(max(scale(value), 0), 1))
-
-        parts = [self.band(fault, TOP, HEIGHT - TOP - BOTTOM, 0.13) for fault in self.faults]
-        for value, text in ticks.items():
-            parts.append(f'<path d="M{LEFT} {y(value):.1f}H{WIDTH - 16}" stroke="#dde2e9"/>'
-                         f'<text x="{LEFT - 6}" y="{y(value) + 4:.1f}" text-anchor="end">{text}</text>')
-        step = round_step(self.timeline.seconds, 12)
-        for number in range(int(self.timeline.seconds / step) + 1):
-            parts.append(f'<text x="{self.x(number * step):.1f}" y="{HEIGHT - 5}" text-anchor="middle">'
-                         f"{number * step:g} s</text>")
-        for colour, values in lines.items():
-            path, drawing = "", False
-            for point, height in zip(self.timeline.points, values, strict=True):
-                if height is not None:
-                    path += f"{'L' if drawing else 'M'}{self.x(point.seconds):.1f} {y(height):.1f}h0"
-                drawing = height is not None
-            parts.append(f'<path d="{path}" fill="none" stroke="{colour}" stroke-width="1.6" stroke-linecap="round"/>')
-        return f'<svg viewBox="0 0 {WIDTH} {HEIGHT}" role=img aria-label="{label}">{"".join(parts)}</svg>'
+        times = [point.seconds for point in self.timeline.points]
+        bands = "".join(self.band(fault, TOP, HEIGHT - TOP - BOTTOM, 0.13) for fault in self.faults)
+        return plot(label, times, self.timeline.seconds, ticks, scale, lines, bands)
 
     def throughput(self) -> str:
         values = [point.per_second for point in self.timeline.points]
-        highest = max([*values, 4])
-        step = round_step(highest, 4)
-        count = math.ceil(highest / step)
-        return self.chart("Throughput", {step * i: f"{step * i:,.0f}" for i in range(count + 1)},
-                          lambda value: value / (step * count), {"#1f5fbf": list(values)})
+        return self.chart("Throughput", *linear_axis(max(values, default=0)), {"#1f5fbf": list(values)})
 
     def latency(self) -> str:
         points = self.timeline.points

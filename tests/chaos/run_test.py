@@ -69,6 +69,15 @@ class OneMinute(SuiteTest):
         self.assertEqual(self.files(), ["report.html"])
 
 
+class Churn(SuiteTest):
+    def test_every_step_of_an_endurance_run_works(self):
+        self.expect("--endurance --minutes 0.2", 2, "^COULD NOT RUN: nothing failed.* topics.* users")
+        self.assertEqual(self.files(), ["report.html"])
+
+    def test_an_endurance_run_takes_no_faults(self):
+        self.expect("--endurance --faults all", 2, "--endurance does not take --faults")
+
+
 class Restarts(SuiteTest):
     def test_killing_every_node_and_stopping_leaders_loses_nothing(self):
         # This seed begins with each fault alone, so that no SIGKILL overtakes the clean stop.

@@ -1,0 +1,1 @@
+"""The endurance run: names and connections come and go, and what the nodes hold must level off."""
