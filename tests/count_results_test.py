@@ -130,7 +130,7 @@ class CountResults(unittest.TestCase):
                                'mkdir -p "$3/bin"; ln -s /bin/false "$3/bin/pip"'}.items():
             os.makedirs(os.path.join(self.directory, os.path.dirname(name)), exist_ok=True)
             os.chmod(self.path(name, "#!/bin/sh\n" + text), 0o755)
-        for name in ("run.sh", "client_setup.sh", "count_results.py"):
+        for name in ("run.sh", "client_setup.sh", "count_results.py", "part_results.py"):
             shutil.copy(os.path.join(HERE, name), os.path.join(self.directory, "tests"))
         ran = subprocess.run(
             [os.path.join(self.directory, "tests", "run.sh")], capture_output=True, text=True,
