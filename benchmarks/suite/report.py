@@ -9,6 +9,7 @@ from typing import Any
 
 BARNABAS, KAFKA, KAFKA_SYNCED = "Barnabas", "Kafka", "Kafka, flush.messages=1"
 OTHER_BUILD = "Other build"
+DEVICE_KEYS = ("device_writes_per_record", "device_bytes_per_byte")
 Results = dict[str, Any]
 
 
@@ -16,7 +17,6 @@ Results = dict[str, Any]
 class Row:
     workload: str
     label: str
-    target: float | None
     higher_is_better: bool
     values: dict[str, list[float]]  # by system, in the order of the turns
     warm: bool
@@ -29,12 +29,6 @@ class Row:
         other = self.values.get(KAFKA) or self.values.get(OTHER_BUILD, [])
         return [ours / theirs for ours, theirs in zip(self.values[BARNABAS], other, strict=False)]
 
-    def is_short(self) -> bool:
-        if self.target is None:
-            return False
-        ratio = statistics.median(self.ratios())
-        return ratio < self.target if self.higher_is_better else ratio > self.target
-
     def advantage(self) -> float:
         """Above 1 where Barnabas is better."""
         ratio = statistics.median(self.ratios())
@@ -46,7 +40,7 @@ def rows(results: Results) -> Iterator[Row]:
         warm = workload["warm_up"] is None or workload["warm_up"]["warm"]
         for measure in workload["measures"]:
             values = {system: [run[measure["key"]] for run in runs] for system, runs in workload["runs"].items()}
-            yield Row(workload["title"], measure["label"], measure["target"], measure["higher_is_better"], values, warm)
+            yield Row(workload["title"], measure["label"], measure["higher_is_better"], values, warm)
 
 
 def number(value: float | None, digits: int = 3) -> str:
@@ -70,7 +64,7 @@ def ratio_cell(row: Row) -> str:
         return ""
     middle = number(statistics.median(ratios), 2)
     spread = f" ({number(min(ratios), 2)}-{number(max(ratios), 2)})" if len(ratios) > 1 else ""
-    return (f"*{middle}*" if row.is_short() else middle) + spread
+    return (f"*{middle}*" if row.advantage() < 1 else middle) + spread
 
 
 def table(results: Results) -> str:
@@ -79,21 +73,20 @@ def table(results: Results) -> str:
     for row in rows(results):
         title = "" if row.workload == last else row.workload + ("" if row.warm else " †")
         last = row.workload
-        target = "" if row.target is None else f"{'≥' if row.higher_is_better else '≤'} {row.target:g}"
         lines.append([title, row.label, *(number(row.median(name)) for name in (BARNABAS, other, KAFKA_SYNCED)),
-                      ratio_cell(row), target])
-    return markdown(["Workload", "Measure", BARNABAS, other, "Kafka with fsync", f"Barnabas / {other}", "Target"],
-                    lines)
+                      ratio_cell(row)])
+    return markdown(["Workload", "Measure", BARNABAS, other, "Kafka with fsync", f"Barnabas / {other}"], lines)
 
 
 def writes_table(results: Results) -> str:
-    lines = []
-    for workload in results["workloads"]:
-        if KAFKA_SYNCED in workload["runs"] and "device_writes_per_record" in workload["runs"][BARNABAS][0]:
-            lines.append([workload["title"], *(
-                number(statistics.median(run["device_writes_per_record"] for run in workload["runs"][name]), 2)
-                for name in (BARNABAS, KAFKA, KAFKA_SYNCED))])
-    return markdown(["Device writes per record", BARNABAS, KAFKA, "Kafka with fsync"], lines)
+    def cell(runs: list[dict[str, float]]) -> str:
+        keys = [key for key in DEVICE_KEYS if key in runs[0]]
+        return "; ".join(number(statistics.median(run[key] for run in runs), 2) for key in keys)
+
+    lines = [[workload["title"], *(cell(workload["runs"][name]) for name in (BARNABAS, KAFKA, KAFKA_SYNCED))]
+             for workload in results["workloads"] if KAFKA_SYNCED in workload["runs"]]
+    return markdown(["Device writes per record; bytes per byte stored", BARNABAS, KAFKA, "Kafka with fsync"],
+                    [line for line in lines if line[1]])
 
 
 def conditions(results: Results) -> str:

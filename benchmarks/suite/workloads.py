@@ -1,4 +1,4 @@
-"""The workloads of the comparison, their measures and their targets."""
+"""The workloads of the comparison, and their measures."""
 
 import concurrent.futures
 import contextlib

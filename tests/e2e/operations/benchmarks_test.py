@@ -11,31 +11,32 @@ from xml.etree import ElementTree
 import harness
 import slow_disk
 
-sys.path[:0] = [os.path.join(harness.ROOT, "benchmarks", folder) for folder in ("", "suite")]
+FOLDERS = [os.path.join(harness.ROOT, "benchmarks", folder) for folder in ("", "suite")]
+sys.path[:0] = FOLDERS
 
 import publish  # noqa: E402
 import report  # noqa: E402
 import turns  # noqa: E402
 
 
-def results(ours, theirs, higher_is_better, target, warm=True):
-    measure = {"key": "x", "label": "<unit>", "target": target, "higher_is_better": higher_is_better}
+def results(ours, theirs, higher_is_better, warm=True):
+    measure = {"key": "x", "label": "<unit>", "higher_is_better": higher_is_better}
     runs = {report.BARNABAS: [{"x": value} for value in ours], report.KAFKA: [{"x": value} for value in theirs]}
     return {"kafka": "4", "workloads": [{"title": "w", "measures": [measure], "warm_up": {"warm": warm}, "runs": runs}]}
 
 
 class Figures(unittest.TestCase):
     def test_a_ratio_is_the_median_of_the_turns(self):
-        table = report.table(results([10, 40, 90], [10, 10, 30], True, 2))
-        self.assertIn("| w | <unit> | 40 | 10 |  | 3 (1-4) | ≥ 2 |", table)
+        table = report.table(results([10, 40, 90], [10, 10, 30], True))
+        self.assertIn("| w | <unit> | 40 | 10 |  | 3 (1-4) |\n", table)
 
-    def test_a_missed_target_and_a_cold_kafka_are_marked(self):
-        self.assertIn("| w † | <unit> | 2 | 1 |  | *2* | ≤ 0.5 |", report.table(results([2], [1], False, 0.5, False)))
-        self.assertIn("*0.5*", report.table(results([1], [2], True, 2)))
+    def test_a_lost_row_and_a_cold_kafka_are_marked(self):
+        self.assertIn("| w † | <unit> | 2 | 1 |  | *2* |", report.table(results([2], [1], False, False)))
+        self.assertIn("*0.5*", report.table(results([1], [2], True)))
 
     def test_the_chart_shows_a_lost_row_left_of_the_axis(self):
         def bar(ours, theirs):
-            chart = ElementTree.fromstring(report.chart(results([ours], [theirs], False, 0.5)))
+            chart = ElementTree.fromstring(report.chart(results([ours], [theirs], False)))
             drawn = chart.findall("{*}rect")[-1]
             return int(drawn.get("x")), int(drawn.get("x")) + int(drawn.get("width"))
 
@@ -73,9 +74,11 @@ class Runs(unittest.TestCase):
         return subprocess.run([os.path.join(harness.ROOT, "benchmarks/run.sh"), *words], capture_output=True,
                               text=True, timeout=150)
 
+    def options(self):
+        return ["--bin", self.directory, "--dir", self.directory, "--out", self.out, "--runs", "1", "--seconds", "1"]
+
     def measure(self, *words):
-        ran = self.run_sh(*words, "--bin", self.directory, "--dir", self.directory, "--out", self.out,
-                          "--runs", "1", "--seconds", "1")
+        ran = self.run_sh(*words, *self.options())
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         with open(self.out, encoding="utf-8") as file:
             return json.load(file)
@@ -91,15 +94,23 @@ class Runs(unittest.TestCase):
         self.assertEqual(self.run_sh("publish", self.out).returncode, 1)
 
     def test_a_comparison_without_kafka_is_measured_but_not_published(self):
-        runs = self.compare("single", "--without-kafka", "--setup", "local", "--setup", "cloud")
+        runs = self.compare("single", "--without-kafka", "--setup", "local")
         run = runs["One record in flight"][report.BARNABAS][0]
         self.assertGreater(run["cpu_us_per_record"], 0)
         self.assertGreaterEqual(run["p99_ms"], run["p50_ms"])
-        # A lower bound, which a slow machine cannot break: a round trip and a sync.
-        self.assertGreater(runs["One record in flight (cloud)"][report.BARNABAS][0]["p50_ms"], 2.5)
         refused = self.run_sh("publish", self.out)
         self.assertEqual(refused.returncode, 1)
         self.assertIn("no figures of Kafka", refused.stderr)
+
+    def test_the_cloud_setup_delays_both_the_round_trip_and_the_sync(self):
+        # Each delay is so long that the other one alone stays below the bound. A slow machine cannot break it.
+        program = ("import runpy, setups; setups.ONE_WAY_US, setups.SYNC_US = 10_000, 20_000; "
+                   "runpy.run_module('compare', run_name='__main__')")
+        subprocess.run([sys.executable, "-B", "-c", program, "single", "--without-kafka", "--setup", "cloud",
+                        "--settle", "0", "--probe-seconds", "0.05", *self.options()], check=True, timeout=150,
+                       env={**os.environ, "PYTHONPATH": os.pathsep.join(FOLDERS)})
+        with open(self.out, encoding="utf-8") as file:
+            self.assertGreater(json.load(file)["workloads"][0]["runs"][report.BARNABAS][0]["p50_ms"], 39)
 
     def test_many_producers_get_their_records_acknowledged(self):
         runs = self.measure("sizing", "producers", "--producers", "20", "--settle", "0")["runs"]
