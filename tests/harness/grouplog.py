@@ -69,8 +69,10 @@ def read(cluster, group, topic):
         partitions = [kafka.TopicPartition(OFFSETS, p)
                       for p in sorted(consumer.partitions_for_topic(OFFSETS))]
         consumer.assign(partitions)
+        # Not end_offsets(): after a change of leader it asks the old one until it times out.
+        consumer.seek_to_end()
+        ends = {p: consumer.position(p) for p in partitions}
         consumer.seek_to_beginning()
-        ends = consumer.end_offsets(partitions)
         found = []
         while any(consumer.position(p) < ends[p] for p in partitions):
             for records in consumer.poll(500).values():
