@@ -56,6 +56,7 @@ void FollowerSync::settle(Outcome& outcome) {
     reported_.reset();
     reported_compacted_to_ = all_compacted_to_ = Offset{0};
     discard_pending_ = false;
+    pace_ = {};
   }
   if (core_.leader_epoch() != kNoLeaderEpoch) {
     const bool missed_states =
@@ -75,6 +76,20 @@ void FollowerSync::settle(Outcome& outcome) {
 bool FollowerSync::may_be_elected() const {
   const BrokerId self = replica_.environment().self;
   return core_.state().is_in_sync(self) || std::ranges::count(core_.state().eligible, self) > 0;
+}
+
+// Not while the partition lacks a replica in its ISR. Nor in `replicated` mode, where the next
+// flush may be a second away.
+bool FollowerSync::yields_to_producers() const {
+  const metadata::PartitionImage& state = core_.state();
+  const PartitionEnvironment& environment = replica_.environment();
+  if (!pace_.must_wait(flush_.unflushed_bytes(), environment.unflushed_bytes_max) ||
+      !core_.durable() || !state.is_adding(environment.self) || may_be_elected() ||
+      state.in_sync.size() < state.replication_factor()) {
+    return false;
+  }
+  reached("partition: the copy for a move waits for its flush");
+  return true;
 }
 
 bool FollowerSync::missed_unclean_election() const {
@@ -111,6 +126,7 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   if (!follows(leader)) return std::nullopt;
   // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
   if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
+  if (yields_to_producers()) return std::nullopt;
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;  // S42
   FetchPosition position{
       core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
@@ -282,6 +298,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
     const uint64_t bytes = producers_.appended(data.records, appended->first, /*copied=*/true);
     if (bytes > 0) flush_.appended(bytes, outcome);
   }
+  pace_.fetched(log().end(), data.high_watermark);
   if (asked.on_disk) {
     reported_ = DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.log_start};
   }

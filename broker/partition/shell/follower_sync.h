@@ -20,6 +20,7 @@
 #include "broker/partition/replica/recovery_point.h"
 #include "broker/partition/replica/replica.h"
 #include "broker/partition/shell/kept_tail.h"
+#include "broker/partition/shell/move_pace.h"
 #include "broker/replication/follower.h"
 
 namespace barnabas::partition {
@@ -68,6 +69,7 @@ class FollowerSync {
   bool follows(BrokerId leader) const;
   bool has_compaction_news() const;
   bool may_be_elected() const;
+  bool yields_to_producers() const;
   bool missed_unclean_election() const;
   bool must_discard() const;
   bool must_find_divergence() const;
@@ -90,6 +92,7 @@ class FollowerSync {
   RecoveryPoint& recovery_point_;
   LogStartMover& log_start_;
   KeptTail kept_tail_{replica_};
+  MovePace pace_;
 
   // The last report that the leader of this epoch has acknowledged.
   std::optional<DurableReport> reported_;

@@ -302,6 +302,7 @@ SwarmOptions draw(uint64_t seed) {
   out.between_faults = between(*random, milliseconds(150), milliseconds(2000));
   out.fault_length_max = between(*random, milliseconds(300), seconds(5));
   out.safety_phase = between(*random, seconds(6), seconds(15));
+  out.cluster.broker.unflushed_bytes_max = size_t{1} << 20;  // so that small moves are paced too
   draw_calm(*seeded_random(seed)->fork("calm"), out);
   draw_groups(*seeded_random(seed)->fork("groups"), out);
   draw_storage(*seeded_random(seed)->fork("storage"), out);
