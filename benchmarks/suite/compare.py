@@ -29,7 +29,7 @@ from typing import Any
 
 import machine
 import report
-from bench import main
+from bench import ClusterError, main
 from kafka_cluster import VERSION
 from setups import SETUPS, Local
 from systems import APART, Figures, System, add_options, start_barnabas, start_kafka, with_fsync
@@ -42,7 +42,7 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
         super().__init__(args)
         self.results: dict[str, Any] = {"date": time.strftime("%Y-%m-%d"), "machine": machine.describe(),
                                         "kafka": VERSION, "seconds": args.seconds, "warm_up": args.warm_up,
-                                        "disk": [], "workloads": []}
+                                        "disk": [], "workloads": [], "failed": []}
 
     def run_sections(self, names: list[str]) -> None:
         self.probe_disk()
@@ -58,6 +58,8 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
                     self.measure(workload, f"{workload.title} ({setup})", systems)
         machine.settle(self.args.settle)
         self.probe_disk()
+        if self.results["failed"]:
+            raise ClusterError("measure every workload", "; ".join(self.results["failed"]))
 
     def probe_disk(self) -> None:
         self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
@@ -95,7 +97,15 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
             self.args.dir = disk
 
     def measure(self, workload: Workload, title: str, systems: list[System], with_synced: bool = False) -> None:
+        """A workload that fails does not end the run, which takes an hour or more."""
         print(title, flush=True)
+        try:
+            self.measure_in_turns(workload, title, systems, with_synced)
+        except ClusterError as error:
+            print(error, flush=True)
+            self.results["failed"].append(title)
+
+    def measure_in_turns(self, workload: Workload, title: str, systems: list[System], with_synced: bool) -> None:
         runs = self.collect(self.turns(workload.session, systems,
                                        None if workload.interferes else workload.measures[0].key))
         warm_up = self.warm_up

@@ -98,7 +98,8 @@ def conditions(results: Results) -> str:
             f"--warm-up {results['warm_up']}`:\n"
             f"{machine['cores']} cores of an {machine['cpu']}, {machine['memory_gib']} GiB, Linux {machine['linux']}.\n"
             f"Before and after, the disk wrote {probed('mb_s')} MB/s, which three replicas share. A synced 4 KiB write "
-            f"took {probed('sync_write_p50_us')} µs at p50, and {probed('sync_write_p99_us')} µs at p99.\n")
+            f"took {probed('sync_write_p50_us')} µs at p50, and {probed('sync_write_p99_us')} µs at p99.\n"
+            + "".join(f"Not measured, because it failed: {title}.\n" for title in results.get("failed", [])))
 
 
 def chart(results: Results) -> str:
