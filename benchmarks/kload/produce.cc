@@ -6,9 +6,11 @@
 #include <cstring>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <random>
 #include <thread>
 
+#include "benchmarks/kload/delivery_wait.h"
 #include "benchmarks/kload/modes.h"
 #include "benchmarks/kload/reader.h"
 
@@ -92,6 +94,8 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
   count_from = tally.count_from = start + options.number("warmup", 0) * 1'000'000'000;
   (void)std::signal(SIGTERM, [](int) { told_to_stop = true; });
   const auto keys = static_cast<uint64_t>(options.number("keys", 0));
+  std::optional<DeliveryWait> delivery;
+  if (rate > 0) delivery.emplace(producer.get());
   uint64_t sent = 0;
   int partition = 0;
   while (!told_to_stop) {
@@ -102,10 +106,7 @@ int produce(const Options& options, const Servers& servers, bool with_consumer,
           start + static_cast<int64_t>(static_cast<double>(sent) * 1e9 / static_cast<double>(rate));
       if (due > now) {
         rd_kafka_poll(producer.get(), 0);
-        const int64_t wait = due - now_ns();
-        if (wait > 0)
-          rd_kafka_poll(producer.get(), static_cast<int>(wait / 1'000'000)),
-              usleep(wait < 1'000'000 ? static_cast<useconds_t>(wait / 1000) : 0);
+        if (const int64_t wait = due - now_ns(); wait > 0) delivery->at_most(wait);
         continue;
       }
     }

@@ -1,13 +1,13 @@
 """Measures Barnabas and Apache Kafka in turn, each at its defaults, and writes JSON, a table and a chart.
 
-    benchmarks/run.sh                              every workload, local and on tmpfs
+    benchmarks/run.sh                              every workload in its setups
     benchmarks/run.sh compare java --setup cloud   some of them
     benchmarks/run.sh compare --other DIRECTORY    against another build of Barnabas, in place of Kafka
     benchmarks/run.sh compare --without-kafka      Barnabas alone, for profiling
 
 local    loopback, and the machine's disk
 tmpfs    no disk
-cloud    1 ms more for a round trip between brokers, and 1.5 ms more for each sync or synced write
+cloud    1 ms more for a round trip between brokers, and 1.5 ms more for each sync or synced write; no io_uring
 secured  SASL_SSL with ACLs for clients, and mutual TLS between nodes
 
 Both clusters have three controllers and three brokers. Topics have three replicas, and producers use acks=all.
@@ -46,7 +46,7 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
 
     def run_sections(self, names: list[str]) -> None:
         self.probe_disk()
-        for setup in self.args.setup or ("local", "tmpfs"):
+        for setup in self.args.setup or SETUPS:
             chosen = [workload for workload in WORKLOADS if workload.name in names and setup in workload.setups]
             if not chosen or (setup == "tmpfs" and not self.args.tmpfs):
                 continue
@@ -109,6 +109,8 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
         runs = self.collect(self.turns(workload.session, systems,
                                        None if workload.interferes else workload.measures[0].key))
         warm_up = self.warm_up
+        if workload.restarts and report.KAFKA in runs:
+            warm_up = {"warm": False, "runs": []}
         # Afterwards, because it takes Kafka through other code, which its JIT then compiles.
         if with_synced and warm_up is not None:
             runs |= self.collect(self.turns(workload.session, [with_fsync(systems[1])]))
@@ -145,7 +147,7 @@ def options(parser: argparse.ArgumentParser) -> None:
                         help="the longest time to warm Kafka on each workload but the first (default: 120)")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="the directory of the setup tmpfs; '' skips it (default: /dev/shm)")
-    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="repeatable (default: local, tmpfs)")
+    parser.add_argument("--setup", action="append", choices=list(SETUPS), help="repeatable (default: all)")
     parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")

@@ -85,8 +85,8 @@ def writes_table(results: Results) -> str:
 
     lines = [[workload["title"], *(cell(workload["runs"][name]) for name in (BARNABAS, KAFKA, KAFKA_SYNCED))]
              for workload in results["workloads"] if KAFKA_SYNCED in workload["runs"]]
-    return markdown(["Device writes per record; bytes per byte stored", BARNABAS, KAFKA, "Kafka with fsync"],
-                    [line for line in lines if line[1]])
+    title = "Device writes per record; bytes per uncompressed value byte and replica"
+    return markdown([title, BARNABAS, KAFKA, "Kafka with fsync"], [line for line in lines if line[1]])
 
 
 def conditions(results: Results) -> str:

@@ -21,7 +21,8 @@ from setups import TOPIC_PREFIX, Local
 
 TOPIC_NUMBERS = itertools.count()
 APART = 20  # the ports of the second cluster, as in Bench.fresh()
-QUICK_CLEANER = {"log.cleaner.backoff.ms": 500}  # so that a compaction starts soon after it is asked for
+# For both systems: a compaction starts soon after it is asked for, and deleted segments do not fill the disk.
+QUICK_CLEANUP = {"log.cleaner.backoff.ms": 500, "log.segment.delete.delay.ms": 100}
 REPLICAS = 3
 
 Figures = dict[str, float]
@@ -196,7 +197,7 @@ def once_serving(system: System) -> System:
 
 def start_barnabas(bench: Any, setup: Local | None = None, other: str | None = None) -> System:
     """`other`: the binaries of another build."""
-    cluster = bench.fresh(QUICK_CLEANER, OwnCluster)
+    cluster = bench.fresh(QUICK_CLEANUP, OwnCluster)
     cluster.setup = setup or Local(bench.binaries, bench.args.dir)
     cluster.bin = os.path.abspath(other or cluster.bin)
     cluster.patience = START_SECONDS_MAX
@@ -206,9 +207,7 @@ def start_barnabas(bench: Any, setup: Local | None = None, other: str | None = N
 
 def start_kafka(bench: Any, setup: Local) -> System:
     fetch_jars()
-    # Deleted topics must not fill the disk. No measured path reads these settings.
-    settings = {"log.segment.delete.delay.ms": 100, "log.initial.task.delay.ms": 100,
-                "log.retention.check.interval.ms": 300_000, **QUICK_CLEANER}
+    settings = {"log.initial.task.delay.ms": 100, "log.retention.check.interval.ms": 300_000, **QUICK_CLEANUP}
     cluster = Kafka(os.path.join(bench.args.dir, "kafka"), bench.args.kafka_port + APART,
                     bench.args.controller_port + APART, lambda *node: settings | setup.node_settings(*node),
                     os.environ | setup.node_environment())

@@ -46,6 +46,7 @@ class Workload:
     setups: tuple[str, ...] = ("local",)
     writes: bool = True  # repeated with flush.messages=1
     interferes: bool = False  # Kafka gets one run to warm up, because its tails never agree
+    restarts: bool = False  # so its JVMs are never warm
 
 
 def kload_run(system: System, topic: str, seconds: int, mode: str, size: int, *words: object) -> Figures:
@@ -134,9 +135,9 @@ def java_load(system: System, topic: str, seconds: int, pause_ms: int = 0) -> di
 
 
 @contextlib.contextmanager
-def java_defaults(system: System) -> Iterator[Run]:
+def java_defaults(system: System, partitions: int = PARTITIONS) -> Iterator[Run]:
     def run(seconds: int) -> Figures:
-        with system.topic(PARTITIONS) as topic:
+        with system.topic(partitions) as topic:
             return system.metered(lambda: java_load(system, topic, seconds))
     yield run
 
@@ -169,8 +170,9 @@ LATENCY = (Measure("p50_ms", "p50, ms"), Measure("p99_ms", "p99, ms"))
 TAILS = (LATENCY[1], Measure("p999_ms", "p99.9, ms"), Measure("work_s", "s that it took"))
 
 
-def interfering(name: str, work: str, session: Callable[[System], Session]) -> Workload:
-    return Workload(name, f"1,000 records/s during {work}", session, TAILS, writes=False, interferes=True)
+def interfering(name: str, work: str, session: Callable[[System], Session], restarts: bool = False) -> Workload:
+    return Workload(name, f"1,000 records/s during {work}", session, TAILS, writes=False, interferes=True,
+                    restarts=restarts)
 
 
 WORKLOADS = (
@@ -198,6 +200,8 @@ WORKLOADS = (
              writes=False),
     Workload("many", "1,000 partitions, full rate", lambda system: full_rate(system, 1024, MANY_PARTITIONS),
              RATE_AND_CPU),
+    Workload("many_java", "1,000 partitions, Java producer", lambda system: java_defaults(system, MANY_PARTITIONS),
+             RATE_AND_CPU, writes=False),
     Workload("many_paced", "1,000 partitions, 100 records/s", lambda system: paced(system, 100, MANY_PARTITIONS),
              LATENCY),
     interfering("cold_read", "a cold read", interference.cold_read),
@@ -206,8 +210,8 @@ WORKLOADS = (
     # The last two leave Kafka cold.
     Workload("failover", "Longest write when a leader is killed", failover,
              (Measure("java_ms", "Java, ms"), Measure("librdkafka_ms", "librdkafka, ms")), writes=False,
-             interferes=True),
-    interfering("restart", "a rolling restart", interference.rolling_restart),
+             interferes=True, restarts=True),
+    interfering("restart", "a rolling restart", interference.rolling_restart, restarts=True),
 )
 MEMORY_TITLE = "Memory of six processes"
 MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after all loads"))
