@@ -15,6 +15,18 @@
 
 namespace barnabas::storage {
 
+ColdScan::Range ColdScan::on_miss(uint64_t at, size_t size) {
+  MutexLock lock(mutex_);
+  if (at < evicted_to_) shared_ = true;
+  const Range previous = std::exchange(last_, {at, at + size});
+  if (at < start_ || at < previous.from || at > previous.to + kGapBytes) start_ = at;
+  if (shared_ || previous.from < start_ + kLeastBytes || at == start_) return {};
+  // The read that has just missed may have begun well before `at`, and will be repeated.
+  const uint64_t to = previous.from / kStepBytes * kStepBytes - kStepBytes;
+  if (to <= evicted_to_) return {};
+  return {std::max(start_, std::exchange(evicted_to_, to)), to};
+}
+
 PosixFile::~PosixFile() { ::close(descriptor_); }
 
 absl::StatusOr<size_t> PosixFile::read(uint64_t at, absl::Span<char> into) const {
@@ -44,6 +56,8 @@ size_t PosixFile::read_cached(uint64_t at, absl::Span<char> into) const {
 // Sending pages to /dev/null waits for them without copying them.
 void PosixFile::load(uint64_t at, size_t size) const {
   static const int sink = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  const auto [from, to] = scan_.on_miss(at, size);
+  if (from < to) evict_from_page_cache(from, to);
   auto position = static_cast<off_t>(at);
   if (::sendfile(sink, descriptor_, &position, size) < 0) File::load(at, size);
 }

@@ -9,10 +9,40 @@
 #include <string>
 #include <utility>
 
+#include "common/mutex.h"
 #include "storage/disk/disk.h"
 #include "storage/disk/file_sync.h"
 
 namespace barnabas::storage {
+
+// Follows the page cache misses of one file, and decides what to evict behind a long cold read. The
+// reader then reuses its own pages, and does not take those of producers and other consumers.
+// Eviction stops for good when anyone returns to earlier bytes, so that readers who share the
+// file read it from the disk at most twice.
+class ColdScan {
+ public:
+  // Shorter scans, and searches of an index, evict nothing.
+  static constexpr uint64_t kLeastBytes = uint64_t{16} << 20;
+  // Readahead hides shorter stretches. A longer one without a miss was cached before, and is kept.
+  static constexpr uint64_t kGapBytes = uint64_t{32} << 20;
+  // The largest folio: the kernel evicts only those that a range covers whole.
+  static constexpr uint64_t kStepBytes = uint64_t{2} << 20;
+
+  struct Range {
+    uint64_t from = 0;
+    uint64_t to = 0;
+  };
+
+  // Returns the range to evict, which may be empty. Thread-safe.
+  Range on_miss(uint64_t at, size_t size) EXCLUDES(mutex_);
+
+ private:
+  Mutex mutex_;
+  uint64_t start_ GUARDED_BY(mutex_) = UINT64_MAX;  // the first miss of this scan
+  Range last_ GUARDED_BY(mutex_);                   // its latest miss
+  uint64_t evicted_to_ GUARDED_BY(mutex_) = 0;
+  bool shared_ GUARDED_BY(mutex_) = false;
+};
 
 class PosixFile final : public File {
  public:
@@ -43,6 +73,7 @@ class PosixFile final : public File {
   std::atomic<uint64_t> size_;
   const std::string path_;
   mutable FileSync sync_;
+  mutable ColdScan scan_;
 };
 
 }  // namespace barnabas::storage
