@@ -12,17 +12,21 @@ from bench import wait_until
 from systems import Figures, Run, System
 
 PARTITIONS = 6
-RATE = 1000
+RATE = 200
 RECORDS = 600_000  # of 1 KiB, in the topic that is read, moved or compacted
 SEGMENT_BYTES = 8 << 20  # of a compacted topic: the active segment is not compacted
 WARM_UP_SECONDS = 1
 SECONDS_MAX = 600
+# As the Java producer. Without a limit each record is a request, and they queue in Kafka, which serves one at a time.
+IN_FLIGHT, DELIVERY_TIMEOUT_MS = 5, 120_000
+REST_SECONDS = 10  # a virtual machine hands free pages back to its host, and only then are they slow to use again
 
 
 def during(system: System, topic: str, work: Callable[[], object]) -> Figures:
     system.settle()
     with system.start_kload("produce", topic, "--rate", RATE, "--linger-ms", 0, "--seconds", SECONDS_MAX,
-                            "--warmup", WARM_UP_SECONDS, "--set", "socket.nagle.disable=true") as producer:
+                            "--warmup", WARM_UP_SECONDS, "--set", "socket.nagle.disable=true",
+                            "--set", f"max.in.flight={IN_FLIGHT}", "--timeout-ms", DELIVERY_TIMEOUT_MS) as producer:
         try:
             time.sleep(WARM_UP_SECONDS)
             begun = time.monotonic()
@@ -36,12 +40,14 @@ def during(system: System, topic: str, work: Callable[[], object]) -> Figures:
 
 @contextlib.contextmanager
 def cold_read(system: System) -> Iterator[Run]:
-    with system.topic(PARTITIONS) as topic, system.topic(PARTITIONS) as old:
-        system.kload("produce", old, "--count", 3 * RECORDS)
-
+    """Each run has a new topic, because Barnabas treats the first cold read of a segment differently."""
+    with system.topic(PARTITIONS) as topic:
         def run(seconds: int) -> Figures:
-            machine.evict(file for replica in system.replica_directories(old) for file in replica.glob("*.log"))
-            return during(system, topic, lambda: system.kload("reread", old))
+            with system.topic(PARTITIONS) as old:
+                system.kload("produce", old, "--count", 2 * RECORDS)
+                machine.evict(file for replica in system.replica_directories(old) for file in replica.glob("*.log"))
+                time.sleep(REST_SECONDS if system.bench.args.settle else 0)
+                return during(system, topic, lambda: system.kload("reread", old))
         yield run
 
 

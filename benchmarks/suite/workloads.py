@@ -171,7 +171,7 @@ TAILS = (LATENCY[1], Measure("p999_ms", "p99.9, ms"), Measure("work_s", "s that 
 
 
 def interfering(name: str, work: str, session: Callable[[System], Session], restarts: bool = False) -> Workload:
-    return Workload(name, f"1,000 records/s during {work}", session, TAILS, writes=False, interferes=True,
+    return Workload(name, f"{interference.RATE} records/s during {work}", session, TAILS, writes=False, interferes=True,
                     restarts=restarts)
 
 
