@@ -30,8 +30,12 @@ std::string folder_of(const std::string& key) { return key.substr(0, key.rfind('
 
 class FileStore final : public ObjectStore {
  public:
-  FileStore(MakeDisk make_disk, std::string directory, Random& random)
-      : make_disk_(std::move(make_disk)), root_(std::move(directory)), writer_(Uuid::make(random)) {
+  FileStore(MakeDisk make_disk, std::string directory, Random& random,
+            RemoveIfEmpty remove_if_empty)
+      : make_disk_(std::move(make_disk)),
+        remove_if_empty_(std::move(remove_if_empty)),
+        root_(std::move(directory)),
+        writer_(Uuid::make(random)) {
     while (root_.size() > 1 && root_.ends_with('/')) root_.pop_back();
   }
 
@@ -138,11 +142,23 @@ class FileStore final : public ObjectStore {
       folders.insert(parent_directory(path_of(key)));
     }
     RETURN_IF_ERROR(check_root());
-    return store_error(
-        disk->sync_and_wait({.files = {}, .directories = {folders.begin(), folders.end()}}));
+    RETURN_IF_ERROR(store_error(
+        disk->sync_and_wait({.files = {}, .directories = {folders.begin(), folders.end()}})));
+    for (const std::string& folder : folders) remove_empty_folders(folder);
+    return absl::OkStatus();
+  }
+
+  // Also its parents, but not the outermost folder, which all topics share. A failure leaves only
+  // an empty folder. A put that loses its folder this way fails, and its caller retries.
+  void remove_empty_folders(std::string folder) const {
+    while (remove_if_empty_ && parent_directory(folder).size() > root_.size() &&
+           remove_if_empty_(folder)) {
+      folder = parent_directory(folder);
+    }
   }
 
   const MakeDisk make_disk_;
+  const RemoveIfEmpty remove_if_empty_;
   const std::shared_ptr<Disk> reader_ = make_disk_();
   std::string root_;
   const Uuid writer_;
@@ -152,8 +168,9 @@ class FileStore final : public ObjectStore {
 }  // namespace
 
 std::unique_ptr<ObjectStore> make_file_store(MakeDisk make_disk, std::string directory,
-                                             Random& random) {
-  return std::make_unique<FileStore>(std::move(make_disk), std::move(directory), random);
+                                             Random& random, RemoveIfEmpty remove_if_empty) {
+  return std::make_unique<FileStore>(std::move(make_disk), std::move(directory), random,
+                                     std::move(remove_if_empty));
 }
 
 }  // namespace barnabas::storage

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include "common/uuid.h"
 #include "storage/disk/posix_disk.h"
@@ -42,7 +43,8 @@ class RealFileStoreTest : public testing::Test {
   PosixDisk disk_;
   const std::string root_ = testing::TempDir() + "/" + Uuid::make(*system_random()).text();
   const std::unique_ptr<ObjectStore> store_ =
-      make_file_store([] { return std::make_shared<PosixDisk>(); }, root_, *seeded_random(1));
+      make_file_store([] { return std::make_shared<PosixDisk>(); }, root_, *seeded_random(1),
+                      [](const std::string& path) { return ::rmdir(path.c_str()) == 0; });
 };
 
 TEST_F(RealFileStoreTest, RandomCallsMatchAMap) { check_random_calls(*store_, 1); }
@@ -55,6 +57,18 @@ TEST_F(RealFileStoreTest, FilesAndFoldersOfOtherProgramsAreSkipped) {
     ASSERT_TRUE(write_file(disk_, root_ + name, "x").ok());
   }
   EXPECT_TRUE(list_all(*store_) == (std::vector<ObjectEntry>{{"a.log", 1}}));
+}
+
+TEST_F(RealFileStoreTest, RemovingTheLastObjectRemovesItsFoldersButNotTheOutermost) {
+  for (const char* key : {"owner/topic/0/a.log", "owner/topic/1/a.log", "owner/topic/1/b.log"}) {
+    ASSERT_TRUE(store_->put(key, ObjectBody::of("x")).ok());
+  }
+  ASSERT_TRUE(store_->remove({"owner/topic/0/a.log", "owner/topic/1/a.log"}).ok());
+  EXPECT_EQ(*disk_.list(root_ + "/owner/topic"), std::vector<std::string>{"1"});
+  EXPECT_EQ(list_all(*store_).size(), 1U);
+  ASSERT_TRUE(store_->remove({"owner/topic/1/b.log"}).ok());
+  EXPECT_FALSE(disk_.exists(root_ + "/owner/topic"));
+  EXPECT_TRUE(disk_.exists(root_ + "/owner"));
 }
 
 TEST_F(FileStoreTest, ListsAndRemovesManyObjects) { check_many_objects(*store_); }

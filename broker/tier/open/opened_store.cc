@@ -50,9 +50,9 @@ absl::StatusOr<std::unique_ptr<OpenedStore>> OpenedStore::open(const broker::Tie
     if (!settings.url.starts_with("file:///")) {
       return absl::InvalidArgumentError("a directory needs an absolute path: file:///DIR");
     }
-    store->objects_ =
-        storage::make_file_store([] { return std::make_shared<storage::PosixDisk>(); },
-                                 settings.url.substr(kFile.size()), random);
+    store->objects_ = storage::make_file_store(
+        [] { return std::make_shared<storage::PosixDisk>(); }, settings.url.substr(kFile.size()),
+        random, [](const std::string& path) { return ::rmdir(path.c_str()) == 0; });
   } else {
     RETURN_IF_ERROR(store->open_bucket(settings, clock));
   }
