@@ -5,6 +5,7 @@ import argparse
 import json
 import os
 import shutil
+import signal
 import statistics
 import subprocess
 import sys
@@ -136,6 +137,7 @@ def main(bench_class, sections, doc, tools, more_options=None):
     if unknown:
         parser.error(f"there is no section {unknown[0]}; there are {' '.join(sections)}")
     FAST.extend(args.set)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the clusters are stopped
     args.dir = tempfile.mkdtemp(prefix="barnabas-measure-", dir=args.dir)
     bench = bench_class(args)
     try:

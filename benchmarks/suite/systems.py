@@ -24,6 +24,7 @@ APART = 20  # the ports of the second cluster, as in Bench.fresh()
 # For both systems: a compaction starts soon after it is asked for, and deleted segments do not fill the disk.
 QUICK_CLEANUP = {"log.cleaner.backoff.ms": 500, "log.segment.delete.delay.ms": 100}
 REPLICAS = 3
+PATIENCE_MS = 300_000  # with many partitions, Kafka can take a minute to acknowledge a full queue
 
 Figures = dict[str, float]
 Run = Callable[[int], Figures]  # takes seconds
@@ -98,7 +99,7 @@ class System:
     def touch(self, topic: str, partitions: int) -> float:
         """Writes a record to each partition. Returns the seconds that took."""
         return float(self.kload("produce", topic, "--count", partitions, "--size", 100,
-                                "--timeout-ms", 300_000)["seconds"])
+                                "--timeout-ms", PATIENCE_MS)["seconds"])
 
     def delete(self, topic: str) -> None:
         """Returns when the files are gone."""
@@ -112,8 +113,12 @@ class System:
     def topic(self, partitions: int, replicas: int = REPLICAS, config: str = "") -> Iterator[str]:
         """A topic whose replicas all exist and hold a record."""
         name, _ = self.create(partitions, replicas, config)
-        self.touch(name, partitions)
-        yield name
+        try:
+            self.touch(name, partitions)
+            yield name
+        except ClusterError:
+            self.delete(name)  # it would slow the workloads that follow
+            raise
         self.delete(name)
 
     def cpu_seconds(self) -> float:

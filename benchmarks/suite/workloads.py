@@ -15,10 +15,11 @@ from typing import Any
 import interference
 from bench import ClusterError, each
 from kafka_cluster import JARS, fetch_jars
-from systems import Figures, Run, System
+from systems import PATIENCE_MS, Figures, Run, System
 
 PARTITIONS = 6
 MANY_PARTITIONS = 1000
+MANY_RATE = 25  # at 100 records/s, Kafka can run out of two cores, and the row would measure its backlog
 CATCH_UP_RECORDS = 1_000_000
 # They undo the short waits that the other workloads use.
 LIBRDKAFKA_DEFAULTS = ("retry.backoff.ms=100", "reconnect.backoff.ms=100", "reconnect.backoff.max.ms=10000",
@@ -69,10 +70,10 @@ def one_in_flight(system: System) -> Iterator[Run]:
 
 
 @contextlib.contextmanager
-def paced(system: System, rate: int, partitions: int) -> Iterator[Run]:
+def paced(system: System, rate: int, partitions: int, longer: int = 1) -> Iterator[Run]:
     with system.topic(partitions) as topic:
-        yield lambda seconds: kload_run(system, topic, seconds + 1, "e2e", 1024, "--rate", rate, "--linger-ms", 0,
-                                        "--warmup", 1, "--set", "socket.nagle.disable=true")
+        yield lambda seconds: kload_run(system, topic, longer * seconds + 1, "e2e", 1024, "--rate", rate,
+                                        "--linger-ms", 0, "--warmup", 1, "--set", "socket.nagle.disable=true")
 
 
 @contextlib.contextmanager
@@ -198,12 +199,12 @@ WORKLOADS = (
     Workload("create", "Create 1,000 partitions", create,
              (Measure("written_s", "s until each has a record"), Measure("led_s", "s until all have leaders")),
              writes=False),
-    Workload("many", "1,000 partitions, full rate", lambda system: full_rate(system, 1024, MANY_PARTITIONS),
-             RATE_AND_CPU),
+    Workload("many", "1,000 partitions, full rate",
+             lambda system: full_rate(system, 1024, MANY_PARTITIONS, "--timeout-ms", PATIENCE_MS), RATE_AND_CPU),
     Workload("many_java", "1,000 partitions, Java producer", lambda system: java_defaults(system, MANY_PARTITIONS),
              RATE_AND_CPU, writes=False),
-    Workload("many_paced", "1,000 partitions, 100 records/s", lambda system: paced(system, 100, MANY_PARTITIONS),
-             LATENCY),
+    Workload("many_paced", f"1,000 partitions, {MANY_RATE} records/s",
+             lambda system: paced(system, MANY_RATE, MANY_PARTITIONS, longer=4), LATENCY),
     interfering("cold_read", "a cold read", interference.cold_read),
     interfering("move", "a move", interference.move),
     interfering("compaction", "compaction", interference.compaction),

@@ -128,6 +128,15 @@ class Runs(unittest.TestCase):
         self.assertAlmostEqual(beside[f"p50 us: this / {self.directory}"]["value"],
                                beside["p50 us: this"]["value"] / beside[f"p50 us: {self.directory}"]["value"], 2)
 
+    def test_a_terminated_run_removes_its_cluster(self):
+        command = [os.path.join(harness.ROOT, "benchmarks/run.sh"), "compare", "single", "--without-kafka",
+                   "--settle", "0", "--probe-seconds", "0.05", *self.options(), "--runs", "100"]
+        before = sorted(os.listdir(self.directory))
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as run:
+            self.assertIn("One record in flight\n", iter(run.stdout.readline, ""))
+            run.terminate()
+        self.assertEqual(sorted(os.listdir(self.directory)), before)
+
     def test_an_unknown_benchmark_is_named(self):
         ran = self.run_sh("nothing")
         self.assertEqual(ran.returncode, 2)
