@@ -4,8 +4,10 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <iostream>
 
+#include "broker/server/daemon.h"
 #include "cli/commands/table.h"
 #include "cli/framework/command_line.h"
 #include "cli/framework/run_verb.h"
@@ -13,6 +15,7 @@
 #include "cli/kafka_tools/share/share_tools.h"
 #include "cli/output/escaping_stream.h"
 #include "common/process/process.h"
+#include "controller/server/daemon.h"
 
 namespace barnabas::cli {
 namespace {
@@ -85,6 +88,12 @@ int told(int code, int argc, char** argv) {
 }  // namespace barnabas::cli
 
 int main(int argc, char** argv) {
+  // In the archive, the daemons are hard links to this program. Unlike argv[0], the file's name is
+  // also right behind a symbolic link of any name.
+  std::error_code no_proc;
+  const std::string file = std::filesystem::read_symlink("/proc/self/exe", no_proc).filename();
+  if (file.starts_with("barnabas-broker")) return barnabas::broker::run_daemon(argc, argv);
+  if (file.starts_with("barnabas-controller")) return barnabas::controller::run_daemon(argc, argv);
   barnabas::occupy_standard_files();
   const int code = barnabas::cli::told(barnabas::cli::start(argc, argv), argc, argv);
   std::cerr.flush();

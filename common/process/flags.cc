@@ -8,6 +8,7 @@
 
 #include "common/version.h"
 
+DEFINE_string(config, "", "Path to the properties file.");
 DECLARE_bool(help);
 DECLARE_bool(version);
 

@@ -17,12 +17,15 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     install_matches(ROOT / "deploy", ["systemd/*"], top / "share" / "barnabas")
     install(ROOT / "LICENSE", top / "LICENSE")
 
-    binaries = [top / "bin" / name for name in BINARIES]
-    bundled = libraries.bundle(binaries, top / "lib")
+    binary = top / "bin" / "barnabas"
+    bundled = libraries.bundle([binary], top / "lib")
     libraries.write_licences([*libraries.EMBEDDED, *bundled], top / "licenses")
-    for binary in binaries:
-        # Unlike a RUNPATH, an RPATH also applies to the libraries' own dependencies, so those stay unmodified.
-        run("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", binary)
+    # Unlike a RUNPATH, an RPATH also applies to the libraries' own dependencies, so those stay unmodified.
+    run("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", binary)
+    # `barnabas` contains both daemons, and gzip cannot share code between files.
+    for daemon in BINARIES.keys() - {binary.name}:
+        binary.with_name(daemon).unlink()
+        binary.with_name(daemon).hardlink_to(binary)
 
     archive = work / f"{top.name}-linux-{platform.machine()}.tar.gz"
     run("tar", "--create", "--file", archive, "--directory", work, "--sort=name", "--owner=0", "--group=0",

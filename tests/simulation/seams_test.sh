@@ -11,7 +11,7 @@ cd "${1:-$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../..}"
 # The seams' real sides, and what no simulated process has.
 allowed='common/(clock|random|process/(cpu_limit|logging|process|service_manager))\.cc|common/(net|grpc)/'
 allowed+='|common/process/call_thread\.'
-allowed+='|security/tls/|storage/disk/(overlap|posix_disk)\.cc|(broker|controller)/server/main\.cc'
+allowed+='|security/tls/|storage/disk/(overlap|posix_disk)\.cc|(broker|controller)/server/daemon\.cc'
 banned='(system|steady|high_resolution)_clock::now|\b(gettimeofday|clock_gettime)\('
 banned+='|\btime\((nullptr|NULL|0)\)|random_device|mt19937|/dev/u?random|absl::(Now|BitGen)\b'
 banned+='|\b(s?rand|getrandom|getentropy|arc4random)\(|\bget(pid|tid)\(|pthread_create'

@@ -1,6 +1,5 @@
 // barnabas console.
 
-#include <malloc.h>
 #include <signal.h>
 
 #include "cli/commands/schema/registry_options.h"
@@ -24,8 +23,6 @@ void wait_for_stop_signal() {
 
 int serve_console(const Output& output, const console::Options& options) {
   block_stop_signals();
-  // By default, each worker would keep the memory of its largest request.
-  mallopt(M_ARENA_MAX, 1);
   LoggingOptions logging;
   logging.program = "barnabas-console";
   start_logging(logging).IgnoreError();  // only a directory can fail

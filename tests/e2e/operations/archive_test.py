@@ -55,6 +55,13 @@ class Archive(unittest.TestCase):
         # A script that passes the flag to a command must not take the version for success.
         self.assertEqual(run(self.bin / "barnabas", "upgrade", "finalize", "--version").returncode, 2)
 
+    def test_the_daemons_share_the_file_of_barnabas_and_run_behind_a_link_of_any_name(self):
+        for name in BINARIES[1:]:
+            self.assertTrue((self.bin / name).samefile(self.bin / "barnabas"))
+            link = self.place / name.removeprefix("barnabas-")
+            link.symlink_to(self.bin / name)
+            self.assertRegex(run(link, "--version").stdout, rf"\A{name} \d")
+
     def test_dev_runs_a_command_that_names_barnabas(self):
         ran = run(self.bin / "barnabas", "dev", "--any-port", "--exec", "command -v barnabas",
                   env={"PATH": "/nonexistent", "TMPDIR": str(self.place)}, cwd=self.place)

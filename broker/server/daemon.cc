@@ -1,4 +1,4 @@
-// The barnabas-broker daemon: reads the properties file and runs one BrokerProcess.
+#include "broker/server/daemon.h"
 
 #include <gflags/gflags.h>
 #include <glog/logging.h>
@@ -20,7 +20,7 @@
 #include "common/process/process.h"
 #include "common/process/service_manager.h"
 
-DEFINE_string(config, "", "Path to the broker's properties file.");
+DECLARE_string(config);
 
 namespace barnabas::broker {
 namespace {
@@ -86,15 +86,16 @@ int run(const std::string& file) {
 }
 
 }  // namespace
+
+int run_daemon(int argc, char** argv) {
+  occupy_standard_files();
+  block_stop_signals();
+  parse_daemon_flags("broker", argc, argv);
+  return run(FLAGS_config);
+}
+
 }  // namespace barnabas::broker
 
 // Read by jemalloc. Without its background thread, a broker that has gone idle keeps freed memory.
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables,misc-use-internal-linkage)
 const char* malloc_conf = "background_thread:true,max_background_threads:1";
-
-int main(int argc, char** argv) {
-  barnabas::occupy_standard_files();
-  barnabas::block_stop_signals();
-  barnabas::parse_daemon_flags("broker", argc, argv);
-  return barnabas::broker::run(FLAGS_config);
-}

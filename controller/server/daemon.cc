@@ -1,4 +1,4 @@
-// The barnabas-controller daemon: reads the properties file and runs one ControllerProcess.
+#include "controller/server/daemon.h"
 
 #include <gflags/gflags.h>
 #include <glog/logging.h>
@@ -19,7 +19,7 @@
 #include "controller/server/config.h"
 #include "controller/server/process.h"
 
-DEFINE_string(config, "", "Path to the controller's properties file.");
+DECLARE_string(config);
 
 namespace barnabas::controller {
 namespace {
@@ -85,11 +85,12 @@ int run(const std::string& file) {
 }
 
 }  // namespace
-}  // namespace barnabas::controller
 
-int main(int argc, char** argv) {
-  barnabas::occupy_standard_files();
-  barnabas::block_stop_signals();
-  barnabas::parse_daemon_flags("controller", argc, argv);
-  return barnabas::controller::run(FLAGS_config);
+int run_daemon(int argc, char** argv) {
+  occupy_standard_files();
+  block_stop_signals();
+  parse_daemon_flags("controller", argc, argv);
+  return run(FLAGS_config);
 }
+
+}  // namespace barnabas::controller
