@@ -10,14 +10,16 @@ from typing import Any
 import history
 import wire
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AclBinding, AclBindingFilter, AdminClient, NewTopic
 from kafka_clients import Context
 from registry import avro
 from testbed import NODES_PER_ROLE, Testbed
+from workloads.admin import acl_of
 from workloads.schemas import registries
 
 STEADY, SHARED = "steady", "shared"  # topics that last
 PATIENCE_SECONDS = 60
+ACLS_AT_ONCE, ACL_NAME_BYTES = 200, 240
 SHORT_RETENTION = {"segment.ms": "10000", "retention.ms": "20000"}
 TIERED = {"remote.storage.enable": "true", "local.retention.ms": "1"}
 TOPIC_KINDS = ({}, {"cleanup.policy": "compact"}, TIERED | {"segment.bytes": "2000"})
@@ -121,6 +123,15 @@ def user(bed: Testbed, number: int) -> None:
     bed.barnabas("user", "delete", name)
 
 
+def acls(bed: Testbed, number: int) -> None:
+    """Writes enough metadata that the Raft log's segments and RocksDB's write buffers turn over every few minutes."""
+    admin = AdminClient(client_config(bed, "acls"))
+    rules = [acl_of(f"acl-{number}-{index}".ljust(ACL_NAME_BYTES, "-")) for index in range(ACLS_AT_ONCE)]
+    for change, kind in ((admin.create_acls, AclBinding), (admin.delete_acls, AclBindingFilter)):
+        for result in change([kind(*rule) for rule in rules]).values():
+            result.result(PATIENCE_SECONDS)
+
+
 def certificates(bed: Testbed, _: int) -> None:
     bed.barnabas("tls", "init", bed.path / "tls", "--renew")
 
@@ -128,4 +139,5 @@ def certificates(bed: Testbed, _: int) -> None:
 # Each step, and the seconds from one to the next.
 STEPS: dict[str, tuple[Callable[[Testbed, int], None], float]] = {
     "topics": (topic, 2), "groups": (group, 1), "producers": (producer, 1), "transactional ids": (transactional_id, 1),
-    "schemas": (schema, 1), "connections": (connections, 0.2), "users": (user, 3), "certificates": (certificates, 20)}
+    "schemas": (schema, 1), "connections": (connections, 0.2), "users": (user, 3), "ACL batches": (acls, 2),
+    "certificates": (certificates, 20)}

@@ -3,7 +3,6 @@
 import contextlib
 import dataclasses
 import os
-import statistics
 from pathlib import Path
 
 # A broker remembers a client for ten minutes, so the first third of a shorter run is still filling up.
@@ -12,7 +11,7 @@ MIN_JUDGED_SECONDS = 30 * 60
 
 @dataclasses.dataclass(frozen=True)
 class Measure:
-    """From the middle third of the run to the last, the median may grow by `share`, plus `slack`."""
+    """From the middle third of the run to the last, the level may grow by `share`, plus `slack`."""
 
     title: str
     slack: float
@@ -43,6 +42,11 @@ class Level:
         return self.last > self.middle * (1 + self.measure.share) + self.measure.slack
 
 
+def level_of(values: list[float]) -> float:
+    """The 90th percentile ignores a spike. Unlike the median, it hardly depends on where a sawtooth is cut."""
+    return sorted(values)[(len(values) - 1) * 9 // 10]
+
+
 def levels(samples: list[Sample]) -> list[Level]:
     third = len(samples) // 3
     found = []
@@ -50,7 +54,7 @@ def levels(samples: list[Sample]) -> list[Level]:
         middle, last = ([sample[key] for sample in part if key in sample]
                         for part in (samples[third:2 * third], samples[2 * third:]))
         if middle and last:
-            found.append(Level(*key, statistics.median(middle), statistics.median(last)))
+            found.append(Level(*key, level_of(middle), level_of(last)))
     return found
 
 

@@ -38,7 +38,7 @@ def section(result: Result, measure: Measure) -> str:
                       for colour, level in zip(COLOURS, found, strict=False))
     return (f"<h2>{escape(measure.title)}</h2><p class=note>{legend}</p>"
             + plot(measure.title, result.times, result.times[-1], *linear_axis(highest), lines)
-            + table(["Of", ">Median, middle third", ">Median, last third", "Beyond its limit"],
+            + table(["Of", ">p90, middle third", ">p90, last third", "Beyond its limit"],
                     [(level.subject, f"{level.middle:.1f}", f"{level.last:.1f}", "yes" if level.grows else "")
                      for level in found]))
 
