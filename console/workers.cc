@@ -1,10 +1,24 @@
 #include "console/workers.h"
 
+// Null unless the program links jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, size_t* old_size,
+                                     void* new_value, size_t new_size);
+
 namespace barnabas::console {
+namespace {
+
+// With an arena each, every worker would keep the memory of its largest request.
+void use_first_arena() {
+  unsigned arena = 0;
+  if (mallctl != nullptr) mallctl("thread.arena", nullptr, nullptr, &arena, sizeof arena);
+}
+
+}  // namespace
 
 Workers::Workers() {
   for (size_t i = 0; i < kWorkers; ++i) {
     threads_.emplace_back([this] {
+      use_first_arena();
       while (Task task = next()) task();
     });
   }
