@@ -102,6 +102,8 @@ def schema(bed: Testbed, number: int) -> None:
                     ("DELETE", path), ("DELETE", f"{path}?permanent=true")):
         if (response := registry.call(*request))[0] != 200:
             raise Failed(f"{request[0]} {request[1]}: {response}")
+    if number == 0:  # the registry has created its topic, which keeps tombstones for a day
+        bed.barnabas("config", "set", "--topic", "_schemas", "delete.retention.ms=10000")
 
 
 def connections(bed: Testbed, number: int) -> None:
