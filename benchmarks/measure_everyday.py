@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the everyday figures of docs/reference/performance.md: groups, commands, `barnabas dev`, a cluster
+"""Measures everyday figures: groups, commands, `barnabas dev`, a cluster
 that has much and does nothing.
 
     benchmarks/measure_everyday.py             all sections, builds with --config=opt first

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures metadata at scale for docs/reference/performance.md: three real controllers, and three light brokers
+"""Measures metadata at scale: three real controllers, and three light brokers
 (scale_broker: a broker's session with the controllers and its image, without logs), because one
 machine does not hold the logs of 100,000 partitions on three replicas three times.
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the slow-disk figures of docs/reference/performance.md on three brokers.
+"""Measures three brokers on slow disks.
 
     bazel build //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas //tests/harness
     benchmarks/measure_slow_disks.py [first_writes] [create] [uncached]
