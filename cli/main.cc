@@ -88,12 +88,16 @@ int told(int code, int argc, char** argv) {
 }  // namespace barnabas::cli
 
 int main(int argc, char** argv) {
-  // In the archive, the daemons are hard links to this program. Unlike argv[0], the file's name is
-  // also right behind a symbolic link of any name.
+  // In the archive, the daemons are hard links to this program. The file's name is right behind a
+  // symbolic link of any name, and argv[0] when the loader was run by hand.
   std::error_code no_proc;
-  const std::string file = std::filesystem::read_symlink("/proc/self/exe", no_proc).filename();
-  if (file.starts_with("barnabas-broker")) return barnabas::broker::run_daemon(argc, argv);
-  if (file.starts_with("barnabas-controller")) return barnabas::controller::run_daemon(argc, argv);
+  for (const std::filesystem::path& path :
+       {std::filesystem::read_symlink("/proc/self/exe", no_proc), std::filesystem::path(argv[0])}) {
+    const std::string name = path.filename();
+    if (name.starts_with("barnabas-broker")) return barnabas::broker::run_daemon(argc, argv);
+    if (name.starts_with("barnabas-controller"))
+      return barnabas::controller::run_daemon(argc, argv);
+  }
   barnabas::occupy_standard_files();
   const int code = barnabas::cli::told(barnabas::cli::start(argc, argv), argc, argv);
   std::cerr.flush();

@@ -17,6 +17,10 @@
 #include "cli/server/run_server.h"
 #include "common/process/process.h"
 
+// Null unless the program links jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, size_t* old_size,
+                                     void* new_value, size_t new_size);
+
 namespace barnabas::cli::kafka_tools {
 namespace {
 
@@ -50,6 +54,12 @@ int await_daemon(const Fd& reports, const std::string& logs, Streams streams) {
   return 1;
 }
 
+// A fork loses that thread. Without it, a node that has gone idle keeps freed memory.
+void restart_allocator_thread() {
+  bool on = true;
+  if (mallctl != nullptr) mallctl("background_thread", nullptr, nullptr, &on, sizeof on);
+}
+
 int run_as_daemon(server::ServerPlan plan, Streams streams) {
   const std::string logs = server::log_directory(plan.layout);
   std::error_code error;
@@ -71,6 +81,7 @@ int run_as_daemon(server::ServerPlan plan, Streams streams) {
   }
   reading.reset();
   setsid();
+  restart_allocator_thread();
   dup2(nothing.get(), STDIN_FILENO);
   dup2(output.get(), STDOUT_FILENO);
   dup2(output.get(), STDERR_FILENO);

@@ -61,6 +61,8 @@ class Archive(unittest.TestCase):
             link = self.place / name.removeprefix("barnabas-")
             link.symlink_to(self.bin / name)
             self.assertRegex(run(link, "--version").stdout, rf"\A{name} \d")
+            loader = re.search(r"interpreter: (.*)\]", run("readelf", "-l", link).stdout)[1]
+            self.assertRegex(run(loader, self.bin / name, "--version").stdout, rf"\A{name} \d")
 
     def test_dev_runs_a_command_that_names_barnabas(self):
         ran = run(self.bin / "barnabas", "dev", "--any-port", "--exec", "command -v barnabas",

@@ -7,6 +7,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+from pathlib import Path
 
 import harness
 import ports
@@ -102,6 +103,13 @@ class Archive(ServerTest):
         self.shell("bin/kafka-server-stop.sh")
         self.assertFalse(ports.accepts(9640))
         self.assertEqual([other.process.poll() for other in others], [None, None])
+
+    def test_daemon_mode_keeps_the_thread_that_returns_idle_memory(self):
+        self.daemon("config/controller.properties", 9640)
+        process = Path("/proc", ports.holder(9640).split()[1])
+        threads = [name.read_text() for name in process.glob("task/*/comm")]
+        # A sanitizer brings its own allocator.
+        self.assertEqual("jemalloc_bg_thd\n" in threads, "libjemalloc" in (process / "maps").read_text())
 
     def test_daemon_mode_reports_a_failed_start(self):
         self.assertIn("cannot read", self.shell("bin/kafka-server-start.sh -daemon missing.properties", code=1))
