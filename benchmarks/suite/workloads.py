@@ -109,8 +109,10 @@ def create(system: System) -> Iterator[Run]:
     def run(seconds: int) -> Figures:
         system.settle()
         topic, led = system.create(MANY_PARTITIONS)
-        written = system.touch(topic, MANY_PARTITIONS)
-        system.delete(topic)
+        try:
+            written = system.touch(topic, MANY_PARTITIONS)
+        finally:
+            system.delete(topic)
         return {"led_s": led, "written_s": led + written}
     yield run
 
@@ -157,9 +159,11 @@ def failover(system: System) -> Iterator[Run]:
                                  *each("--set", LIBRDKAFKA_DEFAULTS))
             time.sleep(2)
             system.stop(broker, cleanly=False)
-            figures = {"java_ms": java.result()["longest_ms"], "librdkafka_ms": native.result()["ack_us"]["max"] / 1000}
-            system.start(broker, topic)
-            return figures
+            try:
+                return {"java_ms": java.result()["longest_ms"],
+                        "librdkafka_ms": native.result()["ack_us"]["max"] / 1000}
+            finally:
+                system.start(broker, topic)
         yield run
 
 
