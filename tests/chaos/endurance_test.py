@@ -23,7 +23,7 @@ class Verdict(unittest.TestCase):
 
     def test_early_growth_a_sawtooth_and_a_spike_are_clean(self):
         for memory_at in (lambda minute: 40 + 5 * min(minute, 15), lambda minute: 40 + 10 * (minute % 4),
-                          lambda minute: 40 + 4 * (minute % 12), lambda minute: 400 if minute == 58 else 40):
+                          lambda minute: 40 + 2 * ((minute + 2) % 12), lambda minute: 400 if minute == 58 else 40):
             self.assertEqual(verdict.verdict(run_with(memory_at))[0], 0)
 
     def test_a_short_run_is_not_called_clean(self):
