@@ -167,7 +167,8 @@ void Connection::frame(Buffer bytes) {
   }
   request.max_entries = max_entries(request);
   const Instant now = request.received;
-  if (const Duration wait = quotas_->before_request(request); wait > Duration::zero()) {
+  const Duration wait = quotas_->before_request(request);
+  if (wait > Duration::zero() || awaits_earlier_responses(request, slot)) {
     delay(std::move(request), slot, wait);
   } else {
     dispatch(std::move(request), slot, now);
@@ -243,6 +244,10 @@ void Connection::send_ready_responses() {
     if (done.response.empty()) continue;
     held_back_bytes_ -= total_size(done.response);
     if (!closing_ && !link_->send(std::move(done.response))) output_full_ = true;
+  }
+  // By a timer, because the caller may be in the middle of another handler.
+  if (delayed_.has_value() && delayed_->timer == 0 && delayed_->slot == first_slot_) {
+    dispatch_delayed_after(Duration::zero());
   }
   set_mute();
 }

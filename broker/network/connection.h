@@ -8,6 +8,10 @@
 // a limit the connection is muted, and TCP pushes back on the client. It is also muted while a
 // request waits for its quota, or is handled on the worker (worker_call.h).
 //
+// Metadata alone is handled only when all earlier responses are sent, and mutes the connection
+// until then. A response that was held back could name a former leader to a client that has learned
+// of the new one from another broker.
+//
 // An unknown API or version closes the connection (old clients probe for that), except that
 // ApiVersions is answered in version 0 with error 35. A request that does not decode closes it
 // too. A connection never moves to another loop.
@@ -96,12 +100,14 @@ class Connection final : public LinkSink,
   struct Delayed {
     api::Request request;
     uint64_t slot;
-    TimerId timer;
+    TimerId timer = 0;  // 0: it waits for earlier responses
   };
 
   Slot* find(uint64_t slot);
   size_t max_entries(const api::Request& request) const;
+  bool awaits_earlier_responses(const api::Request& request, uint64_t slot) const;
   void delay(api::Request request, uint64_t slot, Duration wait);
+  void dispatch_delayed_after(Duration wait);
   void dispatch(api::Request request, uint64_t slot, Instant now);
   // Mutes the connection until the returned task runs.
   Task pause();

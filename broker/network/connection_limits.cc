@@ -12,6 +12,7 @@
 #include "common/limits/request_entries.h"
 #include "common/probe.h"
 #include "kafka/messages/fetch.h"
+#include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
 
 namespace barnabas::network {
@@ -54,10 +55,21 @@ Task Connection::pause() {
   };
 }
 
+bool Connection::awaits_earlier_responses(const api::Request& request, uint64_t slot) const {
+  return request.api_key == kafka::MetadataRequest::kApiKey && slot != first_slot_;
+}
+
 void Connection::delay(api::Request request, uint64_t slot, Duration wait) {
   hold_records(slot, request.frame.size());
   paused_ = true;
-  const TimerId timer = loop_.after(wait, [this] {
+  delayed_ = Delayed{std::move(request), slot};
+  if (wait > Duration::zero()) dispatch_delayed_after(wait);
+}
+
+void Connection::dispatch_delayed_after(Duration wait) {
+  delayed_->timer = loop_.after(wait, [this] {
+    delayed_->timer = 0;
+    if (awaits_earlier_responses(delayed_->request, delayed_->slot)) return;
     Delayed due = *std::exchange(delayed_, std::nullopt);
     paused_ = false;
     if (closing_) return;
@@ -66,7 +78,6 @@ void Connection::delay(api::Request request, uint64_t slot, Duration wait) {
     dispatch(std::move(due.request), due.slot, loop_.now());
     set_mute();
   });
-  delayed_ = Delayed{std::move(request), slot, timer};
 }
 
 void Connection::dispatch(api::Request request, uint64_t slot, Instant now) {

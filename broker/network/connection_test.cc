@@ -62,7 +62,7 @@ TEST(Connection, AnswersKeepTheOrderOfTheRequests) {
   client->send(request_frame(kafka::MetadataRequest(), 9, 2));
   client->send(request_frame(kafka::MetadataRequest(), 9, 3));
   port.simulation.run_for(milliseconds(50));
-  EXPECT_TRUE(client->frames.empty());  // they are ready, and held back by the first
+  EXPECT_TRUE(client->frames.empty());
   ASSERT_TRUE(port.until([&] { return client->frames.size() == 3; }));
   EXPECT_EQ(parse_answer<kafka::FetchResponse>(client->frames[0], 11).correlation, 1);
   EXPECT_EQ(parse_answer<kafka::MetadataResponse>(client->frames[1], 9).correlation, 2);
@@ -77,6 +77,42 @@ TEST(Connection, ARequestBehindAParkedOneIsCarriedOutMeanwhile) {
   client->send(request_frame(produce_of("board", batch_of(1), 1), 8, 2));
   // The produce wakes the fetch before it: were it not carried out, both would wait a minute.
   EXPECT_TRUE(port.until([&] { return client->frames.size() == 2; }, seconds(1)));
+}
+
+TEST(Connection, MetadataBehindAParkedRequestNamesTheLeaderAtTheTimeThatItIsSent) {
+  KafkaPort port;
+  port.register_broker(2, 6, "127.0.0.2", 9092);
+  port.register_broker(3, 7, "127.0.0.3", 9092);
+  port.add_topic("board");
+  const Uuid moving = port.add_topic("moving", 1, {2, 3}, /*leader=*/2);
+  kafka::MetadataRequest metadata;
+  metadata.topics.emplace().emplace_back().name = "moving";
+  auto client = port.connect();
+  client->send(request_frame(parked_fetch("board", 100), 11, 1));
+  client->send(request_frame(metadata, 9, 2));
+  client->send(request_frame(kafka::ApiVersionsRequest(), 0, 3));
+  port.simulation.run_for(milliseconds(50));
+  proto::PartitionChange change;
+  change.set_leader(3);
+  change.set_leader_epoch(2);
+  port.change_partition({moving, PartitionIndex{0}}, change);
+
+  ASSERT_TRUE(port.until([&] { return client->frames.size() == 3; }));
+  const auto answer = parse_answer<kafka::MetadataResponse>(client->frames[1], 9);
+  EXPECT_EQ(answer.body.topics.at(0).partitions.at(0).leader_id, 3);
+}
+
+TEST(Connection, StoppingTheServerDropsMetadataThatWaits) {
+  KafkaPort port;
+  port.add_topic("board");
+  auto client = port.connect();
+  client->send(request_frame(parked_fetch("board", 60'000), 11, 1));
+  client->send(request_frame(kafka::MetadataRequest(), 9, 2));
+  port.simulation.run_for(milliseconds(10));
+  bool stopped = false;
+  port.server.stop(port.broker, [&] { stopped = true; });
+  EXPECT_TRUE(port.until([&] { return stopped && client->is_closed; }));
+  EXPECT_TRUE(client->frames.empty());
 }
 
 TEST(Connection, UnknownApisAndVersionsCloseIt) {
