@@ -246,7 +246,8 @@ void Connection::send_ready_responses() {
     if (!closing_ && !link_->send(std::move(done.response))) output_full_ = true;
   }
   // By a timer, because the caller may be in the middle of another handler.
-  if (delayed_.has_value() && delayed_->timer == 0 && delayed_->slot == first_slot_) {
+  if (delayed_.has_value() && delayed_->timer == 0 &&
+      !awaits_earlier_responses(delayed_->request, delayed_->slot)) {
     dispatch_delayed_after(Duration::zero());
   }
   set_mute();

@@ -8,9 +8,9 @@
 // a limit the connection is muted, and TCP pushes back on the client. It is also muted while a
 // request waits for its quota, or is handled on the worker (worker_call.h).
 //
-// Metadata alone is handled only when all earlier responses are sent, and mutes the connection
-// until then. A response that was held back could name a former leader to a client that has learned
-// of the new one from another broker.
+// Metadata alone is handled only when the earlier responses of other APIs are sent, and mutes the
+// connection until then. A response that was held back could name a former leader to a client that
+// has learned of the new one from another broker.
 //
 // An unknown API or version closes the connection (old clients probe for that), except that
 // ApiVersions is answered in version 0 with error 35. A request that does not decode closes it

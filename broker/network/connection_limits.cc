@@ -55,8 +55,13 @@ Task Connection::pause() {
   };
 }
 
+// Metadata requests in a row overlap, as each may wait a little or create topics: librdkafka 2.0
+// sends one for each topic.
 bool Connection::awaits_earlier_responses(const api::Request& request, uint64_t slot) const {
-  return request.api_key == kafka::MetadataRequest::kApiKey && slot != first_slot_;
+  constexpr int16_t kMetadata = kafka::MetadataRequest::kApiKey;
+  return request.api_key == kMetadata &&
+         std::any_of(slots_.begin(), slots_.begin() + static_cast<ptrdiff_t>(slot - first_slot_),
+                     [](const Slot& earlier) { return earlier.api_key != kMetadata; });
 }
 
 void Connection::delay(api::Request request, uint64_t slot, Duration wait) {

@@ -102,6 +102,20 @@ TEST(Connection, MetadataBehindAParkedRequestNamesTheLeaderAtTheTimeThatItIsSent
   EXPECT_EQ(answer.body.topics.at(0).partitions.at(0).leader_id, 3);
 }
 
+TEST(Connection, MetadataRequestsInARowOverlap) {
+  KafkaPort port;
+  kafka::MetadataRequest creating;
+  creating.topics.emplace().emplace_back().name = "new";
+  creating.allow_auto_topic_creation = true;
+  auto client = port.connect();
+  client->send(request_frame(creating, 9, 1));
+  creating.topics->front().name = "newer";
+  client->send(request_frame(creating, 9, 2));
+  EXPECT_TRUE(
+      port.until([&] { return port.session.admin_requests.size() == 2; }, milliseconds(50)));
+  EXPECT_TRUE(client->frames.empty());
+}
+
 TEST(Connection, StoppingTheServerDropsMetadataThatWaits) {
   KafkaPort port;
   port.add_topic("board");
