@@ -109,7 +109,7 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
         runs = self.collect(self.turns(workload.session, systems,
                                        None if workload.interferes else workload.measures[0].key))
         warm_up = self.warm_up
-        if workload.restarts and report.KAFKA in runs:
+        if workload.interferes and report.KAFKA in runs:
             warm_up = {"warm": False, "runs": []}
         # Afterwards, because it takes Kafka through other code, which its JIT then compiles.
         if with_synced and warm_up is not None:

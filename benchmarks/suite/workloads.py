@@ -46,8 +46,7 @@ class Workload:
     measures: tuple[Measure, ...]  # the first one decides when Kafka is warm
     setups: tuple[str, ...] = ("local",)
     writes: bool = True  # repeated with flush.messages=1
-    interferes: bool = False  # Kafka gets one run to warm up, because its tails never agree
-    restarts: bool = False  # so its JVMs are never warm
+    interferes: bool = False  # Kafka gets one run to warm up, because its tails never agree, and counts as cold
 
 
 def kload_run(system: System, topic: str, seconds: int, mode: str, size: int, *words: object) -> Figures:
@@ -175,9 +174,8 @@ LATENCY = (Measure("p50_ms", "p50, ms"), Measure("p99_ms", "p99, ms"))
 TAILS = (LATENCY[1], Measure("p999_ms", "p99.9, ms"), Measure("work_s", "s that it took"))
 
 
-def interfering(name: str, work: str, session: Callable[[System], Session], restarts: bool = False) -> Workload:
-    return Workload(name, f"{interference.RATE} records/s during {work}", session, TAILS, writes=False, interferes=True,
-                    restarts=restarts)
+def interfering(name: str, work: str, session: Callable[[System], Session]) -> Workload:
+    return Workload(name, f"{interference.RATE} records/s during {work}", session, TAILS, writes=False, interferes=True)
 
 
 WORKLOADS = (
@@ -186,7 +184,7 @@ WORKLOADS = (
              ("local", "tmpfs")),
     Workload("lz4", "LZ4 text, full rate",
              lambda system: full_rate(system, 1024, PARTITIONS, "--compression", "lz4", "--payload", "words"),
-             (CPU_PER_GB,)),
+             (CPU_PER_GB, THROUGHPUT)),
     Workload("java", "Java producer at its defaults", java_defaults, RATE_AND_CPU, ("local", "tmpfs", "cloud")),
     Workload("replay", "Replay of 16 KiB batches", lambda system: replay(system, 1024, 15), RATE_AND_CPU,
              ("local", "cloud")),
@@ -215,8 +213,8 @@ WORKLOADS = (
     # The last two leave Kafka cold.
     Workload("failover", "Longest write when a leader is killed", failover,
              (Measure("java_ms", "Java, ms"), Measure("librdkafka_ms", "librdkafka, ms")), writes=False,
-             interferes=True, restarts=True),
-    interfering("restart", "a rolling restart", interference.rolling_restart, restarts=True),
+             interferes=True),
+    interfering("restart", "a rolling restart", interference.rolling_restart),
 )
 MEMORY_TITLE = "Memory of six processes"
-MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after all loads"))
+MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after load"))
