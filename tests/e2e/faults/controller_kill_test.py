@@ -32,6 +32,14 @@ class Creator(threading.Thread):
 
 
 class ControllerKill(harness.ClusterTest):
+    def test_a_user_outlives_the_controller_that_added_it(self):
+        cluster = self.cluster
+        active = cluster.active_controller()
+        cluster.barnabas("user", "add", "carol", "--generate")
+        cluster.kill(active)
+        self.addCleanup(cluster.restart, active)
+        self.assertIn("carol", [user["name"] for user in cluster.asked("user", "list")["users"]])
+
     def test_after_20_kills_every_topic_that_was_created_is_there_and_works(self):
         cluster = self.cluster
         creator = Creator(cluster)
