@@ -59,13 +59,13 @@ TEST(Connection, AnswersKeepTheOrderOfTheRequests) {
   port.add_topic("board");
   auto client = port.connect();
   client->send(request_frame(parked_fetch("board", 100), 11, 1));
-  client->send(request_frame(kafka::MetadataRequest(), 9, 2));
+  client->send(request_frame(kafka::ApiVersionsRequest(), 0, 2));
   client->send(request_frame(kafka::MetadataRequest(), 9, 3));
   port.simulation.run_for(milliseconds(50));
-  EXPECT_TRUE(client->frames.empty());
+  EXPECT_TRUE(client->frames.empty());  // the second is ready, and held back by the first
   ASSERT_TRUE(port.until([&] { return client->frames.size() == 3; }));
   EXPECT_EQ(parse_answer<kafka::FetchResponse>(client->frames[0], 11).correlation, 1);
-  EXPECT_EQ(parse_answer<kafka::MetadataResponse>(client->frames[1], 9).correlation, 2);
+  EXPECT_EQ(parse_answer<kafka::ApiVersionsResponse>(client->frames[1], 0).correlation, 2);
   EXPECT_EQ(parse_answer<kafka::MetadataResponse>(client->frames[2], 9).correlation, 3);
 }
 
