@@ -1,4 +1,4 @@
-"""`run.sh --full --resume` and `--summary`, in a checkout whose tools only log their calls."""
+"""`run.sh --full --resume`, `--summary` and `.ci/run`, in a checkout whose tools only log their calls."""
 
 import os
 import shutil
@@ -68,6 +68,22 @@ class Parts(unittest.TestCase):
         self.assertRegex(ran.stdout, r"\nfuzz +[0-9a-f]{8} .* 1 +0 +0\n")
         self.commit()
         self.assertIn("FAILED fuzz has not run on this commit", self.run_sh("--summary").stdout)
+
+    def ci(self, quick, asan):
+        """The exit status and the last line of .ci/run, given the shell commands that stand for its two runs."""
+        (self.root / "tests/run.sh").write_text(
+            f'#!/bin/sh\ncase "$*" in\n"") {quick};;\n"--full=asan --stop-in="*) {asan};;\n*) exit 9;;\nesac\n')
+        (self.root / ".ci").mkdir(exist_ok=True)
+        ran = subprocess.run(["bash", shutil.copy(HERE.parent / ".ci/run", self.root / ".ci")], capture_output=True,
+                             text=True, check=False, timeout=30)
+        return ran.returncode, ran.stdout.splitlines()[-1]
+
+    def test_ci_counts_both_of_its_runs_and_fails_with_either(self):
+        passes, fails = "echo 1 skipped; echo 7 passed, 0 failed", "echo 2 passed, 1 failed; exit 1"
+        self.assertEqual(self.ci(passes, passes), (0, "14 passed, 0 failed"))
+        self.assertEqual(self.ci(passes, "echo 0 passed, 0 failed"), (0, "7 passed, 0 failed"))
+        self.assertEqual(self.ci(passes, fails), (1, "2 passed, 1 failed"))
+        self.assertEqual(self.ci(fails, passes), (1, "2 passed, 1 failed"))
 
 
 if __name__ == "__main__":

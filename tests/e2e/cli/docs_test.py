@@ -128,11 +128,6 @@ class Pages(unittest.TestCase):
             self.assertTrue(os.access(os.path.join(harness.ROOT, line.split()[0]), os.X_OK), line)
         for word in ("any Kafka client", "broker 1", "controller 1", "Raft"):
             self.assertIn(word, picture)
-        # Continuous integration runs the second of them, and then the sanitizers.
-        with open(os.path.join(harness.ROOT, ".ci", "run"), encoding="utf-8") as file:
-            self.assertEqual([line for line in file.read().splitlines()
-                              if line and not line.startswith(("#", "set ", "cd "))],
-                             ["tests/run.sh", "exec tests/run.sh --full=asan --stop-in=$((75 * 60 - SECONDS))"])
 
     def test_every_command_is_understood_as_it_stands(self):
         barnabas = os.path.join(harness.binaries(), "barnabas")
