@@ -56,11 +56,13 @@ constexpr ConfigKey kStaticKeys[] = {
     key("broker.rack", KeyType::kString, kNone,
         "Rack of this broker; a partition's replicas are spread over racks."),
     key("client.memory.max.bytes", KeyType::kLong, "-1",
-        "Memory that clients may make this node hold; -1: half of its cgroup's limit or of the "
+        "Memory that clients may make this node hold, at least 32 MiB; -1: half of its cgroup's "
+        "limit or of the "
         "machine. Controllers read it too.",
         -1, int64_t{1} << 60),
     key("client.memory.per.user.max.bytes", KeyType::kLong, "-1",
-        "One user's share of each part of client.memory.max.bytes; -1: 256 MiB. Controllers read "
+        "One user's share of each part of client.memory.max.bytes, at least 8 MiB; -1: 256 MiB. "
+        "Controllers read "
         "it too, and default to 64 MiB.",
         -1, int64_t{1} << 60),
     key("connection.failed.authentication.delay.ms", KeyType::kInt, "100",
@@ -170,8 +172,8 @@ constexpr ConfigKey kStaticKeys[] = {
         "SSL serves metrics and health over HTTPS, with the settings of the listener name METRICS. "
         "Controllers read it too.",
         INT64_MIN, INT64_MAX, "PLAINTEXT,SSL"),
-    key("node.id", KeyType::kInt, "-1", "Id of this broker, unique in the cluster.", -1,
-        kStaticIntMax),
+    key("node.id", KeyType::kInt, "-1",
+        "Id of this broker, unique in the cluster. Required, and not negative.", -1, kStaticIntMax),
     key("num.network.threads", KeyType::kInt, "1",
         "Number of network threads; if unset, half the usable cores (CPU affinity and cgroup "
         "quota), at most 8.",
@@ -187,7 +189,8 @@ constexpr ConfigKey kStaticKeys[] = {
     key("offsets.topic.num.partitions", KeyType::kInt, "50",
         "Partition count of __consumer_offsets at creation.", 1, 10'000),
     key("offsets.topic.replication.factor", KeyType::kInt, "3",
-        "Replication factor of __consumer_offsets at creation.", 1, 32767),
+        "Replication factor of __consumer_offsets at creation, at most the number of brokers.", 1,
+        32767),
     key("offsets.topic.segment.bytes", KeyType::kInt, "104857600",
         "Segment size of __consumer_offsets at creation.", 1 << 20, kStaticIntMax),
     key("process.roles", KeyType::kList, kNone, "In a broker's file: broker, or unset.", INT64_MIN,

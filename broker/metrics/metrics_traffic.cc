@@ -44,8 +44,9 @@ void show_traffic(const partition::TrafficView& traffic, const Labels& labels, E
   const auto show = [&](const char* name, const char* help, int64_t value) {
     into.counter(std::string("kafka_server_brokertopicmetrics_") + name, help, value, labels);
   };
-  show("messagesin_total", "Records that clients produced", traffic.records_in);
-  show("bytesin_total", "Bytes of record batches that clients produced", traffic.bytes_in);
+  show("messagesin_total", "Records that clients produced or mirrors copied", traffic.records_in);
+  show("bytesin_total", "Bytes of record batches that clients produced or mirrors copied",
+       traffic.bytes_in);
   show("bytesout_total", "Bytes of record batches that clients fetched", traffic.bytes_out);
   show("totalproducerequests_total", "Produce requests, once for each partition in them",
        traffic.produce_requests);

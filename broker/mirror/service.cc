@@ -127,10 +127,10 @@ void Service::collect(Exposition& into) const {
           "Mirrored partitions that this broker leads, and that have stopped",
           static_cast<double>(totals.stopped));
     gauge("barnabas_mirror_lag_records",
-          "Offsets that those partitions lack of the source's high watermarks, as last seen",
+          "Offsets by which this broker's mirrored leaders trail the source, as last seen",
           static_cast<double>(totals.lag_records));
     gauge("barnabas_mirror_lag_seconds",
-          "The longest time since one of those partitions held all that the source had",
+          "Longest time since a mirrored leader of this broker was caught up with the source",
           static_cast<double>(totals.lag_ms) / 1000);
     gauge("barnabas_mirror_paused", "1 while an operator has paused the mirror",
           mirror.is_paused ? 1 : 0);

@@ -35,7 +35,9 @@ constexpr UnsupportedKey kUnsupportedKeys[] = {
      "sets how soon a silent broker is fenced"},
     {"broker.id.generation.enable", "has no effect: set node.id on every node"},
     {"client.quota.callback.class", kNoQuotas},
-    {"confluent.*", "NOT ENFORCED: Barnabas has none of Confluent Platform's features"},
+    {"confluent.*",
+     "NOT ENFORCED: Confluent's broker settings have no effect; set schema validation on each "
+     "topic"},
     {"control.plane.listener.name", "has no effect: brokers connect to the controllers"},
     {"controlled.shutdown.max.retries", kNotTunable},
     {"controlled.shutdown.retry.backoff.ms", kNotTunable},

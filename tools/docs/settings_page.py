@@ -18,11 +18,14 @@ INTRODUCTION = """\
 # The "of" field of a setting, and the heading and introduction of its section.
 SCOPES = {
     "topic": ("Topic settings", "Set these per topic, at runtime. The name in parentheses is the broker-level key "
-              "for the default of all topics, where it differs."),
+              "for the default of all topics. It has the topic key's own name for `acks.durability`, `compression.*`, "
+              "`min.insync.replicas`, `produce.validation` and `unclean.leader.election.enable`. The others have none."),
     "group": ("Group settings", "Set these per consumer group or share group with `barnabas config set --group`. The "
-              "name in parentheses is the broker-level key for the default of all groups."),
+              "name in parentheses is the broker-level key for the default of all groups. The `group.*.min.*` and "
+              "`group.*.max.*` keys under [Cluster defaults](#cluster-defaults) narrow these ranges."),
     "broker": ("Cluster defaults", "Set these at runtime with `barnabas config set --cluster`, or in a broker's file."),
-    "file": ("Broker settings", "A broker reads these from its properties file at startup."),
+    "file": ("Broker settings", "A broker reads these from its properties file at startup. "
+             "[Some](../guide/operations.md#settings-at-runtime) can also be changed at runtime."),
     "controller": ("Controller settings", "A controller reads these from its properties file at startup. It also "
                    "reads the broker keys for node id, listener, voters, data directory and metrics address, and "
                    "the initial cluster defaults."),

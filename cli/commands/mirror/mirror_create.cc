@@ -117,7 +117,8 @@ void define_mirror_create(Command& command) {
   command.reports_progress = true;
   command.option("name", link.name, "Name of the new mirror").required();
   command.option("--from", link.bootstrap, "Brokers of the source as HOST:PORT,...").required();
-  command.option("--topics", link.topics, "Regular expression of topics to copy (default: all)");
+  command.option("--topics", link.topics,
+                 "Regular expression of topics to copy (default: all but __*)");
   command.option("--exclude", link.exclude, "Regular expression of topics to leave out");
   command.option("--groups", link.groups,
                  "Regular expression of groups whose offsets to copy (default: all)");
