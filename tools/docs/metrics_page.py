@@ -17,8 +17,9 @@ INTRODUCTION = """\
 
 [Monitoring](../guide/monitoring.md) explains the endpoints and how to read the values.
 
-Two more gauges of a broker appear only when they have a value. `barnabas_damaged_offsets` counts the offsets in a damaged range, with the labels
-`topic`, `partition`, `first_offset`, `last_offset` and `state`. `barnabas_client_metric` has the [metrics that clients push](../guide/client-activity.md).
+Two more gauges of a broker appear only when they have a value. `barnabas_damaged_offsets` counts the offsets in a
+damaged range, with the labels `topic`, `partition`, `first_offset`, `last_offset` and `state`.
+`barnabas_client_metric` has the [metrics that clients push](../guide/client-activity.md).
 """
 
 # These appear only after the activity in exercise(), some of them a scrape later.

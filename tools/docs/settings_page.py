@@ -19,7 +19,8 @@ INTRODUCTION = """\
 SCOPES = {
     "topic": ("Topic settings", "Set these per topic, at runtime. The name in parentheses is the broker-level key "
               "for the default of all topics. It has the topic key's own name for `acks.durability`, `compression.*`, "
-              "`min.insync.replicas`, `produce.validation` and `unclean.leader.election.enable`. The others have none."),
+              "`min.insync.replicas`, `produce.validation` and `unclean.leader.election.enable`. "
+              "The others have none."),
     "group": ("Group settings", "Set these per consumer group or share group with `barnabas config set --group`. The "
               "name in parentheses is the broker-level key for the default of all groups. The `group.*.min.*` and "
               "`group.*.max.*` keys under [Cluster defaults](#cluster-defaults) narrow these ranges."),
