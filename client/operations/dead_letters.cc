@@ -36,7 +36,8 @@ Json redrive_json(const RedriveOptions& options, const RedriveReport& report) {
   return {{"group", options.group},          {"dead_letter_topic", options.dead_letter_topic},
           {"executed", options.execute},     {"redriven", rows},
           {"duplicates", report.duplicates}, {"unrelated", report.unrelated},
-          {"missing", report.missing},       {"unknown_origin", report.unknown_origin}};
+          {"missing", report.missing},       {"unknown_origin", report.unknown_origin},
+          {"refused", report.refused},       {"first_refusal", report.first_refusal}};
 }
 
 }  // namespace barnabas::client

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,13 @@ size_t bytes_of(const StoredRecord& record) {
   return bytes;
 }
 
+// Sending the same records again would not help.
+bool refuses_content(int code) {
+  using enum kafka::ErrorCode;
+  const auto error = static_cast<kafka::ErrorCode>(code);
+  return error == kInvalidRecord || error == kMessageTooLarge || error == kRecordListTooLarge;
+}
+
 class Redrive {
  public:
   Redrive(WireCluster& cluster, const RedriveOptions& options, RedriveReport& report)
@@ -42,7 +50,7 @@ class Redrive {
 
  private:
   struct Outgoing {
-    std::vector<StoredRecord> records;
+    std::vector<StoredRecord> records;  // with the offsets of their dead letters
     size_t bytes = 0;
   };
 
@@ -52,6 +60,12 @@ class Redrive {
   // Empty if the offset is not in the log.
   Result<DecodedBatches> read(const TopicPartition& partition, int64_t offset, int32_t max_bytes);
   std::optional<Problem> send(const TopicPartition& target, Outgoing& outgoing);
+  // Sends a refused batch again in halves, and skips a refused record.
+  std::optional<Problem> send_or_split(const TopicPartition& target,
+                                       std::span<const StoredRecord> records);
+  // The error code, and in `message` the broker's text for it.
+  Result<int> produce(const TopicPartition& target, std::span<const StoredRecord> records,
+                      std::string& message);
 
   WireCluster& cluster_;
   const RedriveOptions& options_;
@@ -59,7 +73,8 @@ class Redrive {
   const std::string tried_;
   int64_t taken_ = 0;
   int32_t target_partitions_ = 1;  // of options_.target_topic
-  std::map<TopicPartition, std::set<int64_t>> seen_;
+  TopicPartition draining_;
+  std::map<TopicPartition, std::set<std::pair<int64_t, std::optional<int64_t>>>> seen_;
   std::map<TopicPartition, Outgoing> outgoing_;
   // The last read of an origin: dead letters tend to come in the order of their offsets.
   TopicPartition cached_origin_;
@@ -88,51 +103,74 @@ Result<std::optional<StoredRecord>> Redrive::read_original(const DeadLetter& let
     cached_ = std::move(batches.value().records);
   }
   const auto found = std::ranges::lower_bound(cached_, letter.offset, {}, &StoredRecord::offset);
-  if (found == cached_.end() || found->offset != letter.offset) {
+  if (found == cached_.end() || found->offset != letter.offset ||
+      letter.timestamp_ms.value_or(found->timestamp_ms) != found->timestamp_ms) {
     return std::optional<StoredRecord>();
   }
   return std::optional(*found);
 }
 
-std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& outgoing) {
-  const Outgoing taken = std::exchange(outgoing, {});
-  if (taken.records.empty()) return std::nullopt;
-  if (options_.execute) {
-    kafka::BatchBuilder builder(
-        {.codec = taken.bytes > kCompressAboveBytes ? kafka::Codec::kGzip : kafka::Codec::kNone});
-    for (const StoredRecord& record : taken.records) {
-      std::vector<kafka::RecordHeaderView> headers;
-      for (const auto& [key, value] : record.headers) headers.push_back({key, value});
-      builder.append(options_.timestamp_ms, record.key, record.value, headers);
-    }
-    kafka::ProduceRequest request;
-    request.transactional_id.reset();
-    request.acks = -1;
-    request.timeout_ms = kProduceTimeoutMs;
-    auto& topic = request.topic_data.emplace_back();
-    topic.name = target.topic;
-    auto& partition = topic.partition_data.emplace_back();
-    partition.index = target.partition;
-    partition.records = Buffer::own(builder.finish());
-    const auto produce = [&](Connection& leader) -> absl::StatusOr<int> {
-      const auto response =
-          leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(), kProduceByName);
-      if (!response.ok()) return response.status();
-      const auto& topics = response->body.responses;
-      if (topics.empty() || topics[0].partition_responses.empty()) {
-        return absl::DataLossError("the Produce response names no partition");
-      }
-      return topics[0].partition_responses[0].error_code;
-    };
-    const auto code = cluster_.pool().ask_leader(target, tried_, produce);
-    if (!code.ok()) return code.problem();
-    if (code.value() != 0) return problem_of(code.value(), "", tried_, target.topic);
+Result<int> Redrive::produce(const TopicPartition& target, std::span<const StoredRecord> records,
+                             std::string& message) {
+  size_t bytes = 0;
+  for (const StoredRecord& record : records) bytes += bytes_of(record);
+  kafka::BatchBuilder builder(
+      {.codec = bytes > kCompressAboveBytes ? kafka::Codec::kGzip : kafka::Codec::kNone});
+  for (const StoredRecord& record : records) {
+    std::vector<kafka::RecordHeaderView> headers;
+    for (const auto& [key, value] : record.headers) headers.push_back({key, value});
+    builder.append(options_.timestamp_ms, record.key, record.value, headers);
   }
-  report_.redriven[target.topic] += std::ssize(taken.records);
+  kafka::ProduceRequest request;
+  request.transactional_id.reset();
+  request.acks = -1;
+  request.timeout_ms = kProduceTimeoutMs;
+  auto& topic = request.topic_data.emplace_back();
+  topic.name = target.topic;
+  auto& partition = topic.partition_data.emplace_back();
+  partition.index = target.partition;
+  partition.records = Buffer::own(builder.finish());
+  return cluster_.pool().ask_leader(target, tried_, [&](Connection& leader) -> absl::StatusOr<int> {
+    const auto response =
+        leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(), kProduceByName);
+    if (!response.ok()) return response.status();
+    const auto& topics = response->body.responses;
+    if (topics.empty() || topics[0].partition_responses.empty()) {
+      return absl::DataLossError("the Produce response names no partition");
+    }
+    const auto& result = topics[0].partition_responses[0];
+    message = result.error_message.value_or("");
+    return result.error_code;
+  });
+}
+
+std::optional<Problem> Redrive::send_or_split(const TopicPartition& target,
+                                              std::span<const StoredRecord> records) {
+  std::string message;
+  const Result<int> code = options_.execute ? produce(target, records, message) : 0;
+  if (!code.ok()) return code.problem();
+  if (code.value() == 0) {
+    report_.redriven[target.topic] += std::ssize(records);
+  } else if (!refuses_content(code.value())) {
+    return problem_of(code.value(), message, tried_, target.topic);
+  } else if (const size_t half = records.size() / 2; half > 0) {
+    if (auto problem = send_or_split(target, records.first(half))) return problem;
+    return send_or_split(target, records.subspan(half));
+  } else if (report_.refused++ == 0) {
+    report_.first_refusal = absl::StrCat("offset ", records.front().offset, " of ", draining_.topic,
+                                         ":", draining_.partition, ": ", code_text(code.value()),
+                                         message.empty() ? "" : ": ", message);
+  }
   return std::nullopt;
 }
 
+std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& outgoing) {
+  const Outgoing taken = std::exchange(outgoing, {});
+  return taken.records.empty() ? std::nullopt : send_or_split(target, taken.records);
+}
+
 std::optional<Problem> Redrive::take(StoredRecord record) {
+  const int64_t letter_offset = record.offset;
   std::optional<DeadLetter> letter = parse_dead_letter(std::move(record));
   if (!letter.has_value() || letter->group != options_.group) {
     ++report_.unrelated;
@@ -143,7 +181,7 @@ std::optional<Problem> Redrive::take(StoredRecord record) {
     ++report_.unknown_origin;
     return std::nullopt;
   }
-  if (!seen_[letter->origin].insert(letter->offset).second) {
+  if (!seen_[letter->origin].emplace(letter->offset, letter->timestamp_ms).second) {
     ++report_.duplicates;
     return std::nullopt;
   }
@@ -166,12 +204,14 @@ std::optional<Problem> Redrive::take(StoredRecord record) {
     if (auto problem = send(target, outgoing)) return problem;
   }
   outgoing.bytes += bytes;
+  letter->copy->offset = letter_offset;
   outgoing.records.push_back(*std::move(letter->copy));
   ++taken_;
   return std::nullopt;
 }
 
 std::optional<Problem> Redrive::drain(const TopicPartition& partition, int64_t from, int64_t end) {
+  draining_ = partition;
   while (from < end && taken_ < options_.max_records &&
          std::chrono::steady_clock::now() < options_.until) {
     auto batches = read(partition, from, kLargeFetchBytes);
@@ -260,6 +300,9 @@ std::optional<DeadLetter> parse_dead_letter(StoredRecord record) {
       !absl::SimpleAtoi(text(names::kOffsetHeader), &letter.offset) ||
       letter.origin.partition < 0 || letter.offset < 0) {
     return std::nullopt;
+  }
+  if (int64_t timestamp = 0; absl::SimpleAtoi(text(names::kTimestampHeader), &timestamp)) {
+    letter.timestamp_ms = timestamp;
   }
   const std::string generated = text(names::kGeneratedHeader);
   const bool both = generated == names::kGeneratedKeyAndValue;

@@ -23,6 +23,8 @@ struct DeadLetter {
   std::string group = {};
   TopicPartition origin = {};
   int64_t offset = -1;
+  // Of the original. A recreated topic or an unclean election gives its offset to another record.
+  std::optional<int64_t> timestamp_ms = {};
   // Without the dead letter headers. Absent: the broker did not copy the record.
   std::optional<StoredRecord> copy = {};
 };
@@ -48,6 +50,8 @@ struct RedriveReport {
   int64_t duplicates = 0;  // further dead letters of a record that this run has sent
   int64_t missing = 0;     // not copied, and no longer in the origin
   int64_t unknown_origin = 0;
+  int64_t refused = 0;                  // by the target, as invalid or too large
+  std::string first_refusal = {};       // the place of that dead letter, and the broker's reason
   bool unfinished = false;              // it reached `max_records` or `until` before the end
   std::optional<Problem> problem = {};  // why it stopped early
 };

@@ -17,6 +17,9 @@ inline constexpr std::string_view kGroupHeader = "__dlq.errors.group";
 inline constexpr std::string_view kDeliveryCountHeader = "__dlq.errors.delivery.count";
 inline constexpr std::string_view kMessageHeader = "__dlq.errors.message";
 
+// Only in Barnabas. The original's timestamp, which tells it from a record that gets its offset
+// later. Absent if the original could not be read, or the header did not fit.
+inline constexpr std::string_view kTimestampHeader = "__dlq.errors.timestamp";
 // Only in Barnabas. The copy is missing; the value is the reason.
 inline constexpr std::string_view kOmittedHeader = "__dlq.errors.copy.omitted";
 // Only in Barnabas. A compacted topic needs a key, and would delete a record without a value. The

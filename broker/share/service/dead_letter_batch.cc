@@ -80,7 +80,8 @@ class RecordFinder {
 // `omitted`: why there is no `original`, although the group asks for copies.
 void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& origin,
                         const DeadLetters& letter, int64_t offset,
-                        const kafka::RecordView* original, std::string_view omitted) {
+                        const kafka::RecordView* original, std::string_view timestamp,
+                        std::string_view omitted) {
   std::vector<kafka::RecordHeaderView> headers;
   std::optional<std::string_view> key;
   std::optional<std::string_view> value;
@@ -102,6 +103,7 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
   headers.push_back({names::kDeliveryCountHeader, count});
   headers.push_back({names::kMessageHeader,
                      letter.cause == Cause::kRejected ? names::kRejected : names::kExhausted});
+  if (!timestamp.empty()) headers.push_back({names::kTimestampHeader, timestamp});
   if (!omitted.empty()) headers.push_back({names::kOmittedHeader, omitted});
   std::string generated_key;
   const bool compacted = std::ranges::any_of(origin.targets, &metadata::TopicSettings::compacted);
@@ -127,12 +129,13 @@ struct Draft {
 // With `omit`, no record is copied, for that reason.
 absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
                                   std::span<const DeadLetters> letters, ReadLog read,
-                                  int32_t max_records, std::string_view omit) {
+                                  int32_t max_records, std::string_view omit,
+                                  bool with_timestamps) {
   size_t max_bytes = kMaxDeadLetterBatchBytes;
   for (const metadata::TopicSettings& target : origin.targets) {
     max_bytes = std::min(max_bytes, static_cast<size_t>(target.max_message_bytes));
   }
-  const size_t context_bytes = 448 + 2 * origin.group.size() + origin.topic.size();  // at most
+  const size_t context_bytes = 496 + 2 * origin.group.size() + origin.topic.size();  // at most
   RecordFinder finder(read);
   std::optional<kafka::BatchBuilder> builder;
   Draft out;
@@ -161,7 +164,10 @@ absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
         builder.emplace(kafka::BatchOptions{.codec = original != nullptr ? finder.codec()
                                                                          : kafka::Codec::kNone});
       }
-      append_dead_letter(*builder, origin, *letter, offset, original, omitted);
+      const bool is_read = found.ok() && *found != nullptr;
+      const std::string timestamp =
+          with_timestamps && is_read ? std::to_string((*found)->timestamp) : "";
+      append_dead_letter(*builder, origin, *letter, offset, original, timestamp, omitted);
       ++out.records;
     }
     if (offset > letter->first) {
@@ -185,36 +191,44 @@ std::optional<partition::ProduceAnswer> find_refusal(const DeadLetterOrigin& ori
   return std::nullopt;
 }
 
-}  // namespace
-
-absl::StatusOr<DeadLetterBatch> build_dead_letter_batch(const DeadLetterOrigin& origin,
-                                                        std::span<const DeadLetters> letters,
-                                                        ReadLog read) {
+// Leaves out the copy, then the reason for that, and then the timestamp, until the targets accept.
+absl::StatusOr<DeadLetterBatch> fit_batch(const DeadLetterOrigin& origin,
+                                          std::span<const DeadLetters> letters, ReadLog read,
+                                          bool with_timestamps) {
   using kafka::ErrorCode;
   CHECK(!letters.empty());
   int32_t max_records = INT32_MAX;
   std::string_view omit;
   while (true) {
-    ASSIGN_OR_RETURN(Draft draft, draft_batch(origin, letters, read, max_records, omit));
+    ASSIGN_OR_RETURN(Draft draft,
+                     draft_batch(origin, letters, read, max_records, omit, with_timestamps));
     const auto refusal =
         draft.records == 0 ? std::nullopt : find_refusal(origin, draft.batch.bytes);
     if (!refusal.has_value()) return std::move(draft.batch);
     max_records = std::max(1, draft.records / 2);
     if (draft.records > 1) continue;
+    if (!origin.copy && with_timestamps) return fit_batch(origin, draft.batch.letters, read, false);
     if (!origin.copy || planted("share: a dead letter that cannot fit is retried")) {
       return absl::FailedPreconditionError(
           absl::StrCat(std::string(kafka::error_name(refusal->error)), ": ", refusal->message));
     }
     if (!omit.empty()) {
-      // Not even the header with the reason fits.
       DeadLetterOrigin bare = origin;
       bare.copy = false;
-      return build_dead_letter_batch(bare, draft.batch.letters, read);
+      return fit_batch(bare, draft.batch.letters, read, with_timestamps);
     }
     const bool too_large = refusal->error == ErrorCode::kMessageTooLarge ||
                            refusal->error == ErrorCode::kRecordListTooLarge;
     omit = too_large ? names::kTooLarge : names::kInvalid;
   }
+}
+
+}  // namespace
+
+absl::StatusOr<DeadLetterBatch> build_dead_letter_batch(const DeadLetterOrigin& origin,
+                                                        std::span<const DeadLetters> letters,
+                                                        ReadLog read) {
+  return fit_batch(origin, letters, read, /*with_timestamps=*/true);
 }
 
 }  // namespace barnabas::share

@@ -48,6 +48,9 @@ std::string rejected_context(int offset) {
          ",group=workers,count=1,message=Offset rejected by client.,";
 }
 
+// Of an original that could be read.
+std::string dated_context(int offset) { return rejected_context(offset) + "timestamp=1,"; }
+
 // Builds batches until the rejected offsets [first, end) are covered.
 std::vector<std::string> all_letters(const DeadLetterOrigin& origin, int64_t first, int64_t end) {
   std::vector<std::string> out;
@@ -76,7 +79,7 @@ TEST(DeadLetterBatch, HasOnlyContextHeadersByDefault) {
 TEST(DeadLetterBatch, CopiesTheRecordsThatCanBeRead) {
   EXPECT_EQ(all_letters(jobs_origin(true), 9, 14),
             (std::vector{"-|-|" + rejected_context(9) + "omitted=deleted,",
-                         "k|2000|trace=t," + rejected_context(10), "-|4|" + rejected_context(12),
+                         "k|2000|trace=t," + dated_context(10), "-|4|" + dated_context(12),
                          "-|-|" + rejected_context(13) + "omitted=unreadable,"}));
 }
 
@@ -91,7 +94,7 @@ TEST(DeadLetterBatch, EndsAtTheSizeLimitAndBeforeARecordThatMayBeReadLater) {
   const DeadLetters letters[] = {{10, 15, 1, Cause::kRejected}};
   const auto small = build_dead_letter_batch(jobs_origin(true, {{"max.message.bytes", "1000"}}),
                                              letters, read_source);
-  EXPECT_EQ(describe_letters(*small), std::vector{"k|2000|trace=t," + rejected_context(10)})
+  EXPECT_EQ(describe_letters(*small), std::vector{"k|2000|trace=t," + dated_context(10)})
       << "it keeps the source's compression";
   EXPECT_EQ(build_dead_letter_batch(jobs_origin(true), letters, read_source)->letters.at(0).end,
             14);
@@ -99,16 +102,16 @@ TEST(DeadLetterBatch, EndsAtTheSizeLimitAndBeforeARecordThatMayBeReadLater) {
 }
 
 TEST(DeadLetterBatch, OmitsACopyThatDoesNotFitAsTheTopicStoresIt) {
-  for (int limit = 320; limit < 2600; limit += 7) {
+  for (int limit = 345; limit < 2600; limit += 7) {
     const auto letters =
         all_letters(jobs_origin(true, {{"max.message.bytes", std::to_string(limit)},
                                        {"compression.type", "uncompressed"}}),
                     10, 13);
     ASSERT_EQ(letters.size(), 2u) << limit << ": " << letters.at(0);
-    const bool omitted = letters[0] == "-|-|" + rejected_context(10) + "omitted=too large,";
-    EXPECT_TRUE(omitted ? limit < 2300 : letters[0].starts_with("k|2000|") && limit > 2200)
+    const bool omitted = letters[0] == "-|-|" + dated_context(10) + "omitted=too large,";
+    EXPECT_TRUE(omitted ? limit < 2325 : letters[0].starts_with("k|2000|") && limit > 2225)
         << limit;
-    EXPECT_EQ(letters[1], "-|4|" + rejected_context(12));
+    EXPECT_EQ(letters[1], "-|4|" + dated_context(12));
   }
 }
 
@@ -116,10 +119,10 @@ TEST(DeadLetterBatch, ACompactedTopicGetsDistinctKeysAndNoTombstones) {
   const metadata::ConfigMap compacted = {{"cleanup.policy", "compact"}};
   const std::string key = "workers:" + Uuid().text() + ":3:";
   EXPECT_EQ(all_letters(jobs_origin(true, compacted), 10, 13),
-            (std::vector{"k|2000|trace=t," + rejected_context(10),
-                         key + "12|4|" + rejected_context(12) + "generated=key,"}));
+            (std::vector{"k|2000|trace=t," + dated_context(10),
+                         key + "12|4|" + dated_context(12) + "generated=key,"}));
   EXPECT_EQ(all_letters(jobs_origin(false, compacted), 10, 11),
-            std::vector{key + "10|0|" + rejected_context(10) + "generated=key,value,"});
+            std::vector{key + "10|0|" + dated_context(10) + "generated=key,value,"});
 }
 
 TEST(DeadLetterBatch, ARejectedTombstoneIsNoneInACompactedTopic) {
@@ -130,18 +133,20 @@ TEST(DeadLetterBatch, ARejectedTombstoneIsNoneInACompactedTopic) {
   const auto batch =
       build_dead_letter_batch(jobs_origin(true, {{"cleanup.policy", "compact"}}), letters,
                               [&](int64_t) -> absl::StatusOr<Buffer> { return tombstone; });
-  EXPECT_EQ(describe_letters(*batch),
-            std::vector{"k|0|" + rejected_context(0) + "generated=value,"});
+  EXPECT_EQ(describe_letters(*batch), std::vector{"k|0|" + dated_context(0) + "generated=value,"});
 }
 
-TEST(DeadLetterBatch, LeavesOutTheReasonIfThatDoesNotFitEither) {
+TEST(DeadLetterBatch, LeavesOutTheReasonAndThenTheTimestampIfTheyDoNotFit) {
   const DeadLetters letters[] = {{10, 11, 1, Cause::kRejected}};
   const size_t size =
       build_dead_letter_batch(jobs_origin(false), letters, read_source)->bytes.size();
-  EXPECT_EQ(all_letters(jobs_origin(true, {{"max.message.bytes", std::to_string(size)},
-                                           {"compression.type", "uncompressed"}}),
-                        10, 11),
-            std::vector{"-|-|" + rejected_context(10)});
+  const auto within = [](size_t limit) {
+    return all_letters(jobs_origin(true, {{"max.message.bytes", std::to_string(limit)},
+                                          {"compression.type", "uncompressed"}}),
+                       10, 11);
+  };
+  EXPECT_EQ(within(size), std::vector{"-|-|" + dated_context(10)});
+  EXPECT_EQ(within(size - 1), std::vector{"-|-|" + rejected_context(10)});
 }
 
 TEST(DeadLetterBatch, TheSmallestAllowedTopicIsAboutTheSizeOfTheSmallestLetter) {

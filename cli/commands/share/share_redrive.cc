@@ -31,6 +31,25 @@ void print_redrive(const Output& output, const client::RedriveOptions& options,
   }
 }
 
+std::optional<Problem> skipped_letters(const client::RedriveOptions& options,
+                                       const client::RedriveReport& report) {
+  const int64_t skipped = report.missing + report.unknown_origin + report.refused;
+  if (skipped == 0) return std::nullopt;
+  Problem problem{
+      ExitCode::kFailed, absl::StrCat("redrive ", counted(skipped, "dead letter", "dead letters")),
+      absl::StrCat(report.missing, " without a copy whose original is gone, ",
+                   report.unknown_origin, " from a topic that the group does not consume"),
+      absl::StrCat("without ", metadata::kDeadLetterCopyKey,
+                   "=true, a dead letter only points to its original"),
+      absl::StrCat("barnabas consume ", shell_quote(options.dead_letter_topic),
+                   " -o start -e --format jsonl")};
+  if (report.refused > 0) {
+    absl::StrAppend(&problem.came_back, ", ", report.refused, " that the target refused");
+    problem.cause = "the first one was refused at " + report.first_refusal;
+  }
+  return problem;
+}
+
 int share_redrive(const Context& context, client::RedriveOptions options) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
@@ -38,18 +57,7 @@ int share_redrive(const Context& context, client::RedriveOptions options) {
   if (const auto problem = client::complete_redrive_options(shares, options))
     return output.fail(*problem);
   client::RedriveReport report = client::redrive(shares.cluster, options);
-  if (!report.problem.has_value() && report.missing + report.unknown_origin > 0) {
-    report.problem = Problem{
-        ExitCode::kFailed,
-        absl::StrCat("redrive ", counted(report.missing + report.unknown_origin, "dead letter",
-                                         "dead letters")),
-        absl::StrCat(report.missing, " without a copy whose original is gone, ",
-                     report.unknown_origin, " from a topic that the group does not consume"),
-        absl::StrCat("without ", metadata::kDeadLetterCopyKey,
-                     "=true, a dead letter only points to its original"),
-        absl::StrCat("barnabas consume ", shell_quote(options.dead_letter_topic),
-                     " -o start -e --format jsonl")};
-  }
+  if (!report.problem.has_value()) report.problem = skipped_letters(options, report);
   print_redrive(output, options, report);
   if (!report.problem.has_value()) return 0;
   if (!report.redriven.empty()) report.problem->exit = ExitCode::kPartial;

@@ -14,6 +14,8 @@ import { muted, notice } from "../lib/widgets.js";
  * @property {{topic: string, records: number}[]} redriven
  * @property {number} missing
  * @property {number} unknown_origin
+ * @property {number} refused
+ * @property {string} first_refusal
  */
 
 /** @param {Report} report */
@@ -24,6 +26,8 @@ function reportLines({
   redriven,
   missing,
   unknown_origin,
+  refused,
+  first_refusal,
 }) {
   const [send, skip] = executed ? ["Sent", "Skipped"] : ["Would send", "Would skip"];
   return [
@@ -40,6 +44,10 @@ function reportLines({
     unknown_origin > 0 &&
       notice(
         `${skip} ${plural(unknown_origin, "dead letter")} from a topic that the group does not consume.`,
+      ),
+    refused > 0 &&
+      notice(
+        `Skipped ${plural(refused, "dead letter")} that the target refused, first ${first_refusal}`,
       ),
     unfinished &&
       notice("This run stops before the end of the topic. The next one continues there."),

@@ -15,6 +15,7 @@ import collections
 import os
 import subprocess
 import threading
+import time
 
 import confluent_kafka
 import fetched
@@ -139,7 +140,10 @@ class Delivery(harness.ClusterTest):
             return {"key": f"key-{value}", "trace": value,
                     **{f"__dlq.errors.{key}": str(text) for key, text in context.items()}}
 
-        self.assertEqual(self.dead_letters(f"dlq.{name}", 2), {
+        letters = self.dead_letters(f"dlq.{name}", 2)
+        for headers in letters.values():
+            self.assertAlmostEqual(int(headers.pop("__dlq.errors.timestamp")) / 1000, time.time(), delta=3600)
+        self.assertEqual(letters, {
             "bad": letter("bad", 0, 1, "Offset rejected by client."),
             "poison": letter("poison", 1, 3, "Offset delivery count exceeded the threshold.")})
 

@@ -7,6 +7,7 @@ from harness import wait_until
 from sharecase import ShareTest
 
 ENABLE = "errors.deadletterqueue.group.enable=true"
+PARTIAL = 9  # the exit code
 
 
 class Admin(ShareTest):
@@ -89,6 +90,33 @@ class Admin(ShareTest):
         self.run_cli("produce", "dlq.gone", *headers, stdin="not from this group\n")
         report = self.asked("share", "redrive", "gone", "--execute", exit_code=1)
         self.assertEqual((report["redriven"], report["missing"], report["unknown_origin"]), ([], 1, 1))
+
+    def test_redrive_tells_the_records_of_a_recreated_topic_from_the_old_ones(self):
+        for name, copy, sent, missing in (("old-copied", "true", ["old", "new"], 0),
+                                          ("old-located", "false", ["new"], 1)):
+            with self.subTest(name):
+                self.queue(name, ["old"], self.dead_letter_topic(name),
+                           f"errors.deadletterqueue.copy.record.enable={copy}")
+                self.take(name, 1, "--ack", "reject")
+                self.wait_lag(name, 0)
+                self.run_cli("topic", "delete", name, "--yes")
+                self.queue(name, ["new"])
+                self.take(name, 1, "--ack", "reject")
+                self.wait_lag(name, 0)
+                report = self.asked("share", "redrive", name, "--execute", exit_code=PARTIAL if missing else 0)
+                self.assertEqual((report["duplicates"], report["missing"]), (0, missing))
+                self.assertEqual(self.run_cli("consume", name, "-o", 1, "-e").split(), sent)
+
+    def test_redrive_skips_and_names_a_record_that_the_target_refuses(self):
+        self.queue("mixed", ["k1=a", "k2=" + "b" * 2000, "k3=c"], self.dead_letter_topic("mixed"))
+        self.take("mixed", 3, "--ack", "reject")
+        self.wait_lag("mixed", 0)
+        self.run_cli("topic", "alter", "mixed", "-c", "max.message.bytes=1000")
+        report = self.asked("share", "redrive", "mixed", "--execute", exit_code=PARTIAL)
+        self.assertEqual(report["refused"], 1)
+        self.assertIn("offset 1 of dlq.mixed:0: MESSAGE_TOO_LARGE", report["first_refusal"])
+        self.assertEqual(self.asked("share", "redrive", "mixed", "--execute")["redriven"], [])
+        self.assertEqual(self.run_cli("consume", "mixed", "-o", 3, "-e").split(), ["a", "c"])
 
     def test_doctor_names_a_blocked_dead_letter_topic(self):
         self.queue("blocked", ["a"], "errors.deadletterqueue.topic.name=dlq.blocked")
