@@ -65,7 +65,8 @@ std::vector<SettingChange> changes_of(const ConfigTarget& target, const ConfigOp
     const Setting* now = find_setting(after, key);
     if (old == nullptr) old = &of_file;
     if (now == nullptr) now = &of_file;
-    out.push_back({name_of(target), key, old->value, old->source, now->value, now->source});
+    out.push_back({name_of(target), key, old->value, old->source, now->value, now->source,
+                   old->assumed, now->assumed});
   }
   return out;
 }
@@ -157,10 +158,19 @@ Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTar
   };
   if (!options.unset.empty()) {
     const auto below = settings_below(client, target);
-    if (!below.ok()) return below.problem();
+    // Who may change a topic or a group may not be allowed to read the cluster's defaults.
+    const bool assumes = !below.ok() && below.problem().exit == ExitCode::kUnauthorised;
+    if (!below.ok() && !assumes) return below.problem();
     for (const std::string& key : options.unset) {
       drop(key);
-      if (const Setting* found = find_setting(below.value(), key)) after.push_back(*found);
+      if (assumes) {
+        const metadata::ConfigKey* const about = find_key(key);
+        if (about == nullptr) continue;
+        after.push_back(
+            {key, std::string(about->default_value), "default", about, !about->broker_key.empty()});
+      } else if (const Setting* found = find_setting(below.value(), key)) {
+        after.push_back(*found);
+      }
     }
   }
   for (const auto& [key, value] : options.changes) {
@@ -192,8 +202,10 @@ Result<ChangedSettings> change_settings(AdminClient& client, WireCluster* broker
   }
   const auto after = settings_after(client, target, options, before.value());
   if (!after.ok()) return after.problem();
-  return ChangedSettings{changes_of(target, options, before.value(), after.value()),
-                         options.unset.empty() ? "" : note};
+  std::vector<SettingChange> changes = changes_of(target, options, before.value(), after.value());
+  const bool is_exact =
+      options.unset.empty() && std::ranges::none_of(changes, &SettingChange::before_assumed);
+  return ChangedSettings{std::move(changes), is_exact ? "" : note};
 }
 
 Json target_json(const ConfigTarget& target) {
@@ -202,8 +214,9 @@ Json target_json(const ConfigTarget& target) {
 
 Json settings_json(const ConfigTarget& target, const std::vector<Setting>& settings, bool all) {
   std::vector<Json> rows;
-  for (const auto& [key, value, source, about] : settings) {
+  for (const auto& [key, value, source, about, assumed] : settings) {
     Json& row = rows.emplace_back(Json{{"key", key}, {"value", value}, {"source", source}});
+    if (assumed) row["assumed"] = true;
     if (about == nullptr) continue;
     row["default"] = about->default_value;
     row["type"] = metadata::type_name(about->type);
@@ -226,6 +239,7 @@ Json changes_json(const ConfigOptions& options, const std::vector<SettingChange>
                     {"before_source", change.before_source},
                     {"after", change.after},
                     {"after_source", change.after_source}});
+    if (change.before_assumed || change.after_assumed) rows.back()["assumed"] = true;
   }
   return {{"executed", !options.validate_only}, {"changes", std::move(rows)}};
 }

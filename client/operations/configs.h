@@ -43,11 +43,12 @@ struct SettingChange {
   std::string key;
   std::string before, before_source;
   std::string after, after_source;
+  bool before_assumed = false, after_assumed = false;  // as in Setting
 };
 
 struct ChangedSettings {
   std::vector<SettingChange> changes;
-  std::string note;  // why the values after an unset may be incomplete
+  std::string note;  // why a value may be wrong
 };
 
 // Log levels and key stores are changed through `brokers`, which may be null for other settings.

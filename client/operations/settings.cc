@@ -71,12 +71,14 @@ Setting resolve(const ConfigKey& key, const std::string& broker_key, const char*
 }
 
 std::vector<Setting> of_topic_or_group(const ConfigTarget& target, const Values& own,
-                                       const Values& cluster, const Values& files) {
+                                       const Values& cluster, const Values& files,
+                                       bool is_complete) {
   const bool is_group = target.kind == ConfigTarget::Kind::kGroup;
   std::vector<Setting> out;
   for (const ConfigKey& key : is_group ? metadata::group_keys() : metadata::topic_keys()) {
     out.push_back(resolve(key, std::string(key.broker_key), is_group ? "group" : "topic", own,
                           cluster, files));
+    out.back().assumed = !is_complete && out.back().at_default() && !key.broker_key.empty();
   }
   return out;
 }
@@ -187,10 +189,13 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
   const std::string tried = absl::StrCat("read the settings of ", name_of(target));
   if (target.kind == ConfigTarget::Kind::kTopic || target.kind == ConfigTarget::Kind::kGroup) {
     const int32_t type = target.kind == ConfigTarget::Kind::kTopic ? kTopic : kGroup;
+    std::string unread;
     auto values =
-        ask_configs(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, note);
+        ask_configs(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, unread);
     if (!values.ok()) return values.problem();
-    return of_topic_or_group(target, values.value()[0], values.value()[1], values.value()[2]);
+    if (!unread.empty()) note = unread;
+    return of_topic_or_group(target, values.value()[0], values.value()[1], values.value()[2],
+                             unread.empty());
   }
   if (target.kind == ConfigTarget::Kind::kCluster) {
     auto values = ask_configs(client, {{kBroker, ""}, {kFiles, ""}}, tried, note);
@@ -211,15 +216,40 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
 
 Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target) {
   const std::string node = target.kind == ConfigTarget::Kind::kNode ? target.name : "";
-  std::string ignored;
+  std::string unread;
   auto below = ask_configs(client, {{kBroker, ""}, {kFiles, node}},
-                           "read the settings of the cluster", ignored);
+                           "read the settings of the cluster", unread);
   if (!below.ok()) return below.problem();
   const Values& cluster = below.value()[0];
   const Values& files = below.value()[1];
   if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {}, files);
-  return target.kind == ConfigTarget::Kind::kNode ? of_brokers({}, cluster, files)
-                                                  : of_topic_or_group(target, {}, cluster, files);
+  return target.kind == ConfigTarget::Kind::kNode
+             ? of_brokers({}, cluster, files)
+             : of_topic_or_group(target, {}, cluster, files, unread.empty());
+}
+
+std::optional<Problem> hidden_configs(AdminClient& client,
+                                      const std::vector<const proto::TopicView*>& topics) {
+  constexpr int kTopicsPerRequest = 1000;
+  for (auto topic = topics.begin(); topic != topics.end();) {
+    proto::AdminRequest request;
+    auto& resources = *request.mutable_describe_configs()->mutable_resources();
+    for (; topic != topics.end() && resources.size() < kTopicsPerRequest; ++topic) {
+      if (!(*topic)->configs().empty()) continue;
+      proto::ConfigResource& resource = *resources.Add();
+      resource.set_type(kTopic);
+      resource.set_name((*topic)->name());
+    }
+    if (resources.empty()) break;
+    const auto answer = client.call(std::move(request), "read the configs of topics");
+    if (!answer.ok()) return answer.problem();
+    for (const proto::DescribedResource& one : answer.value().describe_configs().resources()) {
+      if (exit_of(one.error().code()) != ExitCode::kUnauthorised) continue;
+      return problem_of(one.error().code(), one.error().message(),
+                        "read the configs of topic " + one.name(), one.name());
+    }
+  }
+  return std::nullopt;
 }
 
 Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,

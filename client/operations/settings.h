@@ -30,6 +30,8 @@ struct Setting {
   std::string value;                           // "(hidden)" for a secret
   std::string source;                          // topic, group, node, cluster, file or default
   const metadata::ConfigKey* about = nullptr;  // nullptr: a key of a newer version
+  // The cluster's defaults could not be read, and one of them may apply in place of `value`.
+  bool assumed = false;
   bool at_default() const { return source == "default"; }
 };
 
@@ -39,6 +41,10 @@ std::string name_of(const ConfigTarget& target);
 // controllers know is shown, and `note` says so.
 Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
                                          const ConfigTarget& target, std::string& note);
+// DescribeTopics silently leaves out the configs that the caller may not read. Returns the refusal
+// for the first such topic, or the failure of the request.
+std::optional<Problem> hidden_configs(AdminClient& client,
+                                      const std::vector<const proto::TopicView*>& topics);
 // Converts a broker's response to DescribeConfigs.
 std::vector<Setting> settings_from_broker(const ConfigTarget& target,
                                           const std::vector<ConfigValue>& values);

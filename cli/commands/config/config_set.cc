@@ -15,7 +15,8 @@
 namespace barnabas::cli {
 namespace {
 
-std::string shown(const std::string& value, const std::string& source) {
+std::string shown(const std::string& value, const std::string& source, bool assumed) {
+  if (assumed) return kUnknownDefault;
   return source == "file" && value.empty() ? "as its file says"
                                            : absl::StrCat(escape_text(value), " (", source, ")");
 }
@@ -55,8 +56,8 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
       changes.push_back(change);
       if (output.data() || output.quiet) continue;
       output.out << escape_text(change.of) << "  " << change.key << ": "
-                 << shown(change.before, change.before_source) << " -> "
-                 << shown(change.after, change.after_source)
+                 << shown(change.before, change.before_source, change.before_assumed) << " -> "
+                 << shown(change.after, change.after_source, change.after_assumed)
                  << (options.validate_only ? "  would be" : "") << '\n';
     }
   }

@@ -21,6 +21,17 @@ uint64_t retention_of(const std::string& value) {
                                                          : UINT64_MAX;
 }
 
+// The value that keeps the most records, or the fewest, in place of an assumed one.
+std::string value_or_extreme(const Setting& setting, bool keeps_most) {
+  if (!setting.assumed) return setting.value;
+  if (setting.key == "cleanup.policy") return keeps_most ? "" : "compact,delete";
+  return keeps_most ? "-1" : "0";
+}
+
+std::string shown_value(const Setting& setting) {
+  return setting.assumed ? kUnknownDefault : setting.value;
+}
+
 }  // namespace
 
 bool can_lose_records(const std::string& key) {
@@ -38,13 +49,16 @@ std::vector<std::string> record_losses(const std::vector<Setting>& before,
   for (const Setting& old : before) {
     const auto now = std::ranges::find(after, old.key, &Setting::key);
     if (!can_lose_records(old.key) || now == after.end()) continue;
+    if (old.assumed && now->assumed) continue;
+    const std::string from = value_or_extreme(old, /*keeps_most=*/true);
+    const std::string to = value_or_extreme(*now, /*keeps_most=*/false);
     const auto adds = [&](const char* policy) {
-      return absl::StrContains(now->value, policy) && !absl::StrContains(old.value, policy);
+      return absl::StrContains(to, policy) && !absl::StrContains(from, policy);
     };
-    const bool ends_tiering = old.value == "true" && !absl::EqualsIgnoreCase(now->value, "true");
+    const bool ends_tiering = from == "true" && !absl::EqualsIgnoreCase(to, "true");
     if (ends_tiering || adds("delete") || adds("compact") ||
-        (deletes && retention_of(now->value) < retention_of(old.value))) {
-      out.push_back(absl::StrCat(old.key, ": ", old.value, " -> ", now->value));
+        (deletes && retention_of(to) < retention_of(from))) {
+      out.push_back(absl::StrCat(old.key, ": ", shown_value(old), " -> ", shown_value(*now)));
     }
   }
   return out;

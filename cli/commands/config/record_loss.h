@@ -9,10 +9,14 @@
 
 namespace barnabas::cli {
 
+// Stands for an assumed value.
+inline constexpr char kUnknownDefault[] = "the cluster's default";
+
 // Whether a change of this key, of a topic or a broker, can have that effect.
 bool can_lose_records(const std::string& key);
 
-// "retention.ms: -1 -> 1000" for each such change. Both lists hold the values in force.
+// "retention.ms: -1 -> 1000" for each such change. Both lists hold the values in force. An
+// assumed value counts as the worst case.
 std::vector<std::string> record_losses(const std::vector<Setting>& before,
                                        const std::vector<Setting>& after);
 

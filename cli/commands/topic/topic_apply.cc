@@ -14,6 +14,7 @@
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
 #include "client/operations/settings.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -134,9 +135,20 @@ int apply_changes(const Context& context, const std::vector<TopicChange>& change
   return tally.exit();
 }
 
-Result<TopicPlan> validated_plan(AdminClient& client, const TopicFile& file, bool prune) {
+Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, bool prune) {
+  AdminClient& client = context.client;
   const Result<ClusterTopics> existing = read_cluster_topics(client, {});
   if (!existing.ok()) return existing.problem();
+  std::vector<const proto::TopicView*> listed;
+  for (const TopicSpec& spec : file.topics) {
+    const auto found = existing.value().find(spec.name);
+    if (found != existing.value().end()) listed.push_back(&found->second);
+  }
+  if (const auto hidden = client::hidden_configs(client, listed)) {
+    if (hidden->exit != ExitCode::kUnauthorised) return *hidden;
+    context.output.err << "warning: some configs are not compared: could not "
+                       << escape_text(hidden->tried + ": " + hidden->came_back) << '\n';
+  }
   TopicPlan plan = plan_topics(file.topics, existing.value(), prune);
   for (const TopicChange& change : plan.changes) {
     const Result<proto::Error> error = send_change(client, change, /*validate_only=*/true);
@@ -179,7 +191,7 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
   }
   const TopicFile file = parse_topic_file(*text);
   if (!file.errors.empty()) return reject_file(output, options.file, file.errors, ExitCode::kUsage);
-  const Result<TopicPlan> planned = validated_plan(context.client, file, options.prune);
+  const Result<TopicPlan> planned = validated_plan(context, file, options.prune);
   if (!planned.ok()) return output.fail(planned.problem());
   const auto& [changes, errors] = planned.value();
   if (!errors.empty()) return reject_file(output, options.file, errors, ExitCode::kPrecondition);
@@ -228,10 +240,16 @@ void define_topic_export(Command& command) {
     if (const auto hidden = hidden_topics(context); hidden.has_value() && topics.value().empty()) {
       return output.fail(*hidden);
     }
+    std::vector<const proto::TopicView*> exported;
     std::vector<TopicSpec> specs;
     for (const auto& [name, topic] : topics.value()) {
-      if (!topic.internal() || !names.empty()) specs.push_back(spec_of(topic));
+      if (topic.internal() && names.empty()) continue;
+      exported.push_back(&topic);
+      specs.push_back(spec_of(topic));
     }
+    // Applying a file that lacks them would reset them.
+    if (const auto hidden = client::hidden_configs(context.client, exported))
+      return output.fail(*hidden);
     if (output.data() && output.format != Format::kYaml) {
       output.print_data(topics_json(specs), "topics");
     } else {

@@ -150,7 +150,7 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
     output.print_data(json, "topics");
   }
   Tally tally(output);
-  int shown = 0;
+  std::vector<const proto::TopicView*> shown;
   for (const proto::TopicView& topic : topics) {
     if (topic.error().code() != 0) {
       tally.failed(problem_of(topic.error().code(), topic.error().message(),
@@ -158,7 +158,8 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
       continue;
     }
     if (!output.data()) {
-      if (shown++ > 0) output.out << '\n';
+      if (!shown.empty()) output.out << '\n';
+      shown.push_back(&topic);
       std::vector<Setting> configs;
       if (output.wide()) {
         std::string ignored;
@@ -169,6 +170,9 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
       describe(output, topic, logs, configs);
     }
     tally.done();
+  }
+  if (const auto hidden = client::hidden_configs(client, shown)) {
+    output.note(absl::StrCat("some configs are not shown: ", hidden->came_back));
   }
   if (!logs.missing.empty() && !output.data()) {
     output.note(absl::StrCat("offsets or sizes are not shown: ", logs.missing));

@@ -7,6 +7,7 @@
 
 #include "client/operations/settings.h"
 #include "metadata/config_keys.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -116,6 +117,7 @@ TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics&
   for (const auto& [name, topic] : existing) {
     // A mirror would create its topic again, and copy it from the start.
     if (topic.internal() || topic.has_mirror() || listed.contains(name)) continue;
+    if (name == metadata::kSchemasTopic) continue;
     TopicChange change{
         "delete", name,
         counted(topic.partition_count(), "partition", "partitions") + " and all records"};

@@ -80,6 +80,13 @@ class TopicApply(CliTest):
             self.assertEqual(sorted(self.exported()), topics)
         self.run_cli("topic", "describe", "__consumer_offsets")
 
+    def test_the_schemas_are_not_pruned(self):
+        self.apply("topics: [{name: _schemas}, {name: obsolete}]")
+        self.addCleanup(self.run_cli, "topic", "delete", "_schemas", "--yes")
+        plan = self.apply("topics: [{name: other}]", "--prune", "--dry-run")
+        self.assertRegex(plan, r"delete +obsolete")
+        self.assertNotIn("_schemas", plan)
+
 
 if __name__ == "__main__":
     harness.main()

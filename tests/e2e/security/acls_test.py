@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import subprocess
+import tempfile
 
 import harness
 import wire
@@ -207,6 +208,38 @@ class Users(CliTest):
         controller = self.cluster.node("controller", 1)
         change = wait_audited(self.cluster, controller, event="change", api="CreateTopics", principal="User:alice")
         self.assertEqual([topic["name"] for topic in change["request"]["topics"]], ["orders"])
+
+    def cli_as(self, user, *words, **options):
+        with tempfile.NamedTemporaryFile("w") as file:
+            file.write("".join(f"{key}={value}\n" for key, value in self.login(user).items()))
+            file.flush()
+            return self.run_cli(*words, "--bootstrap", self.address, "--command-config", file.name,
+                                environment={"BARNABAS_CONTROLLERS": ""}, **options)
+
+    def test_a_default_that_the_user_may_not_read_counts_as_the_worst_case(self):
+        self.run_cli("config", "set", "--cluster", "log.retention.ms=-1")
+        self.create("owned", replicas=1)
+        self.grant("--allow-principal User:alice --operation All --topic owned")
+        self.assertIs(json.loads(self.cli_as("alice", "config", "get", "--topic", "owned", "retention.ms",
+                                             "--format", "json"))["configs"][0]["assumed"], True)
+        month = "2592000000"  # more than the built-in default
+        for words, warning in (([f"retention.ms={month}"], f"the cluster's default -> {month}"),
+                               (["--unset", "retention.ms"], f"{month} -> the cluster's default")):
+            self.assertIn("the cluster's default", self.cli_as("alice", "config", "set", "--topic", "owned", *words))
+            self.assertIn(f"delete records of topic owned (retention.ms: {warning})", self.said)
+        self.cli_as("alice", "config", "set", "--topic", "owned", "retention.ms=-1")
+        self.assertNotIn("delete records", self.said)
+
+    def test_configs_that_the_user_may_not_read_are_not_taken_for_none(self):
+        self.run_cli("topic", "create", "ledger", "-r", 1, "-c", "retention.ms=-1")
+        self.grant("--allow-principal User:bob --operation Describe --topic ledger")
+        self.assertEqual(self.cli_as("bob", "topic", "export", "ledger", exit_code=5), "")
+        self.cli_as("bob", "topic", "apply", "-f", "-", "--dry-run", stdin="topics: [{name: ledger}]")
+        self.assertIn("some configs are not compared", self.said)
+        self.cli_as("bob", "topic", "describe", "ledger")
+        self.assertIn("some configs are not shown", self.said)
+        self.grant("--allow-principal User:bob --operation DescribeConfigs --topic ledger")
+        self.assertIn("retention.ms", self.cli_as("bob", "topic", "export", "ledger"))
 
     def test_the_audit_log_has_failed_logins_and_user_changes_but_no_secret(self):
         admin = AdminClient(self.login("alice", **{"sasl.password": "hunter2-wrong"}))
