@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/tier/closing_markers.h"
 #include "broker/tier/objects/names.h"
 #include "common/probe.h"
 #include "common/random.h"
@@ -119,6 +120,19 @@ void append_lost(Manifest& manifest, const NextManifest& next, Offset end, Rando
   manifest.set_lost_end(end.value());
 }
 
+absl::Status append_closing_markers(Store& store, Manifest& manifest, const NextManifest& next,
+                                    Random& random) {
+  ASSIGN_OR_RETURN(const std::optional<ObjectBuilder::Built> markers,
+                   closing_markers(store, manifest));
+  if (!markers.has_value()) return absl::OkStatus();
+  const ObjectName name{next.version, next.epoch, end_of(manifest)};
+  const std::string key = next.folder + name.text(random.next(), kRecordsSuffix);
+  RETURN_IF_ERROR(store.put(key, markers->bytes));
+  RETURN_IF_ERROR(read_footer(store, key, markers->entry).status());
+  append(manifest, key, *markers, WallTime{std::chrono::milliseconds(manifest.written_ms())});
+  return absl::OkStatus();
+}
+
 // Manifests go first, so that a restore finds none whose objects are gone.
 absl::StatusOr<bool> remove_listed(Store& store, const std::string& folder,
                                    absl::FunctionRef<bool(const std::string&)> is_garbage) {
@@ -191,6 +205,7 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
           std::max(manifest.lost_end(), found->manifest.objects(found->missing.back()).end()));
     }
     if (found->manifest.topic_id() != manifest.topic_id()) {
+      RETURN_IF_ERROR(append_closing_markers(store, manifest, next, *random));
       for (proto::TierObject& object : *manifest.mutable_objects()) {
         object.set_foreign_producers(!planted("tier: a restore keeps the producer ids"));
       }

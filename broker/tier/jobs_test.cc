@@ -189,6 +189,36 @@ TEST_F(TierJobs, S46_ARestoreKeepsOffsetsAndTakesNoProducerIds) {
   EXPECT_TRUE(std::ranges::includes(bucket.objects, original));
 }
 
+TEST_F(TierJobs, S46_ARestoreEndsTheTransactionsWhoseMarkersWereNotUploaded) {
+  ASSERT_EQ(write(a, {1, 0, 0, "x"}), ErrorCode::kNone);
+  ASSERT_EQ(write(a, {2, 3, 0, "c"}), ErrorCode::kNone);
+  ASSERT_EQ(a.produce({.producer = 3, .sequence = 0, .value = "i"}, 1)->error, ErrorCode::kNone);
+  ASSERT_EQ(mark(a, marker_of(1, 0, /*commit=*/false)), ErrorCode::kNone);
+  ASSERT_EQ(mark(a, marker_of(2, 3, /*commit=*/true)), ErrorCode::kNone);
+  run();
+  ASSERT_TRUE(upload(store, limits, *a.partition, *manifest, next_manifest(), Offset{3}).ok());
+
+  // A restore of the restored topic adds none.
+  for (int restores = 0; restores < 2; ++restores) {
+    const std::string from = folder;
+    claim();
+    const absl::StatusOr<Written> imported = import(store, from, next_manifest());
+    ASSERT_TRUE(imported.ok()) << imported.status();
+    const Manifest& restored = *imported->manifest;
+    ASSERT_EQ(restored.objects_size(), 2);
+    EXPECT_EQ(end_of(restored), Offset{5});
+    EXPECT_TRUE(restored.objects(1).foreign_producers());
+    const std::string key = key_of(restored, restored.objects(1));
+    const std::string block =
+        read_block(store, key, read_footer(store, key, restored.objects(1)).value(), 0).value();
+    std::vector<kafka::TransactionMarker> markers;
+    for (kafka::BatchStream batches(block); const auto batch = batches.next();) {
+      markers.push_back(kafka::read_marker(*batch).value());
+    }
+    EXPECT_EQ(markers, (std::vector{marker_of(1, 0, false).marker, marker_of(2, 3, true).marker}));
+  }
+}
+
 TEST_F(TierJobs, S46_ASecondRecoveryFindsTheUploadsOfTheFirst) {
   produce_records(10);
   tier_all(a);

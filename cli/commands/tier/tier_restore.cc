@@ -23,7 +23,8 @@ constexpr Milliseconds kLongestImportStall{120'000};
 
 constexpr char kNotInTheStore[] =
     "the store does not have: records after each partition's tiered end, topics that were not "
-    "tiered, config changes after the last upload, group offsets, ACLs, users and quotas";
+    "tiered, config changes after the last upload, group offsets, ACLs, users, quotas and schemas. "
+    "Import the schemas before any is registered, or the restored records' ids name other schemas";
 
 std::optional<Problem> create_restored_topic(AdminClient& client, const PlannedRestore& planned,
                                              bool validate_only) {
