@@ -116,6 +116,16 @@ bool Copier::fetched(const TopicPartition& id, const Ask& asked, const Fetched& 
       copy.append_failed(std::string(status.message()), context_.loop.now());
     }
   }
+  if (step.needs_last_batch) {
+    const Offset end = at->position.end;
+    const absl::StatusOr<Buffer> last =
+        at->replica->read_log(advance(end, int64_t{-1}), /*max_bytes=*/1, end);
+    if (absl::IsUnavailable(last.status())) {
+      copy.last_batch_is_unavailable(context_.loop.now());
+    } else {
+      copy.last_batch_is(at->position, last.ok() ? last->view() : "");
+    }
+  }
   if (step.needs_leader) find_leaders();
   if (step.needs_start) need_start_.insert(id);
   if (step.needs_settings) need_settings_.insert(id);

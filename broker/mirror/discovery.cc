@@ -224,12 +224,13 @@ void Discovery::describe_acls() {
 
 void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   const metadata::MirrorSelection selection(context_.link);
-  std::set<std::string> mirrored, promoted;
+  std::set<std::string> mirrored, own, promoted;
   std::set<acl::Acl> wanted, owned;
   std::shared_ptr<const acl::AclSet> existing;
   context_.with_image([&](const metadata::Image& image) {
     for (const metadata::TopicImage* topic : metadata::topics_of(image, context_.link)) {
       mirrored.insert(topic->name.substr(context_.link.prefix.size()));
+      own.insert(topic->name);
       if (!topic->is_mirrored()) promoted.insert(topic->name);
     }
     owned = metadata::owned_acls(image, context_.link.name);
@@ -259,6 +260,14 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
       if (copy.has_value() && !is_settled(*copy)) wanted.insert(*std::move(copy));
     }
   }
+  context_.with_image([&](const metadata::Image& image) {
+    std::erase_if(wanted, [&](const acl::Acl& acl) {
+      // It would open a topic of this cluster. A denial stays, because it may limit a wildcard.
+      return acl.effect == acl::Effect::kAllow && acl.resource == acl::Resource::kTopic &&
+             acl.pattern == acl::Pattern::kLiteral && image.topic_by_name(acl.name) != nullptr &&
+             !own.contains(acl.name);
+    });
+  });
   if (wanted.size() > metadata::kMaxMirroredAcls) {
     return finish(absl::StrCat("ACLs: a mirror copies at most ", metadata::kMaxMirroredAcls));
   }

@@ -83,6 +83,11 @@ void depose_for_recovery(proto::Partition& record, const std::string& tier_owner
     stopped.stop_cause = metadata::kMetadataRecovered;
     stopped.stop_detail = "the topic may have been promoted after the recovered metadata was saved";
     stopped.kept_end = kNoOffset;
+    // S54: a last pair without a source epoch tells the leader that later pairs may be lost.
+    std::erase_if(stopped.epochs, [](const auto& pair) { return pair.source == kNoLeaderEpoch; });
+    if (stopped.epochs.size() == metadata::MirrorState::kMaxEpochs)
+      stopped.epochs.erase(stopped.epochs.begin());
+    if (!stopped.epochs.empty()) stopped.epochs.push_back({next.leader_epoch, kNoLeaderEpoch});
     next.mirror = metadata::Mirror(std::move(stopped));
   }
   record = metadata::partition_record(id, next);

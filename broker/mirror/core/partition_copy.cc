@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "kafka/records/batch.h"
 
 namespace barnabas::mirror {
 namespace {
@@ -23,13 +24,19 @@ constexpr milliseconds kLeastBetweenSyncCommits{10'000};
 // S54: the epoch that the source must still have, with at least this log's records.
 LeaderEpoch source_epoch_of(const CopyPosition& local) {
   const std::vector<MirrorState::Epoch>& epochs = local.mirror->epochs;
-  if (epochs.empty()) return kNoLeaderEpoch;
-  if (local.last_epoch == kNoLeaderEpoch) return epochs.back().source;
-  // A replica that has not followed the later leaders may hold records that their source lacks.
-  const auto later =
-      std::ranges::upper_bound(epochs, local.last_epoch, {}, &MirrorState::Epoch::local);
-  if (later != epochs.begin()) return std::prev(later)->source;
-  return epochs.size() == MirrorState::kMaxEpochs ? epochs.front().source : kNoLeaderEpoch;
+  LeaderEpoch source =
+      epochs.size() == MirrorState::kMaxEpochs ? epochs.front().source : kNoLeaderEpoch;
+  for (const MirrorState::Epoch& pair : epochs) {
+    // A replica that has not followed the later leaders may hold records that their source lacks.
+    if (local.last_epoch != kNoLeaderEpoch && pair.local > local.last_epoch) break;
+    if (pair.source != kNoLeaderEpoch) source = pair.source;
+  }
+  return source;
+}
+
+// A recovery of the quorum adds a pair without a source epoch. The leader's next pair ends that.
+bool may_lack_epochs(const MirrorState& state) {
+  return !state.epochs.empty() && state.epochs.back().source == kNoLeaderEpoch;
 }
 
 int64_t milliseconds_of(WallTime time) { return time.time_since_epoch().count(); }
@@ -59,6 +66,7 @@ void PartitionCopy::stop(const CopyPosition& local, const char* cause, std::stri
   next.stop_detail = std::move(detail);
   is_verified_ = false;
   refused_ = kNoOffset;
+  comparison_.reset();
   trouble_.clear();
 }
 
@@ -82,6 +90,7 @@ bool PartitionCopy::has_epoch(const CopyPosition& local, LeaderEpoch source) {
 // ---- Fetching ----
 
 Ask PartitionCopy::position(const CopyPosition& local) const {
+  if (comparison_.has_value()) return {advance(local.end, int64_t{-1}), kNoLeaderEpoch};
   return {std::max({local.end, local.mirror->origin, source_start_}),
           planted("mirror: sends no source epoch") ? kNoLeaderEpoch : source_epoch_of(local)};
 }
@@ -120,13 +129,11 @@ PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask&
   is_verified_ = false;
   if (ask(local, now.time) != asked) return {};
   if (data.error != ErrorCode::kNone) return failed(local, data.error, now.time);
-  if (data.diverges_at != kNoOffset) {
-    stop(local, metadata::kSourceTruncated,
-         absl::StrCat("the source has dropped records that were copied here: its log differs from "
-                      "offset ",
-                      data.diverges_at.value(), " on, and the copy ends at ", local.end.value()));
+  if (comparison_.has_value()) {
+    compare(local, data);
     return {};
   }
+  if (data.diverges_at != kNoOffset) return diverged(local, data.diverges_at);
   refused_ = kNoOffset;
   if (data.log_start <= asked.offset) source_start_ = std::max(source_start_, data.log_start);
   progress_.saw(data.high_watermark, data.asked_at, copied(local));
@@ -144,6 +151,52 @@ PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask&
     return {};
   }
   return take(local, next, now);
+}
+
+PartitionCopy::Step PartitionCopy::diverged(const CopyPosition& local, Offset at) {
+  if (may_lack_epochs(*local.mirror)) {
+    comparison_ = {at};
+    return {.needs_last_batch = true};
+  }
+  stop_as_diverged(local, at);
+  return {};
+}
+
+void PartitionCopy::stop_as_diverged(const CopyPosition& local, Offset at) {
+  stop(local, metadata::kSourceTruncated,
+       absl::StrCat("the source has dropped records that were copied here: its log differs from "
+                    "offset ",
+                    at.value(), " on, and the copy ends at ", local.end.value()));
+}
+
+void PartitionCopy::last_batch_is(const CopyPosition& local, std::string_view bytes) {
+  CHECK(comparison_.has_value());
+  const std::optional<kafka::BatchView> batch = kafka::BatchStream(bytes).next();
+  // Two empty batches are equal whatever they have replaced.
+  if (!batch.has_value() || batch->record_count() == 0)
+    return stop_as_diverged(local, comparison_->diverges_at);
+  comparison_->crc = batch->stored_crc();
+}
+
+void PartitionCopy::last_batch_is_unavailable(Instant now) {
+  comparison_.reset();
+  trouble_ = "the last copied batch is not loaded from the object store yet";
+  back_off(now);
+}
+
+// S54: if the source has the copy's last batch, that batch has the epoch which the metadata lost.
+void PartitionCopy::compare(const CopyPosition& local, const Fetched& data) {
+  const std::optional<kafka::BatchView> batch = kafka::BatchStream(data.records).next();
+  if (!batch.has_value() && data.high_watermark >= local.end) return;  // a later response has it
+  if (!batch.has_value() || batch->next_offset() != local.end ||
+      batch->stored_crc() != comparison_->crc) {
+    return stop_as_diverged(local, comparison_->diverges_at);
+  }
+  comparison_.reset();
+  std::vector<MirrorState::Epoch>& epochs = propose(local).epochs;
+  std::erase_if(epochs,
+                [&](const MirrorState::Epoch& one) { return one.local >= local.last_epoch; });
+  epochs.push_back({local.last_epoch, batch->leader_epoch()});
 }
 
 PartitionCopy::Step PartitionCopy::failed(const CopyPosition& local, ErrorCode error, Instant now) {
@@ -243,6 +296,11 @@ void PartitionCopy::source_starts_at(const CopyPosition& local, Offset start) {
          absl::StrCat(
              "the source has dropped records that were copied here: it does not know offset ",
              wanted.value(), " or its leader epoch"));
+  } else if (comparison_.has_value()) {
+    stop(local, metadata::kSourceOvertook,
+         absl::StrCat("the source's log starts at offset ", start.value(),
+                      ", so the copy, which ends at ", local.end.value(),
+                      ", cannot be compared with it after the recovery"));
   } else if (local.mirror->origin == kNoOffset ||
              planted("mirror: skips what the source has deleted")) {
     source_start_ = start;

@@ -51,10 +51,11 @@ class PartitionCopy {
   };
 
   struct Step {
-    Buffer append{};              // at the position's end
-    bool needs_leader = false;    // look up the source's metadata
-    bool needs_start = false;     // call source_starts_at()
-    bool needs_settings = false;  // call source_keeps_tombstones()
+    Buffer append{};                // at the position's end
+    bool needs_leader = false;      // look up the source's metadata
+    bool needs_start = false;       // call source_starts_at()
+    bool needs_settings = false;    // call source_keeps_tombstones()
+    bool needs_last_batch = false;  // call last_batch_is()
   };
 
   // nullopt: do not fetch now.
@@ -62,6 +63,9 @@ class PartitionCopy {
   // Ignores the response if the position has changed since `asked`.
   Step fetched(const CopyPosition& local, const Ask& asked, const Fetched& data, Now now);
   void append_failed(std::string why, Instant now);
+  // The batch at the end of the local log; empty if it cannot be read.
+  void last_batch_is(const CopyPosition& local, std::string_view bytes);
+  void last_batch_is_unavailable(Instant now);
   void source_starts_at(const CopyPosition& local, Offset start);
   // The topic's delete.retention.ms in the source; INT64_MAX if it is not compacted there.
   void source_keeps_tombstones(const CopyPosition& local, int64_t ms, Instant now);
@@ -104,8 +108,17 @@ class PartitionCopy {
     Offset end;  // of the copy at that time
   };
 
+  // The source's epoch is in doubt, so its batch at the end of the copy is compared.
+  struct Comparison {
+    Offset diverges_at;
+    std::optional<uint32_t> crc{};  // of the local batch
+  };
+
   Ask position(const CopyPosition& local) const;
   Step failed(const CopyPosition& local, kafka::ErrorCode error, Instant now);
+  Step diverged(const CopyPosition& local, Offset at);
+  void compare(const CopyPosition& local, const Fetched& data);
+  void stop_as_diverged(const CopyPosition& local, Offset at);
   Step take(const CopyPosition& local, const Continuation& next, Now now);
   std::optional<Step> check_gap(const CopyPosition& local, Now now);
   void refuse(const CopyPosition& local, Continuation::Flaw flaw, Instant now);
@@ -126,6 +139,7 @@ class PartitionCopy {
   std::vector<Uncommitted> uncommitted_;
   size_t uncommitted_bytes_ = 0;
   std::optional<Quiet> quiet_;
+  std::optional<Comparison> comparison_;
   std::optional<Tombstones> tombstones_;  // of the source
   bool tombstones_asked_ = false;
   bool is_verified_ = false;  // by the last response

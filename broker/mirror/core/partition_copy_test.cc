@@ -67,6 +67,69 @@ TEST_F(PartitionCopyTest, S54_ASourceEpochIsCommittedBeforeItsFirstBatch) {
   EXPECT_EQ(epoch_asked(), LeaderEpoch{3});
 }
 
+class RecoveredCopyTest : public PartitionCopyTest {
+ protected:
+  // The recovered metadata lacks the source epoch of the second record.
+  RecoveredCopyTest() {
+    copy_record(0, 3);
+    metadata::MirrorState recovered = *local.mirror;
+    copy_record(1, 5);
+    local.leader_epoch = LeaderEpoch{1000};
+    recovered.epochs.push_back({local.leader_epoch, kNoLeaderEpoch});
+    local.mirror = metadata::Mirror(recovered);
+    copy = {};
+    EXPECT_EQ(epoch_asked(), LeaderEpoch{3});
+    EXPECT_TRUE(respond({.diverges_at = Offset{1}}).needs_last_batch);
+  }
+  static std::string second_batch(const char* value) {
+    kafka::BatchBuilder builder({.base_offset = Offset{1}, .leader_epoch = LeaderEpoch{5}});
+    builder.append(1000, "key", value);
+    return builder.finish();
+  }
+  void source_has(const std::string& records, int64_t end) {
+    copy.last_batch_is(local, second_batch("value"));
+    EXPECT_EQ(copy.ask(local, now.time), (Ask{Offset{1}, kNoLeaderEpoch}));
+    EXPECT_TRUE(respond({.high_watermark = Offset{end}, .records = records}).append.empty());
+  }
+  std::string committed_cause() { return commit() ? local.mirror->stop_cause : "no proposal"; }
+};
+
+TEST_F(RecoveredCopyTest, S54_ContinuesIfTheSourceHasItsLastBatch) {
+  source_has("", 2);
+  source_has(second_batch("value"), 2);
+  EXPECT_EQ(committed_cause(), "");
+  EXPECT_EQ(copy.ask(local, now.time), (Ask{Offset{2}, LeaderEpoch{5}}));
+  respond({.diverges_at = Offset{1}});
+  EXPECT_EQ(committed_cause(), metadata::kSourceTruncated) << "the doubt has ended";
+}
+
+TEST_F(RecoveredCopyTest, S54_StopsIfTheSourceHasAnotherBatch) {
+  source_has(second_batch("other"), 2);
+  EXPECT_EQ(committed_cause(), metadata::kSourceTruncated);
+}
+
+TEST_F(RecoveredCopyTest, S54_StopsIfTheSourceEndsEarlier) {
+  source_has("", 1);
+  EXPECT_EQ(committed_cause(), metadata::kSourceTruncated);
+}
+
+TEST_F(RecoveredCopyTest, S54_WaitsForALastBatchInTheObjectStore) {
+  copy.last_batch_is_unavailable(now.time);
+  EXPECT_THAT(copy.problem(local), HasSubstr("object store"));
+  EXPECT_TRUE(respond({.diverges_at = Offset{1}}).needs_last_batch);
+}
+
+TEST_F(RecoveredCopyTest, S54_ASecondRecoveryFromTheSameBackupStillSendsAnEpoch) {
+  copy = {};
+  local.last_epoch = LeaderEpoch{1001};
+  EXPECT_EQ(epoch_asked(), LeaderEpoch{3});
+}
+
+TEST_F(RecoveredCopyTest, S54_StopsIfItsLastBatchCannotBeRead) {
+  copy.last_batch_is(local, "");
+  EXPECT_EQ(committed_cause(), metadata::kSourceTruncated);
+}
+
 TEST_F(PartitionCopyTest, S54_AReplicaThatMissedALeaderAsksWithTheEpochOfItsOwnRecords) {
   copy_record(0, 3);
   CopyPosition stale = local;

@@ -101,6 +101,11 @@ class SourceCheck {
             "the source has a schema registry's topic, _schemas, which is not selected");
         continue;
       }
+      if (name == "_schemas" && !link_.prefix.empty()) {
+        facts_.warnings.emplace_back(
+            "the registry here does not serve _schemas under a prefix; import the source's schemas "
+            "before any is registered here, or the copied records' ids name other schemas");
+      }
       topics_.insert(name);
       if ((topic.topic_authorized_operations & kMayRead) == 0) unproven_.push_back(name);
       for (const auto& one : topic.partitions) partitions_.insert({name, one.partition_index});
