@@ -1,8 +1,6 @@
 #include "console/workers.h"
 
-// Null unless the program links jemalloc.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, size_t* old_size,
-                                     void* new_value, size_t new_size);
+#include "common/process/jemalloc.h"
 
 namespace barnabas::console {
 namespace {

@@ -6,9 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-// Null unless the program links jemalloc.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, size_t* old_size,
-                                     void* new_value, size_t new_size);
+#include "common/process/jemalloc.h"
 
 namespace barnabas::broker {
 namespace {

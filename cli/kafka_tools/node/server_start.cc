@@ -15,11 +15,8 @@
 #include "cli/kafka_tools/node/server_mark.h"
 #include "cli/output/problem_text.h"
 #include "cli/server/run_server.h"
+#include "common/process/jemalloc.h"
 #include "common/process/process.h"
-
-// Null unless the program links jemalloc.
-extern "C" [[gnu::weak]] int mallctl(const char* name, void* old_value, size_t* old_size,
-                                     void* new_value, size_t new_size);
 
 namespace barnabas::cli::kafka_tools {
 namespace {
