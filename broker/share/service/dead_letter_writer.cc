@@ -71,9 +71,10 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
     if (!attempt->batch.ok()) {
       DeadLetters first = attempt->job.letters.front();
       first.end = first.first + 1;
-      return done({{first},
-                   absl::StrCat("cannot write to dead letter topic ", topic, ": offset ",
-                                first.first, ": ", attempt->batch.status().message())});
+      return done({.letters = {first},
+                   .error = absl::StrCat("cannot write to dead letter topic ", topic, ": offset ",
+                                         first.first, ": ", attempt->batch.status().message()),
+                   .awaits_read = absl::IsUnavailable(attempt->batch.status())});
     }
     if (attempt->batch->bytes.empty()) {
       return done({std::move(attempt->batch->letters), "", attempt->batch->gaps});

@@ -24,7 +24,8 @@ struct DeadLetterJob {
 struct DeadLetterOutcome {
   std::vector<DeadLetters> letters;  // the letters that the attempt covered; never empty
   std::string error;                 // for the operator; empty: the letters may be retired
-  int64_t gaps = 0;  // offsets among them that hold no record, and so got no dead letter
+  int64_t gaps = 0;          // offsets among them that hold no record, and so got no dead letter
+  bool awaits_read = false;  // the error is that the first record cannot be read yet
 };
 
 // Call on the loop of `links`. `done` runs there, possibly before this returns.

@@ -343,6 +343,14 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   if (active_ == nullptr) return;
   Active& active = *active_;
   active.writing = false;
+  const Instant began = std::exchange(active.read_wait_began, std::nullopt).value_or(loop_.now());
+  if (outcome.awaits_read && loop_.now() - began < kMaxReadWait) {
+    // If the cursor moved on, the cache could evict the record before its next turn.
+    active.read_wait_began = began;
+    active.cursor = outcome.letters.front().first;
+    active.retry_at = loop_.now() + kFirstRetry;
+    return settle();
+  }
   active.cursor = outcome.letters.back().end;
   if (outcome.error.empty()) {
     active.partition.retire(outcome.letters, outcome.gaps);

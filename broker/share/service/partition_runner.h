@@ -97,6 +97,8 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
  private:
   static constexpr Duration kFirstRetry = std::chrono::milliseconds(20);
   static constexpr Duration kMaxRetry = std::chrono::seconds(1);
+  // A dead letter waits this long for its record from the object store before that is a failure.
+  static constexpr Duration kMaxReadWait = std::chrono::seconds(5);
   // While the coordinator is unavailable, clients that time out leave open acknowledgements behind.
   static constexpr size_t kMaxOpenAcks = 10'000;
 
@@ -118,6 +120,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     int64_t cursor = 0;  // moves past a failure, so that one record cannot block the others
     Instant retry_at = Instant::min();
     Duration backoff = kFirstRetry;
+    std::optional<Instant> read_wait_began{};
     std::string error{};
     int64_t error_offset = -1;
   };

@@ -109,6 +109,22 @@ class Reads(TierTest):
         wait_until("80 records are delivered", has_all, SECONDS)
         self.assertEqual(values, [value_of(n) for n in (*range(40), *range(80, 120))])
 
+    def test_dead_letters_wait_for_their_tiered_records_without_an_error(self):
+        self.topic("rejected").fill_and_tier(0, 100)
+        self.run_cli("config", "set", "--group", "rejecting", "share.auto.offset.reset=earliest",
+                     "errors.deadletterqueue.topic.name=dlq.rejected", "errors.deadletterqueue.copy.record.enable=true")
+        self.run_cli("share", "consume", "rejecting", "rejected", "-n", 100, "--idle", "60s", "--ack", "reject")
+        # The dead letter topic appears while the leader is down, which empties its cache.
+        leader = self.cluster.leader_node("rejected")
+        self.cluster.stop([leader])
+        earlier = set(self.cluster.log_of(leader).splitlines())
+        self.topic("dlq.rejected", (2,), {"errors.deadletterqueue.group.enable": "true"})
+        self.cluster.restart(leader)
+        letters = self.run_cli("consume", "dlq.rejected", "-o", "start", "-n", 100)
+        self.assertCountEqual(letters.splitlines(), [value_of(n).decode() for n in range(100)])
+        self.assertEqual([line for line in set(self.cluster.log_of(leader).splitlines()) - earlier
+                          if "it is being read" in line], [])
+
     def test_a_new_replica_copies_only_the_tail_and_knows_the_earlier_producers(self):
         topic = self.topic("moved")
 
