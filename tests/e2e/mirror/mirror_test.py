@@ -145,7 +145,9 @@ class TwoClusters(MirrorTest):
         first, second, third = (avro("User", doc, name="string") for doc in ("first", "second", "third"))
         first_id = theirs.register("users-value", first)
         self.fill("users", 1)
-        self.mirror("registry", "_schemas|users")
+        warning = "the copied records' ids name other schemas"
+        self.assertIn(warning, self.mirror("registry", "_schemas|users", "--prefix", "east.", "--dry-run").stderr)
+        self.assertNotIn(warning, self.mirror("registry", "_schemas|users").stderr)
         self.wait_copied("_schemas", "users")
         second_id = theirs.register("users-value", second)
         wait_equal("the copy serves both schemas", lambda: [ours.text_of(first_id), ours.text_of(second_id)],
