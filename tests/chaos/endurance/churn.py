@@ -1,6 +1,8 @@
 """Each step takes something with a new name through its whole life, and raises an exception if a part of it fails."""
 
 import contextlib
+import functools
+import os
 import socket
 import struct
 import time
@@ -10,12 +12,14 @@ from typing import Any
 import history
 import wire
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
-from confluent_kafka.admin import AclBinding, AclBindingFilter, AdminClient, NewTopic
+from confluent_kafka.admin import AclBinding, AclBindingFilter, AdminClient, ConfigResource, NewTopic
 from kafka_clients import Context
 from registry import avro
 from testbed import NODES_PER_ROLE, Testbed
 from workloads.admin import acl_of
 from workloads.schemas import registries
+
+from endurance.admin_api import AdminApi
 
 STEADY, SHARED = "steady", "shared"  # topics that last
 PATIENCE_SECONDS = 60
@@ -134,6 +138,19 @@ def acls(bed: Testbed, number: int) -> None:
             result.result(PATIENCE_SECONDS)
 
 
+admin_api_of = functools.cache(AdminApi)
+
+
+def admin_client(bed: Testbed, number: int) -> None:
+    """Every node remembers the last change of 10,000 clients. These fill that table in the first third of an hour."""
+    change = {"key": "flush.messages", "value": str(1_000_000 + number)}
+    response = admin_api_of(bed).call(
+        PATIENCE_SECONDS, client=os.urandom(16), sequence=1,
+        alter_configs={"resources": [{"type": ConfigResource.Type.TOPIC.value, "name": SHARED, "changes": [change]}]})
+    if [resource.error.code for resource in response.alter_configs.resources] != [0]:
+        raise Failed(f"a config was not changed: {response}")
+
+
 def certificates(bed: Testbed, _: int) -> None:
     bed.barnabas("tls", "init", bed.path / "tls", "--renew")
 
@@ -142,4 +159,4 @@ def certificates(bed: Testbed, _: int) -> None:
 STEPS: dict[str, tuple[Callable[[Testbed, int], None], float]] = {
     "topics": (topic, 2), "groups": (group, 1), "producers": (producer, 1), "transactional ids": (transactional_id, 1),
     "schemas": (schema, 1), "connections": (connections, 0.2), "users": (user, 3), "ACL batches": (acls, 2),
-    "certificates": (certificates, 20)}
+    "admin clients": (admin_client, 0.08), "certificates": (certificates, 20)}
