@@ -33,9 +33,10 @@ class Clients:
         partitions = workload.guarantee.partitions if workload.guarantee else 0
         words = [self.bed.history, self.bed.bootstrap, workload.name, partitions, rate]
         with open(self.log_path(workload.name), "ab") as output:
+            # Linux divides the processors among sessions. With one each, the clients would starve the brokers.
             self.running[workload.name] = subprocess.Popen(
-                [*DIES_WITH_SUITE, *program, *map(str, words)], stdin=subprocess.PIPE, stdout=output, stderr=output,
-                env={**os.environ, "BARNABAS_BIN": self.bed.bin}, start_new_session=True)
+                [*DIES_WITH_SUITE, "nice", "-n", "5", *program, *map(str, words)], stdin=subprocess.PIPE,
+                stdout=output, stderr=output, env={**os.environ, "BARNABAS_BIN": self.bed.bin}, process_group=0)
 
     def note_exits(self) -> None:
         for name, child in list(self.running.items()):
