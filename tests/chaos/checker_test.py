@@ -62,6 +62,17 @@ class Records(HistoryTest):
         self.finish([2])
         self.assertEqual(self.expect({}).topics["t"].allowed_losses, 1)
 
+    def test_acks_1_may_repeat_only_a_record_that_was_in_flight_during_a_fault(self):
+        self.begin(durable=False, ordered=False, resends=True)
+        self.send(1, None)
+        self.fault()
+        self.add("producer", ACK, 1, 0, detail=60_000_000)  # its latency
+        self.send(2, offset=1)
+        self.finish([1, 2, 1, 2])
+        found = self.expect({"duplicated": 1})
+        self.assertIn("record 0:2", found.examples["duplicated"].text)
+        self.assertEqual(found.topics["t"].allowed_duplicates, 1)
+
     def test_a_consumed_record_must_survive_even_with_acks_1(self):
         self.begin(durable=False)
         self.send(1, UNKNOWN)

@@ -67,6 +67,7 @@ class Guarantee:
     partitions: int = 3
     durable: bool = True  # an acknowledged record survives, at its acknowledged offset
     unique: bool = True  # a record is stored at most once
+    resends: bool = False  # but one that is in flight during a fault may be stored again
     ordered: bool = True  # a producer's acknowledged records are stored in the order sent
     compacted: bool = False  # a record may disappear once a later one has its key
     group: bool = False  # a consumer group commits offsets

@@ -14,7 +14,7 @@ from checks.column import ABSENT, Column
 from checks.findings import Example, Findings
 
 # A record's state is its flags, then its partition, then its key.
-ACKED, FAILED, CONSUMED, STORED = 1, 2, 4, 8
+ACKED, FAILED, CONSUMED, STORED, MAYBE_RESENT = 1, 2, 4, 8, 16
 PARTITION_SHIFT, KEY_SHIFT, PARTITION_MASK = 8, 24, 0xFFFF
 
 
@@ -32,13 +32,14 @@ class TopicCheck:
         self.latest_of_key: dict[int, Column] = collections.defaultdict(Column)  # in the final log
         self.ends: dict[int, int] = {}
         self.trims = history.trims(topic)
+        self.faults = [(fault["began"], fault["time"]) for fault in history.events("fault") if self.guarantee.resends]
 
     def report(self, anomaly: str, partition: int, text: str, *values: int) -> None:
         self.findings.add(anomaly, Example(f"{self.topic}-{partition}: {text}", self.topic, values))
 
     def load_sends(self, path: Path) -> None:
         states, counts = self.states, self.counts
-        for kind, partition, detail, _, value, offset in operations(path):
+        for kind, partition, detail, time, value, offset in operations(path):
             if kind == SEND:
                 states.set(value, detail << KEY_SHIFT | partition << PARTITION_SHIFT)
                 counts.sent += 1
@@ -46,6 +47,8 @@ class TopicCheck:
                 state = states.get(value)
                 if state == ABSENT:
                     raise ValueError(f"{path}: {value_name(value)} has an outcome but was not sent")
+                if kind == ACK and any(time - 1000 * detail < end and began < time for began, end in self.faults):
+                    state |= MAYBE_RESENT
                 states.set(value, state | (ACKED if kind == ACK else FAILED))
                 counts.acknowledged += kind == ACK
                 counts.failed += kind == FAIL
@@ -65,7 +68,7 @@ class TopicCheck:
         first = self.offsets.get(value)
         if first == ABSENT:
             self.offsets.set(value, offset)
-        elif first != offset and self.guarantee.unique:
+        elif first != offset and self.guarantee.unique and not self.states.get(value) & MAYBE_RESENT:
             self.report("duplicated", partition, f"{value_name(value)} is at offsets {first} and {offset}", value)
         elif first != offset:
             self.counts.allowed_duplicates += 1

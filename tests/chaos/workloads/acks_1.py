@@ -5,5 +5,6 @@ from kafka_clients import follow, produce
 
 from workloads import Workload
 
-WORKLOAD = Workload("acks-1", Guarantee(durable=False, ordered=False),
+# When a broker leaves the metadata, librdkafka resends the requests that it had sent there, even without retries.
+WORKLOAD = Workload("acks-1", Guarantee(durable=False, resends=True, ordered=False),
                     [lambda context: produce(context, {"acks": 1, "retries": 0}), follow])
