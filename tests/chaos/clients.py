@@ -1,5 +1,6 @@
 """Starts, watches and stops the workloads' client processes."""
 
+import contextlib
 import os
 import subprocess
 import sys
@@ -11,6 +12,7 @@ from host import DIES_WITH_SUITE, CannotRun
 from testbed import STOP_SECONDS, Testbed, log_tail
 from workloads import Workload
 
+CLIENT_NICENESS = 5
 # Of the workloads that record events instead of operations.
 PROGRESS_EVENTS = {"admin": ["change acked", "setting acked", "level acked"], "schemas": ["record accepted"]}
 
@@ -33,10 +35,12 @@ class Clients:
         partitions = workload.guarantee.partitions if workload.guarantee else 0
         words = [self.bed.history, self.bed.bootstrap, workload.name, partitions, rate]
         with open(self.log_path(workload.name), "ab") as output:
-            # Linux divides the processors among sessions. With one each, the clients would starve the brokers.
-            self.running[workload.name] = subprocess.Popen(
-                [*DIES_WITH_SUITE, "nice", "-n", "5", *program, *map(str, words)], stdin=subprocess.PIPE,
-                stdout=output, stderr=output, env={**os.environ, "BARNABAS_BIN": self.bed.bin}, process_group=0)
+            self.running[workload.name] = child = subprocess.Popen(
+                [*DIES_WITH_SUITE, *program, *map(str, words)], stdin=subprocess.PIPE, stdout=output, stderr=output,
+                env={**os.environ, "BARNABAS_BIN": self.bed.bin}, start_new_session=True)
+        # Linux may give each session an equal share of the processors, and then the many clients starve the brokers.
+        with contextlib.suppress(OSError):
+            Path(f"/proc/{child.pid}/autogroup").write_text(str(CLIENT_NICENESS), encoding="ascii")
 
     def note_exits(self) -> None:
         for name, child in list(self.running.items()):
