@@ -125,7 +125,7 @@ class DeliveryWorld {
     std::vector<Ack> acks;
     bool valid = true;
     const int64_t foreign =
-        !accept_all && random_->chance(20) ? partition_->start() + draw(20) : -1;
+        !accept_all && random_->chance(20) ? partition_->start() + draw(25) - 5 : -1;
     for (int64_t offset = 0; offset < std::ssize(records_); ++offset) {
       const bool owned = at(offset).owner == member;
       if (offset != foreign && (!owned || (!accept_all && random_->chance(30)))) continue;

@@ -234,6 +234,7 @@ ErrorCode SharePartition::acknowledge(MemberId member, std::span<const Ack> acks
   for (const Ack& ack : acks) {
     CHECK(previous_end <= ack.first && ack.first < ack.end) << ack.first << ", " << ack.end;
     previous_end = ack.end;
+    valid &= ack.first >= start();
     valid &= ack.type != AckType::kRenew || settings_.renew_enabled;
     ranges_.for_each(ack.first, ack.end, [&](const Range& part) {
       valid &= part.value.phase == Phase::kAcquired &&

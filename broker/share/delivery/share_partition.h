@@ -124,7 +124,7 @@ class SharePartition {
   std::optional<Read> next_read(const Acquisition& acquisition) const;
   // `batches` is the log from the offset `from` on. The state may have changed since next_read().
   void acquire(Acquisition& acquisition, int64_t from, std::span<const LogBatch> batches, Now now);
-  // All or nothing. `acks` ascend and do not overlap. Offsets below the start offset are ignored.
+  // All or nothing. `acks` ascend and do not overlap. The member must hold each lock.
   kafka::ErrorCode acknowledge(MemberId member, std::span<const Ack> acks, Now now);
   // The member's session has ended. Its delivery attempts count; `back_off` delays the retries.
   void release(MemberId member, bool back_off, Now now);

@@ -96,6 +96,17 @@ TEST_F(SharePartitionTest, LockExpiresUnlessRenewed) {
   EXPECT_EQ(ack(1, {{0, 4, kAccept}}), ErrorCode::kNone);
 }
 
+TEST_F(SharePartitionTest, ALateAcceptOfARecordThatWasGivenUpIsRefused) {
+  settings.delivery_count_limit = 2;
+  partition().configure(settings);
+  for (int16_t attempt = 1; attempt <= 2; ++attempt) {
+    ASSERT_EQ(fetch(1, 1, /*exact=*/true), (Ranges{{0, 1, attempt}}));
+    wait(seconds(30));
+  }
+  ASSERT_EQ(partition().start(), 1);
+  EXPECT_EQ(ack(1, {{0, 1, kAccept}}), ErrorCode::kInvalidRecordState);
+}
+
 TEST_F(SharePartitionTest, LockLimitStopsAcquisitionUntilRecordsAreAcknowledged) {
   settings.partition_max_record_locks = 25;
   EXPECT_EQ(fetch(1, 500), (Ranges{{0, 30, 1}}));

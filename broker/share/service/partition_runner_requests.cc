@@ -136,8 +136,7 @@ std::optional<kafka::ErrorCode> PartitionRunner::acknowledge(MemberId member,
   if (active_->acks.size() >= kMaxOpenAcks) return ErrorCode::kCoordinatorNotAvailable;
   const ErrorCode error = active_->partition.acknowledge(member, acks, now());
   if (error != ErrorCode::kNone) return error;
-  // Locks are not stored. Offsets below the start offset change nothing, but the start offset
-  // itself may not be durable yet.
+  // Locks are not stored.
   const bool waits =
       std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; }) &&
       !planted("share: an acknowledgement is confirmed before it is stored");

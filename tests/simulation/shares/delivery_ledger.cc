@@ -46,6 +46,7 @@ void DeliveryLedger::acknowledging(Place place, Outcome outcome) {
 void DeliveryLedger::confirmed(Place place, Outcome outcome, int count, Instant now) {
   ++confirmations_;
   Entry& known = entries_.at(place);
+  known.accept_confirmed |= outcome == Outcome::kAccept;
   if (outcome != Outcome::kRelease) {
     known.settled_at = std::min(known.settled_at, now);
   } else if (count > known.released_count) {
@@ -66,6 +67,9 @@ void DeliveryLedger::dead_letter(Place place, std::string_view value, int count,
 void DeliveryLedger::judge() {
   for (const auto& [place, known] : entries_) {
     if (!known.accept_sent && !known.dead_letter) report(kNeverLost, place, "is neither");
+    if (known.accept_confirmed && known.dead_letter) {
+      report(kNeverReturns, place, "was accepted, and is a dead letter");
+    }
   }
 }
 

@@ -39,6 +39,7 @@ class DeliveryLedger {
   struct Entry {
     std::string value;
     bool accept_sent = false;
+    bool accept_confirmed = false;
     bool reject_sent = false;
     bool dead_letter = false;
     Instant settled_at = Instant::max();

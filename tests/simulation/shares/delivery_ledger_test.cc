@@ -40,6 +40,13 @@ TEST_F(DeliveryLedgerTest, DeadLetterNeedsACause) {
   EXPECT_EQ(violated(), "I61");
 }
 
+TEST_F(DeliveryLedgerTest, AConfirmedAcceptRulesOutADeadLetter) {
+  ledger.dead_letter(place, "v", 3, /*rejected=*/false);
+  ledger.confirmed(place, kAccept, 3, at(5));
+  ledger.judge();
+  EXPECT_EQ(violated(), "I60");
+}
+
 TEST_F(DeliveryLedgerTest, CountExceedsThatOfAConfirmedRelease) {
   ledger.confirmed(place, kRelease, 1, at(2));
   ledger.delivered(place, "v", 1, at(3));
