@@ -57,8 +57,10 @@ class CompactionTest(harness.ClusterTest):
         self.addCleanup(consumer.close)
         place = kafka.TopicPartition(self.topic, 0)
         consumer.assign([place])
+        # The preferred replica may take over at any time, and end_offsets() would keep asking the former leader.
+        consumer.seek_to_end(place)
+        end = consumer.position(place)
         consumer.seek(place, 0)
-        end = consumer.end_offsets([place])[place]
         read = []
         while consumer.position(place) < end:
             for message in consumer.poll(1000).get(place, []):
