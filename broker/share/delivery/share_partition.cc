@@ -357,6 +357,12 @@ std::vector<DeadLetters> SharePartition::dead_letters(int64_t from, int64_t max)
   return out;
 }
 
+int64_t SharePartition::dead_letters_end() const {
+  const auto& firsts = ranges_.index().firsts[static_cast<size_t>(Phase::kArchiving)];
+  CHECK(!firsts.empty());
+  return ranges_.at(*firsts.rbegin()).end;
+}
+
 void SharePartition::retire(std::span<const DeadLetters> letters, int64_t gaps) {
   counters_.dead_letters -= gaps;
   for (const DeadLetters& some : letters) {

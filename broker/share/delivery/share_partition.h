@@ -141,6 +141,8 @@ class SharePartition {
   void stored(std::span<const StateBatch> changes);
   // Up to `max` Archiving offsets from `from` on or, if there are none, from the start.
   std::vector<DeadLetters> dead_letters(int64_t from, int64_t max) const;
+  // The end of the highest Archiving offsets. There must be some.
+  int64_t dead_letters_end() const;
   // Completes offsets that are durable in the dead letter topic. `gaps` of them hold no record.
   void retire(std::span<const DeadLetters> letters, int64_t gaps = 0);
 

@@ -4,6 +4,8 @@
 
 #include <set>
 
+#include "broker/share/delivery/dead_letter_cursor.h"
+
 namespace barnabas::share {
 namespace {
 
@@ -209,6 +211,30 @@ TEST_F(SharePartitionTest, DeadLetterIsOfferedOnceStoredAndKeptUntilRetired) {
   EXPECT_EQ(partition().start(), 0);
   partition().retire(letters);
   EXPECT_EQ(partition().start(), 10);
+}
+
+TEST_F(SharePartitionTest, DeferredDeadLettersAreNotStarvedByNewOnes) {
+  settings.dead_letter_topic = "dlq.jobs";
+  const auto reject = [&](int64_t count) {
+    const AcquiredRange got = fetch(1, count).at(0);
+    ASSERT_EQ(ack(1, {{got.first, got.end, kReject}}), ErrorCode::kNone);
+    partition().stored(partition().take_changes());
+  };
+  DeadLetterCursor cursor;
+  reject(30);
+  ASSERT_EQ(cursor.next(partition(), 10).at(0).first, 0);
+  cursor.move_to(1);  // offset 0 fails
+  cursor.defer_until(20);
+
+  std::vector<int64_t> written;
+  for (int i = 0; i < 5; ++i) {
+    const std::vector<DeadLetters> letters = cursor.next(partition(), 10);
+    reject(10);
+    written.push_back(letters.front().first);
+    partition().retire(letters);
+    cursor.move_to(letters.back().end);
+  }
+  EXPECT_EQ(written, (std::vector<int64_t>{20, 1, 11, 31, 0}));
 }
 
 }  // namespace

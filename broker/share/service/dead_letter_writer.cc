@@ -18,6 +18,7 @@ struct Attempt {
   DeadLetterJob job;
   DeadLetterOrigin origin;
   absl::StatusOr<DeadLetterBatch> batch{};
+  int64_t local_start = 0;  // of the source's log; the records below it are tiered
 
   // Waits for the disk.
   void build() {
@@ -29,6 +30,7 @@ struct Attempt {
       if (offset >= log.log_end) return Buffer();
       absl::StatusOr<Buffer> bytes = job.source->read_log(offset, kSourceReadBytes, log.log_end);
       if (bytes.ok() || absl::IsDataLoss(bytes.status())) return bytes;
+      local_start = job.source->view().log_start.value();
       return absl::UnavailableError(bytes.status().message());
     });
   }
@@ -71,10 +73,13 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
     if (!attempt->batch.ok()) {
       DeadLetters first = attempt->job.letters.front();
       first.end = first.first + 1;
+      const absl::Status& status = attempt->batch.status();
+      const bool is_tiered = absl::IsUnavailable(status) && first.first < attempt->local_start;
       return done({.letters = {first},
-                   .error = absl::StrCat("cannot write to dead letter topic ", topic, ": offset ",
-                                         first.first, ": ", attempt->batch.status().message()),
-                   .awaits_read = absl::IsUnavailable(attempt->batch.status())});
+                   .error = absl::StrCat(
+                       "cannot write to dead letter topic ", topic, ": offset ", first.first,
+                       is_tiered ? " is in the object store: " : ": ", status.message()),
+                   .local_start = is_tiered ? std::optional(attempt->local_start) : std::nullopt});
     }
     if (attempt->batch->bytes.empty()) {
       return done({std::move(attempt->batch->letters), "", attempt->batch->gaps});

@@ -5,6 +5,7 @@
 #include <absl/functional/any_invocable.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,8 +25,9 @@ struct DeadLetterJob {
 struct DeadLetterOutcome {
   std::vector<DeadLetters> letters;  // the letters that the attempt covered; never empty
   std::string error;                 // for the operator; empty: the letters may be retired
-  int64_t gaps = 0;          // offsets among them that hold no record, and so got no dead letter
-  bool awaits_read = false;  // the error is that the first record cannot be read yet
+  int64_t gaps = 0;  // offsets among them that hold no record, and so got no dead letter
+  // Set if the first record has not arrived from the object store: where the local log begins.
+  std::optional<int64_t> local_start{};
 };
 
 // Call on the loop of `links`. `done` runs there, possibly before this returns.

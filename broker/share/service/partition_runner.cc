@@ -291,7 +291,7 @@ void PartitionRunner::step() {
         active.partition.count(Phase::kArchiving) > 0) {
       active.writing = true;
       job = {replica_, key_.group, settings_.dead_letter_topic, settings_.copy_dead_letters,
-             active.partition.dead_letters(active.cursor, kMaxDeadLettersPerWrite)};
+             active.cursor.next(active.partition, kMaxDeadLettersPerWrite)};
       job_done = while_current([](PartitionRunner& self, DeadLetterOutcome outcome) {
         self.dead_letters_returned(std::move(outcome));
       });
@@ -344,14 +344,17 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   Active& active = *active_;
   active.writing = false;
   const Instant began = std::exchange(active.read_wait_began, std::nullopt).value_or(loop_.now());
-  if (outcome.awaits_read && loop_.now() - began < kMaxReadWait) {
+  const Duration waited = loop_.now() - began;
+  if (outcome.local_start.has_value() && waited < kMaxReadWait) {
     // If the cursor moved on, the cache could evict the record before its next turn.
     active.read_wait_began = began;
-    active.cursor = outcome.letters.front().first;
-    active.retry_at = loop_.now() + kFirstRetry;
+    active.cursor.move_to(outcome.letters.front().first);
+    active.retry_at = loop_.now() + std::max(kFirstRetry, waited / 5);
     return settle();
   }
-  active.cursor = outcome.letters.back().end;
+  active.cursor.move_to(outcome.letters.back().end);
+  // In an outage of the store, the local records must not wait for each tiered one.
+  if (outcome.local_start.has_value()) active.cursor.defer_until(*outcome.local_start);
   if (outcome.error.empty()) {
     active.partition.retire(outcome.letters, outcome.gaps);
     active.backoff = kFirstRetry;

@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/share/delivery/dead_letter_cursor.h"
 #include "broker/share/delivery/share_partition.h"
 #include "broker/share/delivery/state_writer.h"
 #include "broker/share/service/dead_letter_writer.h"
@@ -117,7 +118,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     std::deque<OpenAck> acks{};
     // Dead letters.
     bool writing = false;
-    int64_t cursor = 0;  // moves past a failure, so that one record cannot block the others
+    DeadLetterCursor cursor{};
     Instant retry_at = Instant::min();
     Duration backoff = kFirstRetry;
     std::optional<Instant> read_wait_began{};

@@ -4,7 +4,7 @@ import harness
 from confluent_kafka import KafkaError
 from datapath import EARLIEST, EARLIEST_LOCAL, LATEST
 from harness import wait_until
-from tiercase import LATEST_TIERED, SECONDS, TierTest, first_offset, new_directory, time_of
+from tiercase import LATEST_TIERED, SECONDS, TierTest, first_offset, new_directory, time_of, value_of
 
 
 class Outage(TierTest):
@@ -39,6 +39,30 @@ class Outage(TierTest):
         self.assertEqual(topic.offset(time_of(20)), 20)
         self.assertGreater(topic.wait_tiered(), 150)
         self.wait_no_tier_condition()
+
+    def test_dead_letters_of_local_records_do_not_wait_for_the_store(self):
+        topic = self.topic("jobs")
+        topic.fill_and_tier(0, 100)
+        topic.fill(100, 101)
+        self.run_cli("config", "set", "--group", "workers", "share.auto.offset.reset=earliest",
+                     "errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true")
+        self.run_cli("share", "consume", "workers", "jobs", "-n", 101, "--idle", "60s", "--ack", "reject")
+        self.point_store_at(new_directory() / "missing")
+        self.restart_brokers()
+        topic.wait_served()
+        local = topic.offset(EARLIEST_LOCAL)
+        self.topic("dlq.jobs", (1,), {"errors.deadletterqueue.group.enable": "true",
+                                      "remote.storage.enable": "false", "local.retention.bytes": -2})
+
+        def letters(count):
+            return self.run_cli("consume", "dlq.jobs", "-o", "start", "-n", count).splitlines()
+
+        values = [value_of(n).decode() for n in range(101)]
+        self.assertCountEqual(letters(101 - local), values[local:])
+        wait_until("the error names the store",
+                   lambda: "is in the object store" in str(self.asked("share", "describe", "workers")), SECONDS)
+        self.point_store_at(self.store)
+        self.assertCountEqual(letters(101), values)
 
 
 class Damage(TierTest):
