@@ -213,6 +213,7 @@ void ShareCall::acknowledge() {
     const ShareRequest::Partition& named = message_.partitions.at(item.id);
     item.ack_error = named.valid ? item.error : ErrorCode::kInvalidRequest;
     if (item.ack_error != ErrorCode::kNone || named.acks.empty()) continue;
+    item.ack_generation = item.runner->generation();
     const std::optional<ErrorCode> error = item.runner->acknowledge(
         session_->member, named.acks, loop_, [weak = weak_from_this(), i](ErrorCode late) {
           if (const auto self = weak.lock()) self->acknowledged(i, late);
@@ -256,7 +257,11 @@ void ShareCall::timer_fired() {
   timer_ = 0;
   timer_at_ = Instant::max();
   if (loop_.now() >= received_ + services_.shares->settings().write_timeout) {
-    for (ShareItem& item : items_) item.ack_pending = false;
+    for (ShareItem& item : items_) {
+      if (!std::exchange(item.ack_pending, false)) continue;
+      item.runner->ack_timed_out(session_->member, message_.partitions.at(item.id).acks,
+                                 item.ack_generation);
+    }
     pending_acks_ = 0;
   }
   if (session_ == nullptr) collecting_ = loop_.now() < deadline_;

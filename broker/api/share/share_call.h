@@ -31,6 +31,7 @@ struct ShareItem {
 
   bool has_acks = false;
   bool ack_pending = false;
+  uint64_t ack_generation = 0;  // of the runner, before the acknowledgement
   kafka::ErrorCode ack_error = kafka::ErrorCode::kNone;
 
   bool fetched = false;

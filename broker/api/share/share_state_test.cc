@@ -60,6 +60,41 @@ TEST_F(ShareStateTest, AcknowledgementFailsWithoutACoordinatorAndIsStoredLater) 
   EXPECT_EQ(port.summary().start_offset, Offset{2});
 }
 
+TEST_F(ShareStateTest, RetryAfterATimeoutIsConfirmedOnceItIsStored) {
+  port.produce(3);
+  ASSERT_EQ(one.fetch(), "0-2#1");
+  port.lead({port.state_topic, PartitionIndex{0}}, -1);
+  ASSERT_EQ(one.acknowledge({{0, 2, {1, 2, 1}}}), "COORDINATOR_NOT_AVAILABLE");
+  EXPECT_EQ(one.acknowledge({{0, 2, {1, 2, 1}}}), "COORDINATOR_NOT_AVAILABLE");
+  port.lead({port.state_topic, PartitionIndex{0}}, 1);
+  EXPECT_EQ(one.acknowledge({{0, 2, {1}}}), "INVALID_RECORD_STATE");
+  EXPECT_EQ(one.acknowledge({{0, 2, {1, 2, 1}}}), "NONE");
+  EXPECT_EQ(port.summary().start_offset, Offset{1});
+  EXPECT_EQ(one.fetch(), "1-1#2");
+}
+
+TEST_F(ShareStateTest, RetryDoesNotRenewALockThatIsGone) {
+  port.produce(2);
+  ASSERT_EQ(one.fetch(), "0-1#1");
+  port.lead({port.state_topic, PartitionIndex{0}}, -1);
+  const auto accept_and_renew = [&] { return one.acknowledge({{0, 1, {1, 4}}}, /*renews=*/true); };
+  ASSERT_EQ(accept_and_renew(), "COORDINATOR_NOT_AVAILABLE");
+  ASSERT_EQ(accept_and_renew(), "COORDINATOR_NOT_AVAILABLE");
+  ASSERT_EQ(one.acknowledge({{1, 1, {2}}}), "COORDINATOR_NOT_AVAILABLE");
+  port.lead({port.state_topic, PartitionIndex{0}}, 1);
+  EXPECT_EQ(accept_and_renew(), "INVALID_RECORD_STATE");
+}
+
+TEST_F(ShareStateTest, RetryIsRefusedIfTheChangeWasDropped) {
+  port.produce(1);
+  ASSERT_EQ(one.fetch(), "0-0#1");
+  port.lead({port.state_topic, PartitionIndex{0}}, -1);
+  ASSERT_EQ(one.acknowledge({{0, 0, {1}}}), "COORDINATOR_NOT_AVAILABLE");
+  port.lead(port.job(0), 1);
+  port.lead({port.state_topic, PartitionIndex{0}}, 1);
+  EXPECT_EQ(one.acknowledge({{0, 0, {1}}}), "INVALID_RECORD_STATE");
+}
+
 TEST_F(ShareStateTest, DeposedLeaderConfirmsNothing) {
   port.produce(1);
   ASSERT_EQ(one.fetch(), "0-0#1");

@@ -49,6 +49,7 @@ struct Ack {
   int64_t first = 0;
   int64_t end = 0;
   AckType type = AckType::kAccept;
+  friend bool operator==(const Ack&, const Ack&) = default;
 };
 
 // The offsets of one record batch in the log.

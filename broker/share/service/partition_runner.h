@@ -92,6 +92,11 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // nullopt: `done` will be posted to `loop`, once the change is durable or the state is dropped.
   std::optional<kafka::ErrorCode> acknowledge(MemberId member, std::span<const Ack> acks,
                                               Executor& loop, AckDone done);
+  // Grows when the state is dropped, and with it the changes that were not durable.
+  uint64_t generation() const;
+  // acknowledge() applied `acks`, in `generation` or later, but the member was told to try again.
+  // Its retry will wait for the write, although the member no longer holds the locks.
+  void ack_timed_out(MemberId member, std::span<const Ack> acks, uint64_t generation);
   void release(MemberId member, bool back_off);
   bool holds_locks(MemberId member) const;
 
@@ -102,11 +107,17 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   static constexpr Duration kMaxReadWait = std::chrono::seconds(5);
   // While the coordinator is unavailable, clients that time out leave open acknowledgements behind.
   static constexpr size_t kMaxOpenAcks = 10'000;
+  // Beyond this the oldest is forgotten, and its retry gets INVALID_RECORD_STATE.
+  static constexpr size_t kMaxTimedOutRanges = 10'000;
 
   struct OpenAck {
     StateWriter::WriteId write = 0;
     Executor* loop = nullptr;
     AckDone done;
+  };
+  struct TimedOutAck {
+    MemberId member = 0;
+    std::vector<Ack> acks;
   };
   // Exists while the runner is active.
   struct Active {
@@ -116,6 +127,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     uint64_t seen_version = 0;   // of `partition`
     bool fetch_is_held = false;  // until a write is confirmed
     std::deque<OpenAck> acks{};
+    std::vector<TimedOutAck> timed_out{};
     // Dead letters.
     bool writing = false;
     DeadLetterCursor cursor{};
@@ -161,7 +173,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   mutable Mutex mutex_;
   metadata::ShareGroupSettings settings_ GUARDED_BY(mutex_);
   std::unique_ptr<Active> active_ GUARDED_BY(mutex_);
-  uint64_t generation_ GUARDED_BY(mutex_) = 0;  // grows when the state is dropped
+  uint64_t generation_ GUARDED_BY(mutex_) = 0;
   kafka::ErrorCode load_error_ GUARDED_BY(mutex_) = kafka::ErrorCode::kNone;
   Duration load_backoff_ GUARDED_BY(mutex_) = kFirstRetry;
   uint64_t version_ GUARDED_BY(mutex_) = 0;
