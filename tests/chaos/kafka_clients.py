@@ -43,7 +43,7 @@ class Context:
         lines = login.read_text(encoding="utf-8").splitlines() if login.exists() else []
         return {**dict(line.split("=", 1) for line in lines),
                 "bootstrap.servers": self.bootstrap, "reconnect.backoff.max.ms": 500, "retry.backoff.max.ms": 300,
-                "topic.metadata.refresh.interval.ms": 2000, "socket.connection.setup.timeout.ms": 3000}
+                "topic.metadata.refresh.interval.ms": 2000, "socket.connection.setup.timeout.ms": 10_000}
 
     def consumer(self, **settings: Any) -> Consumer:
         return Consumer({**self.config(), "group.id": "unused", "enable.auto.commit": False, "log_level": 4,
