@@ -19,7 +19,7 @@ REJECT_EVERY, POISON_EVERY, RETRY_EVERY = 47, 101, 13
 LOCK_SECONDS = 3
 MEMBERSHIP_SECONDS = 15
 COMMIT_SECONDS = 5
-SETTLE_SECONDS = 60
+IDLE_SECONDS = 60
 SETUP = [
     ["config", "set", "--cluster", "group.share.heartbeat.interval.ms=500", "group.share.session.timeout.ms=6000",
      f"group.share.record.lock.duration.ms={LOCK_SECONDS * 1000}"],
@@ -111,7 +111,10 @@ def origin_of(letter: Message) -> tuple[int, int, int]:
 
 
 def settle(context: Context) -> None:
-    """Consumes until every record is accepted or a dead letter, and for one more lock duration."""
+    """Consumes until every record is accepted or a dead letter, and for one more lock duration.
+
+    Gives up when no further record is finished for IDLE_SECONDS.
+    """
     partitions = range(context.guarantee.partitions)
     done = [Column("b") for _ in partitions]
     for path in context.history.glob(f"{context.topic}.member-*.ops"):
@@ -122,7 +125,7 @@ def settle(context: Context) -> None:
     letters.assign([TopicPartition(DEAD_LETTERS, 0, OFFSET_BEGINNING)])
     ends: dict[int, int] = {}
     first_open = [0 for _ in partitions]
-    deadline = time.monotonic() + SETTLE_SECONDS
+    deadline = time.monotonic() + IDLE_SECONDS
     with context.writer("settler") as writer:
         member = Member(context, writer)
         while time.monotonic() < deadline:
@@ -133,6 +136,8 @@ def settle(context: Context) -> None:
                     writer.add(history.DEAD_LETTER, partition, value, offset)
                     finished.append((partition, offset, value))
             for partition, offset, _ in finished:
+                if done[partition].get(offset) == ABSENT:
+                    deadline = time.monotonic() + IDLE_SECONDS
                 done[partition].set(offset, 1)
             for partition in partitions:
                 while done[partition].get(first_open[partition]) != ABSENT:

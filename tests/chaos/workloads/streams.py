@@ -5,10 +5,12 @@ records compares the acknowledged input with the read_committed output.
 """
 
 import dataclasses
+import math
 import os
 import subprocess
 import threading
 import time
+from collections.abc import Iterator
 
 import history
 from host import DIES_WITH_SUITE
@@ -18,7 +20,7 @@ from workloads import Workload, java, transactions
 
 NAME, INPUT = "streams", "streams-input"
 GUARANTEE = history.Guarantee(transactional=True, copied=True)
-DRAIN_SECONDS = 60
+IDLE_SECONDS, MAX_DRAIN_SECONDS = 60, 900
 SETUP = [
     ["topic", "create", INPUT, "-p", str(GUARANTEE.partitions), "-r", "3"],
     ["config", "set", "--group", NAME, "streams.num.standby.replicas=1", "streams.initial.rebalance.delay.ms=0"],
@@ -30,17 +32,28 @@ def program() -> list[str]:
     return java.command("ChaosStreams.java", os.environ.get("BARNABAS_KAFKA", ""), "kafka-streams")
 
 
-def last_values(context: Context, client: str, wanted: int) -> dict[int, int]:
-    operations = history.operations(context.history / f"{context.topic}.{client}.ops")
-    return {partition: value for kind, partition, _, _, value, _ in operations if kind == wanted}
+def last_values(context: Context, client: str, wanted: int) -> Iterator[dict[int, int]]:
+    """The highest value of each partition so far, each time that it is asked for."""
+    values: dict[int, int] = {}
+    position = 0
+    while True:
+        for kind, partition, _, _, value, _ in history.operations(
+                context.history / f"{context.topic}.{client}.ops", position):
+            position += 1
+            if kind == wanted:
+                values[partition] = max(value, values.get(partition, value))
+        yield dict(values)
 
 
 def feed(context: Context) -> None:
+    """Produces, and then waits while the output grows. The checker reports the remaining records as lost."""
     produce(context, {"enable.idempotence": True}, through=INPUT)
-    acked, deadline = last_values(context, "producer-1", history.ACK), time.monotonic() + DRAIN_SECONDS
-    while time.monotonic() < deadline:  # after it, the checker reports the remaining records as lost
-        read = last_values(context, "consumer", history.READ)
-        if all(read.get(partition, -1) >= value for partition, value in acked.items()):
+    acked = next(last_values(context, "producer-1", history.ACK))
+    earlier, deadline = None, math.inf
+    for read in last_values(context, "consumer", history.READ):
+        if read != earlier:
+            earlier, deadline = read, time.monotonic() + IDLE_SECONDS
+        if time.monotonic() > deadline or all(read.get(partition, -1) >= value for partition, value in acked.items()):
             break
         time.sleep(0.2)
     drained.set()
@@ -59,4 +72,4 @@ WORKLOAD = Workload(NAME, GUARANTEE, [
     feed,
     run_application,
     lambda context: follow(dataclasses.replace(context, stopping=drained)),
-], program=program, setup=SETUP, drain_seconds=DRAIN_SECONDS, settle=transactions.settle)
+], program=program, setup=SETUP, drain_seconds=MAX_DRAIN_SECONDS, settle=transactions.settle)
