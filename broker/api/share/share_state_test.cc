@@ -73,6 +73,17 @@ TEST_F(ShareStateTest, RetryAfterATimeoutIsConfirmedOnceItIsStored) {
   EXPECT_EQ(one.fetch(), "1-1#2");
 }
 
+// franz-go merges a retry with the acknowledgements made since, and leaves out expired ones.
+TEST_F(ShareStateTest, RetryMayAddAndOmitAcknowledgements) {
+  port.produce(3);
+  ASSERT_EQ(one.fetch(), "0-2#1");
+  port.lead({port.state_topic, PartitionIndex{0}}, -1);
+  ASSERT_EQ(one.acknowledge({{0, 1, {1}}}), "COORDINATOR_NOT_AVAILABLE");
+  port.lead({port.state_topic, PartitionIndex{0}}, 1);
+  EXPECT_EQ(one.acknowledge({{1, 2, {1}}}), "NONE");
+  EXPECT_EQ(port.summary().start_offset, Offset{3});
+}
+
 TEST_F(ShareStateTest, RetryDoesNotRenewALockThatIsGone) {
   port.produce(2);
   ASSERT_EQ(one.fetch(), "0-1#1");

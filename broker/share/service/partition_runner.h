@@ -27,6 +27,7 @@
 #include "broker/share/delivery/dead_letter_cursor.h"
 #include "broker/share/delivery/share_partition.h"
 #include "broker/share/delivery/state_writer.h"
+#include "broker/share/delivery/timed_out_acks.h"
 #include "broker/share/service/dead_letter_writer.h"
 #include "broker/share/service/links.h"
 #include "common/mutex.h"
@@ -107,17 +108,11 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   static constexpr Duration kMaxReadWait = std::chrono::seconds(5);
   // While the coordinator is unavailable, clients that time out leave open acknowledgements behind.
   static constexpr size_t kMaxOpenAcks = 10'000;
-  // Beyond this the oldest is forgotten, and its retry gets INVALID_RECORD_STATE.
-  static constexpr size_t kMaxTimedOutRanges = 10'000;
 
   struct OpenAck {
     StateWriter::WriteId write = 0;
     Executor* loop = nullptr;
     AckDone done;
-  };
-  struct TimedOutAck {
-    MemberId member = 0;
-    std::vector<Ack> acks;
   };
   // Exists while the runner is active.
   struct Active {
@@ -127,7 +122,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     uint64_t seen_version = 0;   // of `partition`
     bool fetch_is_held = false;  // until a write is confirmed
     std::deque<OpenAck> acks{};
-    std::vector<TimedOutAck> timed_out{};
+    TimedOutAcks timed_out{};
     // Dead letters.
     bool writing = false;
     DeadLetterCursor cursor{};

@@ -134,19 +134,12 @@ std::optional<kafka::ErrorCode> PartitionRunner::acknowledge(MemberId member,
     return stopped() ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kInvalidRecordState;
   }
   if (active_->acks.size() >= kMaxOpenAcks) return ErrorCode::kCoordinatorNotAvailable;
-  const ErrorCode error = active_->partition.acknowledge(member, acks, now());
-  const auto is_same = [&](const TimedOutAck& one) {
-    return one.member == member && std::ranges::equal(one.acks, acks);
-  };
+  ErrorCode error = active_->partition.acknowledge(member, acks, now());
   if (error != ErrorCode::kNone) {
-    const auto earlier = std::ranges::find_if(active_->timed_out, is_same);
-    if (earlier == active_->timed_out.end()) return error;
-    // A renewed lock may have expired since.
-    std::vector<Ack> renewals(acks.begin(), acks.end());
-    std::erase_if(renewals, [](const Ack& ack) { return ack.type != AckType::kRenew; });
-    if (active_->partition.acknowledge(member, renewals, now()) != ErrorCode::kNone) return error;
-    active_->timed_out.erase(earlier);
+    const std::vector<Ack> rest = active_->timed_out.without_retries(member, acks);
+    error = active_->partition.acknowledge(member, rest, now());
   }
+  if (error != ErrorCode::kNone) return error;
   // Locks are not stored.
   const bool waits =
       std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; }) &&
@@ -164,21 +157,13 @@ uint64_t PartitionRunner::generation() const {
 void PartitionRunner::ack_timed_out(MemberId member, std::span<const Ack> acks,
                                     uint64_t generation) {
   MutexLock lock(mutex_);
-  if (active_ == nullptr || generation != generation_) return;
-  std::vector<TimedOutAck>& timed_out = active_->timed_out;
-  timed_out.push_back({member, {acks.begin(), acks.end()}});
-  auto oldest = timed_out.end() - 1;
-  for (size_t ranges = acks.size(); oldest != timed_out.begin(); --oldest) {
-    ranges += std::prev(oldest)->acks.size();
-    if (ranges > kMaxTimedOutRanges) break;
-  }
-  timed_out.erase(timed_out.begin(), oldest);
+  if (active_ != nullptr && generation == generation_) active_->timed_out.add(member, acks);
 }
 
 void PartitionRunner::release(MemberId member, bool back_off) {
   MutexLock lock(mutex_);
   if (active_ == nullptr) return;
-  std::erase_if(active_->timed_out, [&](const TimedOutAck& one) { return one.member == member; });
+  active_->timed_out.forget(member);
   active_->partition.release(member, back_off, now());
   settle();
 }
