@@ -39,8 +39,13 @@ void DeliveryLedger::delivered(Place place, std::string_view value, int count, I
 }
 
 void DeliveryLedger::acknowledging(Place place, Outcome outcome) {
-  entries_.at(place).accept_sent |= outcome == Outcome::kAccept;
-  entries_.at(place).reject_sent |= outcome == Outcome::kReject;
+  entries_.at(place).accepts += outcome == Outcome::kAccept ? 1 : 0;
+  entries_.at(place).rejects += outcome == Outcome::kReject ? 1 : 0;
+}
+
+void DeliveryLedger::refused(Place place, Outcome outcome) {
+  entries_.at(place).accepts -= outcome == Outcome::kAccept ? 1 : 0;
+  entries_.at(place).rejects -= outcome == Outcome::kReject ? 1 : 0;
 }
 
 void DeliveryLedger::confirmed(Place place, Outcome outcome, int count, Instant now) {
@@ -58,7 +63,7 @@ void DeliveryLedger::confirmed(Place place, Outcome outcome, int count, Instant 
 void DeliveryLedger::dead_letter(Place place, std::string_view value, int count, bool rejected) {
   Entry& known = entry(place, value);
   known.dead_letter = true;
-  if (rejected ? !known.reject_sent : count != limit_) {
+  if (rejected ? known.rejects == 0 : count != limit_) {
     report(kNeverLost, place,
            absl::StrCat("became a dead letter without a cause, at count ", count));
   }
@@ -66,7 +71,7 @@ void DeliveryLedger::dead_letter(Place place, std::string_view value, int count,
 
 void DeliveryLedger::judge() {
   for (const auto& [place, known] : entries_) {
-    if (!known.accept_sent && !known.dead_letter) report(kNeverLost, place, "is neither");
+    if (known.accepts == 0 && !known.dead_letter) report(kNeverLost, place, "is neither");
     if (known.accept_confirmed && known.dead_letter) {
       report(kNeverReturns, place, "was accepted, and is a dead letter");
     }

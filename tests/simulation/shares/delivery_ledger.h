@@ -28,6 +28,8 @@ class DeliveryLedger {
   void produced(Place place, std::string_view value);
   void delivered(Place place, std::string_view value, int count, Instant fetch_sent);
   void acknowledging(Place place, Outcome outcome);
+  // An acknowledgement got INVALID_RECORD_STATE, so it has changed nothing.
+  void refused(Place place, Outcome outcome);
   void confirmed(Place place, Outcome outcome, int count, Instant now);
   void dead_letter(Place place, std::string_view value, int count, bool rejected);
   // Once the group has completed all records, and all dead letters are read.
@@ -38,9 +40,9 @@ class DeliveryLedger {
  private:
   struct Entry {
     std::string value;
-    bool accept_sent = false;
+    int accepts = 0;  // sent, and not refused
+    int rejects = 0;
     bool accept_confirmed = false;
-    bool reject_sent = false;
     bool dead_letter = false;
     Instant settled_at = Instant::max();
     int released_count = 0;

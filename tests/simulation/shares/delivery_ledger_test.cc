@@ -32,6 +32,15 @@ TEST_F(DeliveryLedgerTest, RejectedRecordNeedsADeadLetter) {
   EXPECT_EQ(violated(), "I61");
 }
 
+TEST_F(DeliveryLedgerTest, RefusedAcceptDoesNotFinishARecord) {
+  ledger.acknowledging(place, kAccept);
+  ledger.judge();
+  EXPECT_EQ(violated(), "");
+  ledger.refused(place, kAccept);
+  ledger.judge();
+  EXPECT_EQ(violated(), "I61");
+}
+
 TEST_F(DeliveryLedgerTest, DeadLetterNeedsACause) {
   ledger.dead_letter(place, "v", 3, /*rejected=*/false);
   ledger.judge();

@@ -191,8 +191,12 @@ void ShareMember::acknowledge(BrokerId broker) {
 
 void ShareMember::confirm(const Decisions& decisions, int32_t partition, int16_t error) {
   for (const auto& [place, decision] : decisions) {
-    if (error != 0 || place.first != partition) continue;
-    ledger_.confirmed(place, decision.outcome, decision.count, client_->loop().now());
+    if (place.first != partition) continue;
+    if (error == 0) {
+      ledger_.confirmed(place, decision.outcome, decision.count, client_->loop().now());
+    } else if (error == static_cast<int16_t>(kafka::ErrorCode::kInvalidRecordState)) {
+      ledger_.refused(place, decision.outcome);
+    }
   }
 }
 
