@@ -31,13 +31,13 @@ class GrpcQueue {
   bool start(Completion completion, Operation operation) {
     const ReaderLock lock(mutex_);
     if (shut_) return false;
-    operation(static_cast<void*>(new Completion(std::move(completion))));
+    operation(announce(std::move(completion)));
     return true;
   }
 
   // For what gRPC announces without being asked each time: a tag that is good for one completion.
   // Of a call that never began, gRPC forgets it, and so must its owner: forget().
-  static void* announce(Completion completion) { return new Completion(std::move(completion)); }
+  static void* announce(Completion completion);
   static void forget(void* tag) { delete static_cast<Completion*>(tag); }
 
   // No operation starts after this. Those under way must be ended by their owners.
