@@ -18,7 +18,8 @@
 //     restarts the broker. It may be replaced whenever the broker may be wiped;
 //   - any file of one broker, always the same, may get a bad bit or a zeroed block, and while the
 //     broker is down also lose its tail or go missing. Every topic then has min ISR 2 and no
-//     unclean elections, and no disk is wiped;
+//     unclean elections, and no disk is wiped. If the broker gives up a leadership because it
+//     cannot replicate damaged records, an operator restarts it after healing;
 //   - a controller's metadata store may be full for a while, fail, or be found damaged when the
 //     controller starts: the quorum's log and snapshots have all of it;
 //   - a voter's disk may be wiped only while all voters run with everything that is committed, and
@@ -68,6 +69,7 @@ class FaultDriver {
   bool strike_with_damage(const PlannedFault& fault);
   bool strike_a_directory(const PlannedFault& fault, const std::string& name);
   void restart_for_directory(const std::string& name);
+  void restart_for_damage();
   std::string damaged_broker() const;
   void damage(uint64_t seed);
   void start_damaged_broker();

@@ -1,5 +1,6 @@
 // Damage to the files of one broker, which is part of the fault model (fault_driver.h).
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -91,6 +92,26 @@ void FaultDriver::start_damaged_broker() {
     }
   }
   cluster_.start(name);
+}
+
+// A leader takes its replica out of service if followers wait for uncommitted records that it
+// cannot read. The replica is copied again at the next start (docs/guide/damage.md).
+void FaultDriver::restart_for_damage() {
+  if (damaged_files_.empty()) return;
+  const std::string name = damaged_broker();
+  broker::Broker* const broker = cluster_.broker(name);
+  if (broker == nullptr || broker->is_stopping() || away_.contains(name)) return;
+  const BrokerId self = Cluster::broker_id(name);
+  const metadata::Image& image = broker->session().image();
+  for (const metadata::TopicPartition& id : image.partitions_of(self)) {
+    const BrokerId leader = image.partition(id)->leader;
+    const auto replica = broker->partitions().find(id);
+    if (replica == nullptr || leader == self || leader == kNoBroker) continue;
+    const std::string trouble = replica->view().trouble;
+    if (!trouble.starts_with("reading: ") || !absl::StrContains(trouble, " is damaged")) continue;
+    cluster_.stop(name);
+    return;
+  }
 }
 
 }  // namespace barnabas::simulation
