@@ -175,7 +175,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
 
   void take(absl::StatusOr<std::optional<metadata::Delta>> changed);
   void send_heartbeat();
-  std::string describe_offline_only_replicas() const;
+  std::string describe_offline_replicas(bool only_replicas) const;
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
   void update_known_controllers(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
   bool eager() const;

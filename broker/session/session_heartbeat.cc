@@ -44,20 +44,23 @@ void Session::send_heartbeat() {
     replica.set_index(id.index.value());
     replica.set_reason(why);
   }
-  if (options_.conditions != nullptr)
-    options_.conditions->set(Condition::kOnlyReplicaOffline, "", describe_offline_only_replicas());
+  if (options_.conditions != nullptr) {
+    options_.conditions->set(Condition::kOnlyReplicaOffline, "", describe_offline_replicas(true));
+    options_.conditions->set(Condition::kReplicaOffline, "", describe_offline_replicas(false));
+  }
   if (options_.describe != nullptr) options_.describe(out);
   out.set_sequence(++heartbeat_sequence_);
   send(message);
 }
 
-// Such a replica stays the leader, so the metadata does not show that it is offline.
-std::string Session::describe_offline_only_replicas() const {
+// The metadata does not show the cause. A partition's only replica even stays the leader.
+std::string Session::describe_offline_replicas(bool only_replicas) const {
   std::string first;
   size_t count = 0;
   for (const auto& [id, why] : offline_replicas_) {
     const metadata::PartitionImage* state = image().partition(id);
-    if (state == nullptr || state->replication_factor() > 1 || count++ > 0) continue;
+    if (state == nullptr || (state->replication_factor() == 1) != only_replicas) continue;
+    if (count++ > 0) continue;
     first = absl::StrCat(image().topic(id.topic)->name, "-", id.index.value(), ": ", why);
   }
   return count > 1 ? absl::StrCat(count, " partitions, such as ", first) : first;

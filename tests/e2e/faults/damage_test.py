@@ -177,6 +177,28 @@ class FilesWithoutRecords(Damage):
         self.cluster.barnabas("log", "verify", directory)
 
 
+class OutOfService(Damage):
+    def test_status_names_a_replica_that_needs_a_restart(self):
+        node = self.cluster.node("broker", 2)
+        obstacle = pathlib.Path(self.cluster.directory, node.name, "blocked-0")
+        obstacle.write_text("not a directory")
+        self.cluster.barnabas("topic", "create", "blocked", "--assign", "0=1,2,3")
+
+        def status():
+            return self.cluster.barnabas("status", check=False).stdout
+
+        wait_until("status names the replica", lambda: re.search(r"\breplica_offline: blocked-0: ", status()))
+        self.assertNotIn("only_replica_offline", status())
+        doctor = self.cluster.barnabas("doctor", self.cluster.bootstrap, check=False)
+        self.assertIn("restart this broker", doctor.stdout)
+        self.write("blocked", range(RECORDS))
+
+        obstacle.unlink()
+        self.restart(2)
+        self.assert_healed("blocked")
+        self.assertNotIn("replica_offline", status())
+
+
 class AllCopies(Damage):
     def test_damage_in_all_copies_is_kept_until_the_operator_gives_it_up(self):
         brokers = self.fill("all", 2)

@@ -95,12 +95,14 @@ void FaultDriver::start_damaged_broker() {
 }
 
 // A leader takes its replica out of service if followers wait for uncommitted records that it
-// cannot read. The replica is copied again at the next start (docs/guide/damage.md).
+// cannot read. The replica is copied again at the next start (docs/guide/damage.md). The operator
+// acts only on what `status` shows.
 void FaultDriver::restart_for_damage() {
   if (damaged_files_.empty()) return;
   const std::string name = damaged_broker();
   broker::Broker* const broker = cluster_.broker(name);
   if (broker == nullptr || broker->is_stopping() || away_.contains(name)) return;
+  if (!cluster_.conditions(name).list().contains(Condition::kReplicaOffline)) return;
   const BrokerId self = Cluster::broker_id(name);
   const metadata::Image& image = broker->session().image();
   for (const metadata::TopicPartition& id : image.partitions_of(self)) {
