@@ -59,8 +59,9 @@ std::string Session::describe_offline_replicas(bool only_replicas) const {
   size_t count = 0;
   for (const auto& [id, why] : offline_replicas_) {
     const metadata::PartitionImage* state = image().partition(id);
-    if (state == nullptr || (state->replication_factor() == 1) != only_replicas) continue;
-    if (count++ > 0) continue;
+    if (state == nullptr) continue;
+    const bool is_only = state->replication_factor() == 1 && !state->is_adding(options_.self);
+    if (is_only != only_replicas || count++ > 0) continue;
     first = absl::StrCat(image().topic(id.topic)->name, "-", id.index.value(), ": ", why);
   }
   return count > 1 ? absl::StrCat(count, " partitions, such as ", first) : first;

@@ -174,9 +174,9 @@ inline constexpr ConditionType kConditionTypes[] = {
      "the partition has no other replica, so clients cannot use it",
      "correct what the error names, and restart the broker unless it only lacked space. See "
      "docs/guide/damage.md"},
-    {"replica_offline", Severity::kWarning, "the partition has one replica less",
-     "if this lasts while another broker leads, correct what the error names and restart this "
-     "broker, which then copies a damaged replica again. See docs/guide/damage.md"},
+    {"replica_offline", Severity::kWarning, "this replica cannot lead or follow",
+     "correct what the error names, and restart this broker unless it only lacked space. A damaged "
+     "replica is copied again once another one leads. See docs/guide/damage.md"},
     {"schemas_unavailable", Severity::kDegraded,
      "this broker serves only the schemas that it knows, and records with other ids must wait",
      "bring back the leader of _schemas, or correct what the error names"},

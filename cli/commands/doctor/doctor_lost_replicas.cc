@@ -31,8 +31,8 @@ Advice advise_lost_replicas(const ClusterView& view, const Endpoint& bootstrap) 
                        " without a leader (LEADER_NOT_AVAILABLE 5): ", names),
           "their brokers run, but no replica is known to hold all committed records: a disk was "
           "replaced, is not mounted, has failed, or lost writes",
-          absl::StrCat("if the old data exists, restart its broker with it in log.dirs; if not, "
-                       "accept the loss",
+          absl::StrCat("if the old data exists, restart its broker with it in log.dirs; if not, or "
+                       "if no leader follows, accept the loss of what the elected replica lacks",
                        several ? ", partition by partition" : "",
                        ": barnabas kafka-leader-election --bootstrap-server ",
                        shell_quote(to_string(bootstrap)), " --election-type unclean ", scope)};

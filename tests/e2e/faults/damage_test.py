@@ -178,17 +178,23 @@ class FilesWithoutRecords(Damage):
 
 
 class OutOfService(Damage):
-    def test_status_names_a_replica_that_needs_a_restart(self):
-        node = self.cluster.node("broker", 2)
-        obstacle = pathlib.Path(self.cluster.directory, node.name, "blocked-0")
+    def block(self, topic, broker):
+        """Puts a file where the broker will create the replica."""
+        obstacle = pathlib.Path(logfiles.partition_directory(self.cluster, broker, topic, 0))
         obstacle.write_text("not a directory")
+        return obstacle
+
+    def shown(self):
+        return self.cluster.barnabas("status", check=False).stdout
+
+    def wait_offline(self, topic):
+        wait_until("status names the replica", lambda: f"replica_offline: {topic}-0: " in self.shown())
+        self.assertNotIn("only_replica_offline", self.shown())
+
+    def test_status_names_a_replica_that_needs_a_restart(self):
+        obstacle = self.block("blocked", 2)
         self.cluster.barnabas("topic", "create", "blocked", "--assign", "0=1,2,3")
-
-        def status():
-            return self.cluster.barnabas("status", check=False).stdout
-
-        wait_until("status names the replica", lambda: re.search(r"\breplica_offline: blocked-0: ", status()))
-        self.assertNotIn("only_replica_offline", status())
+        self.wait_offline("blocked")
         doctor = self.cluster.barnabas("doctor", self.cluster.bootstrap, check=False)
         self.assertIn("restart this broker", doctor.stdout)
         self.write("blocked", range(RECORDS))
@@ -196,7 +202,15 @@ class OutOfService(Damage):
         obstacle.unlink()
         self.restart(2)
         self.assert_healed("blocked")
-        self.assertNotIn("replica_offline", status())
+        self.assertNotIn("replica_offline", self.shown())
+
+    def test_the_target_of_a_move_is_not_the_only_replica(self):
+        self.cluster.barnabas("topic", "create", "moved", "--assign", "0=1")
+        self.addCleanup(self.wait_healthy)
+        self.addCleanup(self.cluster.barnabas, "topic", "delete", "moved", "--yes")
+        self.block("moved", 3)
+        self.cluster.barnabas("partition", "move", "moved:0", "--to", "3", "--no-wait")
+        self.wait_offline("moved")
 
 
 class AllCopies(Damage):

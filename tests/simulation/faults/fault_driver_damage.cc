@@ -109,8 +109,11 @@ void FaultDriver::restart_for_damage() {
     const BrokerId leader = image.partition(id)->leader;
     const auto replica = broker->partitions().find(id);
     if (replica == nullptr || leader == self || leader == kNoBroker) continue;
-    const std::string trouble = replica->view().trouble;
-    if (!trouble.starts_with("reading: ") || !absl::StrContains(trouble, " is damaged")) continue;
+    const partition::PartitionView view = replica->view();
+    if (view.high_watermark >= view.log_end || !view.trouble.starts_with("reading: ") ||
+        !absl::StrContains(view.trouble, " is damaged")) {
+      continue;
+    }
     cluster_.stop(name);
     return;
   }
