@@ -59,7 +59,9 @@ class Delivery(harness.ClusterTest):
     controllers = 1
     settings = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2,
                 "share.coordinator.state.topic.num.partitions": 3, "group.share.min.record.lock.duration.ms": 1000,
-                "group.share.min.heartbeat.interval.ms": 300, "group.share.heartbeat.interval.ms": 300}
+                "group.share.min.heartbeat.interval.ms": 300, "group.share.heartbeat.interval.ms": 300,
+                # An acknowledgement that meets a leader change may take effect without being confirmed.
+                "auto.leader.rebalance.enable": "false"}
 
     def client(self, **settings):
         return {"bootstrap.servers": self.cluster.bootstrap, "log_level": 0, "reconnect.backoff.max.ms": 300,
