@@ -154,6 +154,12 @@ class Barnabas(Cluster):
             p["leader"] >= 0 and sorted(p["in_sync"]) == sorted(p["replicas"])
             for p in self.partitions(topic)), seconds)
 
+    def wait_settled(self, topic, seconds=60):
+        """No leader change is to come: all replicas are in sync, and the preferred ones lead."""
+        wait_until(f"the preferred replicas of {topic} lead", lambda: all(
+            p["leader"] == p["replicas"][0] and sorted(p["in_sync"]) == sorted(p["replicas"])
+            for p in self.partitions(topic)), seconds)
+
     def wait_new_leader(self, topic, old, seconds=30, partition=0):
         return wait_until(f"{topic} has another leader than {old}", lambda: next(
             (number for number in [self.leader(topic, partition)] if number not in (-1, old)), None),

@@ -98,7 +98,7 @@ class LostMajority(Disaster):
         self.cluster.start(self.broker(3))
         self.assertEqual(self.resume(), {("newer", "adopted")})
         for topic in ("orders", "newer"):
-            self.cluster.wait_in_sync(topic)
+            self.cluster.wait_settled(topic)
         self.write("orders", 20, 5)  # with a new producer id
         self.assert_records("orders", 25)
         self.assert_records("newer", 7)
@@ -167,6 +167,7 @@ class WholeCluster(Disaster):
         self.assert_records("orders", 50)
         self.assertEqual(self.run_cli("group", "lag", "billing", "-q"), "20\n")
         self.assertEqual(self.run_cli("topic", "export"), topics)
+        self.cluster.wait_settled("orders")
         self.write("orders", 50, 5)
         self.assert_records("orders", 55)
         self.run_cli("verify", "orders")

@@ -23,7 +23,7 @@ class Reads(TierTest):
         topic.fill(100, 200)
         topic.assert_holds(0, 200)
         self.restart_brokers()
-        self.cluster.wait_in_sync("both")
+        self.cluster.wait_settled("both")
         topic.wait_served()
         topic.wait_tiered()
         topic.assert_holds(0, 200)

@@ -63,9 +63,11 @@ class RollingUpgrade(harness.ClusterTest):
             self.start(node, self.release)
             wait_until(f"the old {node.name} exits", lambda node=node: not node.alive())
             self.roll([node], current, producer)
+        names = {topic["name"] for topic in cluster.asked("topic", "list")["topics"]}
+        for name in names:
+            cluster.wait_settled(name)
         self.assert_faithful(producer.finish())
         self.assertEqual(cluster.asked("verify")["findings"], [])
-        names = {topic["name"] for topic in cluster.asked("topic", "list")["topics"]}
         self.assertLessEqual({f"made-{n + 1}" for n in range(self.made)}, names)
 
 
