@@ -102,7 +102,8 @@ TEST(Barnabas, ExitsWith6WhereNobodyListensAndSaysWhereItLooked) {
   const std::string endpoint = dead.endpoint();
   dead.server->Shutdown();
   dead.server.reset();
-  const Ran ran = run("topic list --timeout 200ms --controllers " + endpoint + " 2>&1");
+  // A short --timeout could end before the refusal arrives, which gives 7.
+  const Ran ran = run("topic list --controllers " + endpoint + " 2>&1");
   EXPECT_EQ(ran.exit, 6);
   EXPECT_NE(ran.out.find(endpoint), std::string::npos) << ran.out;
   EXPECT_EQ(run("status -q --controllers " + endpoint + " 2>/dev/null").exit, 2);
