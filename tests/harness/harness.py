@@ -5,10 +5,12 @@ A test is a unittest.TestCase; its methods are sentences. Nothing here sleeps fo
 polls a condition and fails, with what it last saw, when the deadline passes.
 """
 
+import faulthandler
 import json
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -362,6 +364,8 @@ def main():
     # With this variable, tests mount over /etc/hosts and add network devices.
     if os.environ.get("BARNABAS_OWN_NETWORK", "") not in ("", os.readlink("/proc/self/ns/mnt")):
         sys.exit("Only tests/e2e/run.sh may set BARNABAS_OWN_NETWORK. Start the test with that script.")
+    # Bazel ends a test that timed out with SIGTERM. The log then shows where each thread was.
+    faulthandler.register(signal.SIGTERM, chain=True)
     names = sys.argv[1:]
     loader = unittest.TestLoader()
     module = sys.modules["__main__"]

@@ -3,6 +3,7 @@
 import hashlib
 import os
 import shutil
+import time
 import unittest
 
 import harness
@@ -62,7 +63,9 @@ class CompactionTest(harness.ClusterTest):
         end = consumer.position(place)
         consumer.seek(place, 0)
         read = []
-        while consumer.position(place) < end:
+        deadline = time.monotonic() + 60
+        while (position := consumer.position(place)) < end:
+            self.assertLess(time.monotonic(), deadline, f"kafka-python is at offset {position} of {end}")
             for message in consumer.poll(1000).get(place, []):
                 read.append((message.offset, message.key, message.value))
         return read
