@@ -42,11 +42,12 @@ class RetentionTest(harness.ClusterTest):
         self.admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap})
         self.watcher = self.consumer({})
 
-    def fill(self, topic, count, size=100):
+    def fill(self, topic, count, size=100, keyed=False):
         producer = confluent.Producer({"bootstrap.servers": self.cluster.bootstrap,
                                        "linger.ms": 0, "batch.num.messages": 10})
         for number in range(count):
-            producer.produce(topic, f"{number}".rjust(size, "."), partition=0)
+            producer.produce(topic, f"{number}".rjust(size, "."), partition=0,
+                             key=f"{number}" if keyed else None)
             if number % 10 == 9:
                 self.assertEqual(producer.flush(30), 0)
         self.assertEqual(producer.flush(30), 0)
@@ -127,7 +128,9 @@ class RetentionTest(harness.ClusterTest):
         self.fill("bounds", 5)
         self.assertEqual(self.delete_below("bounds", 6), "OFFSET_OUT_OF_RANGE")
         self.cluster.create("compacted", cleanup_policy="compact")
-        self.assertEqual(self.delete_below("compacted", 0), "POLICY_VIOLATION")
+        self.fill("compacted", 5, keyed=True)
+        self.assertEqual(self.delete_below("compacted", 3), "POLICY_VIOLATION")
+        self.assertEqual(self.first_and_end("compacted"), (0, 5))
         self.assertEqual(self.delete_below("bounds", confluent.OFFSET_END), 5)
 
     # ---- Retention
