@@ -29,6 +29,8 @@ namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
+// How long a stopping broker looks for an active controller. It covers one election.
+constexpr Duration kElectionWait = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
 
 }  // namespace
@@ -385,14 +387,23 @@ void Broker::tick() {
 
 void Broker::stop() {
   if (phase_ == Phase::kStopping || phase_ == Phase::kEnded) return;
-  const bool relieve = phase_ == Phase::kServing && session_->attached();
+  const bool relieve = phase_ == Phase::kServing;
   phase_ = Phase::kStopping;
   LOG(INFO) << "stopping" << (relieve ? ": asking the controller to move leaderships away" : "");
   if (!relieve) return close_connections();
-  stop_timer_ = seams_.metadata_loop.after(config_.controlled_shutdown_limit, [this] {
+  const auto give_up = [this] {
     LOG(WARNING) << "the controller has not let this broker go in time; stopping all the same";
     close_connections();
-  });
+  };
+  const Duration limit = config_.controlled_shutdown_limit;
+  if (session_->attached() || limit <= kElectionWait) {
+    stop_timer_ = seams_.metadata_loop.after(limit, give_up);
+  } else {
+    stop_timer_ = seams_.metadata_loop.after(kElectionWait, [this, give_up, limit] {
+      if (!session_->attached()) return give_up();
+      stop_timer_ = seams_.metadata_loop.after(limit - kElectionWait, give_up);
+    });
+  }
   session_->want_shutdown();
 }
 

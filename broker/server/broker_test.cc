@@ -305,6 +305,42 @@ TEST_F(BrokerTest, AControllerThatGivesNoLeaveDelaysAStopButDoesNotPreventIt) {
   EXPECT_TRUE(ended_->ok());
 }
 
+// The broker is told to stop while it has no active controller.
+class BrokerStopTest : public BrokerTest {
+ protected:
+  void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(serve_topic());
+    quorum_.active = 2;
+    proto::ControllerMessage deposed;
+    deposed.mutable_not_active();
+    controller_.say(deposed);
+    ASSERT_TRUE(until([&] { return controller_.count(proto::BrokerMessage::kAttach) > 0; }));
+    broker_->stop();
+    simulation_.run_for(milliseconds(1500));
+    ASSERT_FALSE(ended_.has_value());
+  }
+};
+
+TEST_F(BrokerStopTest, TheNextControllerIsAskedToMoveLeadershipsAway) {
+  quorum_.active = 1;
+  simulation_.run_for(seconds(2));
+  EXPECT_TRUE(controller_.last(proto::BrokerMessage::kHeartbeat)->heartbeat().want_shutdown());
+  EXPECT_FALSE(ended_.has_value());
+  controller_.may_shut_down = true;
+  ASSERT_TRUE(until([&] { return ended_.has_value(); }, milliseconds(200)));
+  EXPECT_TRUE(ended_->ok()) << *ended_;
+}
+
+TEST_F(BrokerStopTest, TheElectionCountsTowardsTheLimitOfTheStop) {
+  quorum_.active = 1;
+  EXPECT_TRUE(until([&] { return ended_.has_value(); }, milliseconds(3700)));
+}
+
+TEST_F(BrokerStopTest, WithoutAnElectionTheBrokerStopsCleanlyAfterTwoSeconds) {
+  ASSERT_TRUE(until([&] { return ended_.has_value(); }, milliseconds(700)));
+  EXPECT_TRUE(ended_->ok()) << *ended_;
+}
+
 TEST_F(BrokerTest, S20_AFlushThatHangsEndsTheBroker) {
   ASSERT_NO_FATAL_FAILURE(serve_topic());
   auto client = connect();
