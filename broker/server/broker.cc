@@ -29,7 +29,7 @@ namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kOfferTime = std::chrono::seconds(2);
-// How long a stopping broker looks for an active controller. It covers one election.
+// How long a stopping broker looks for an active controller: one election at the default timeout.
 constexpr Duration kElectionWait = std::chrono::seconds(2);
 constexpr int kOffersPerWarning = 60;
 
