@@ -58,13 +58,26 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
         if (is_internal_topic(topic.name)) lookups[t][p].error = ErrorCode::kInvalidTopicException;
         find_replica(services_, lookups[t][p]);
         ++pending_;
-        ask(t, p, lookups[t][p], Offset{topic.partitions[p].offset}, received_ + timeout);
+        begin(t, p, lookups[t][p], Offset{topic.partitions[p].offset}, received_ + timeout);
       }
     }
     if (--pending_ == 0) finish();
   }
 
  private:
+  // Lets acknowledged records commit first. A record that arrives meanwhile is not deleted by -1.
+  void begin(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
+    partition::CommitDone resume = [self = shared_from_this(), topic, index, at, to, deadline](
+                                       ErrorCode error, Offset end) {
+      if (error != ErrorCode::kNone) return self->answered(topic, index, {error, kNoOffset});
+      self->ask(topic, index, at, to == kNoOffset ? end : to, deadline);
+    };
+    if (at.error != ErrorCode::kNone ||
+        !at.replica->await_acknowledged(deadline, *connection_->loop, std::move(resume))) {
+      ask(topic, index, at, to, deadline);
+    }
+  }
+
   void ask(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
     std::optional<DeleteRecordsAnswer> answer;
     if (at.error != ErrorCode::kNone) {

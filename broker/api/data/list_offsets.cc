@@ -121,12 +121,16 @@ constexpr Duration kMinTierPause = std::chrono::milliseconds(20);
 constexpr Duration kMaxTierPause = std::chrono::seconds(1);
 constexpr Duration kMaxTierWait = std::chrono::seconds(25);
 
+// After this wait for acknowledged records, the response gives the offsets without them.
+constexpr Duration kMaxCommitWait = std::chrono::seconds(1);
+
 struct OffsetsLookup {
   Request request;  // the message and the response borrow from it
   Responder responder;
   ListOffsetsRequest message{};
   ListOffsetsResponse response{};
   std::set<Place> awaited{};  // the partitions that wait for the object store
+  size_t commits_awaited = 0;
 
   // On any thread. A later call asks only the awaited partitions.
   void run(Services& services);
@@ -197,13 +201,52 @@ void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& l
   services.readers->run(std::move(read), *lookup->request.connection->loop, std::move(then));
 }
 
+// The partitions with one replica whose offset in the response depends on the high watermark.
+std::vector<ReplicaLookup> unreplicated(Services& services, const ListOffsetsRequest& message) {
+  std::vector<ReplicaLookup> out;
+  if (message.replica_id != kConsumer) return out;
+  services.session.with_image([&](const metadata::Image& image) {
+    for (const auto& named : message.topics) {
+      const metadata::TopicImage* topic = image.topic_by_name(named.name);
+      for (const auto& asked : named.partitions) {
+        if (asked.timestamp < kLatest && asked.timestamp != kMaxTimestamp) continue;
+        ReplicaLookup at = seek(topic, asked.partition_index);
+        if (at.error == ErrorCode::kNone &&
+            topic->partitions[static_cast<size_t>(asked.partition_index)].replicas.size() == 1) {
+          out.push_back(std::move(at));
+        }
+      }
+    }
+  });
+  return out;
+}
+
+// See Partition::await_acknowledged().
+void look_up_after_commits(Services& services, const std::shared_ptr<OffsetsLookup>& lookup) {
+  const auto resume = [&services, weak = std::weak_ptr(lookup)](ErrorCode, Offset) {
+    const auto alive = weak.lock();
+    if (alive != nullptr && --alive->commits_awaited == 0) look_up_offsets(services, alive);
+  };
+  const Instant deadline = lookup->request.received + kMaxCommitWait;
+  for (ReplicaLookup& at : unreplicated(services, lookup->message)) {
+    find_replica(services, at);
+    if (at.replica != nullptr &&
+        at.replica->await_acknowledged(deadline, *lookup->request.connection->loop, resume)) {
+      ++lookup->commits_awaited;
+    }
+  }
+  if (lookup->commits_awaited == 0) return look_up_offsets(services, lookup);
+  lookup->responder.keep(lookup);
+}
+
 }  // namespace
 
 void handle_list_offsets(Services& services, Request request, Responder responder) {
   const auto lookup =
       std::make_shared<OffsetsLookup>(OffsetsLookup{std::move(request), std::move(responder)});
-  if (decode(lookup->request, lookup->message, lookup->responder))
-    look_up_offsets(services, lookup);
+  if (decode(lookup->request, lookup->message, lookup->responder)) {
+    look_up_after_commits(services, lookup);
+  }
 }
 
 }  // namespace barnabas::api

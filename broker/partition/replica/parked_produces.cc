@@ -33,14 +33,16 @@ void ParkedProduces::park(Parked parked) {
 void ParkedProduces::release(Offset high_watermark, std::vector<Delivery>& out) {
   while (!parked_.empty() && parked_.front().end <= high_watermark) {
     Parked& first = parked_.front();
-    out.push_back({first.loop, std::move(first.done), std::move(first.answer)});
+    out.push_back({first.loop, std::move(first.done), std::move(first.answer), first.is_produce});
     parked_.pop_front();
   }
 }
 
 void ParkedProduces::fail_all(const ProduceAnswer& answer, std::vector<Delivery>& out) {
   if (!parked_.empty()) reached("partition: a parked produce lost its leader");
-  for (Parked& parked : parked_) out.push_back({parked.loop, std::move(parked.done), answer});
+  for (Parked& parked : parked_) {
+    out.push_back({parked.loop, std::move(parked.done), answer, parked.is_produce});
+  }
   parked_.clear();
 }
 
@@ -52,7 +54,7 @@ void ParkedProduces::fail_due(Instant now, const ProduceAnswer& answer,
       continue;
     }
     reached("partition: a parked produce ran out of time");
-    out.push_back({parked->loop, std::move(parked->done), answer});
+    out.push_back({parked->loop, std::move(parked->done), answer, parked->is_produce});
     parked = parked_.erase(parked);
   }
 }

@@ -25,6 +25,7 @@ struct Delivery {
   Executor* loop = nullptr;
   ProduceDone done;
   ProduceAnswer answer;
+  bool is_produce = true;
 };
 // Posts one task per loop, which delivers that loop's responses in order.
 void deliver(std::vector<Delivery> deliveries);
@@ -36,7 +37,8 @@ class ParkedProduces {
     Instant deadline;
     Executor* loop = nullptr;
     ProduceDone done;
-    ProduceAnswer answer;  // the response on success
+    ProduceAnswer answer;    // the response on success
+    bool is_produce = true;  // false: another request that waits for a commit
   };
 
   void park(Parked parked);

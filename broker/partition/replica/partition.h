@@ -86,6 +86,8 @@ struct WorkAllowance {
   size_t left() const { return used < limit ? limit - used : 0; }
 };
 using ProduceDone = absl::AnyInvocable<void(ProduceAnswer)>;
+// Without an error, the high watermark has reached `end`.
+using CommitDone = absl::AnyInvocable<void(kafka::ErrorCode, Offset end)>;
 
 struct FetchArgs {
   Offset offset;
@@ -345,6 +347,12 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // consumers, the log end for replicas), or the role changes. Returns true, and does not keep the
   // waiter, if the fetch is ready now. A waiter is dropped after one wake or once it has expired.
   virtual bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) = 0;
+  // With one replica, Kafka commits an acks=1 record before it responds, and clients rely on that.
+  // Here the commit waits for the sync. Returns false if no such record is uncommitted. Otherwise
+  // posts `done` to `loop` at their commit, the deadline, or the end of the leadership.
+  virtual bool await_acknowledged(Instant /*deadline*/, Executor& /*loop*/, CommitDone /*done*/) {
+    return false;
+  }
   virtual ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) = 0;
   // Deletes the records below `to` (-1: the high watermark). Returns the response, or posts `done`
   // to `loop` once the whole ISR starts there or the deadline has passed.

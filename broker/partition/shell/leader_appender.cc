@@ -249,6 +249,7 @@ std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, O
                                                          int16_t acks, Instant deadline,
                                                          Executor& loop, ProduceDone& done,
                                                          Outcome& outcome) {
+  if (acks == 1) acknowledged_end_ = std::max(acknowledged_end_, end);
   if (acks == 0 || flush_limited(acks == -1 ? core_.high_watermark() : end) >= end) return answer;
   if (planted("partition: answers when the leader has it")) return answer;
   park(acks == -1 ? parked_ : unflushed_,
@@ -277,6 +278,18 @@ void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, 
     outcome.timer_at = parked.deadline;
   }
   queue.park(std::move(parked));
+}
+
+bool LeaderAppender::await_acknowledged(Instant deadline, Executor& loop, CommitDone& done,
+                                        Outcome& outcome) {
+  if (!core_.leading() || !replica_.has_log() || core_.state().replicas.size() != 1) return false;
+  const Offset end = std::min(acknowledged_end_, log().end());
+  if (end <= core_.high_watermark()) return false;
+  ProduceDone tell = [done = std::move(done), end](const ProduceAnswer& answer) mutable {
+    done(answer.error, end);
+  };
+  park(parked_, {end, deadline, &loop, std::move(tell), {}, /*is_produce=*/false}, outcome);
+  return true;
 }
 
 void LeaderAppender::settle(Outcome& outcome) {

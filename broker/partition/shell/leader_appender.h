@@ -61,6 +61,8 @@ class LeaderAppender {
   std::optional<ProduceAnswer> end_copy(bool for_write, Outcome& outcome);
 
   // ---- Parked requests ----
+  // As Partition::await_acknowledged(). Takes `done` only if it returns true.
+  bool await_acknowledged(Instant deadline, Executor& loop, CommitDone& done, Outcome& outcome);
   // Completes the parked requests whose records are committed, or whose leadership has ended.
   void settle(Outcome& outcome);
   void fail_due(Instant now, Outcome& outcome);
@@ -109,6 +111,7 @@ class LeaderAppender {
   // delays that. For a short time, a corrupt batch explains a gap of any producer.
   std::set<ProducerId> sent_invalid_batch_;
   Instant any_invalid_batch_until_{};
+  Offset acknowledged_end_{0};  // of acks=1 requests; the log may have been truncated since
   ParkedProduces parked_;
   ParkedProduces unflushed_;         // acks=1 requests that flush.messages holds back
   std::optional<Instant> timer_at_;  // when the earliest pending timer fires

@@ -68,7 +68,9 @@ void PartitionShell::carry_out(Outcome outcome) {
     context_.environment.active->add_active(self);
   }
   if (outcome.dirty) context_.environment.flusher.dirty(self);
-  for (const Delivery& late : outcome.deliveries) count_failure(late.answer);
+  for (const Delivery& late : outcome.deliveries) {
+    if (late.is_produce) count_failure(late.answer);
+  }
   if (!outcome.deliveries.empty()) deliver(std::move(outcome.deliveries));
   for (auto& [loop, task] : outcome.tasks) loop->post(std::move(task));
   for (const std::weak_ptr<Waiter>& waiter : outcome.wake) {
@@ -271,6 +273,11 @@ bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& w
   }
   waiters_.add(waiter, args.replica.has_value());
   return false;
+}
+
+bool PartitionShell::await_acknowledged(Instant deadline, Executor& loop, CommitDone done) {
+  Step step(*this);
+  return appender_.await_acknowledged(deadline, loop, done, step.outcome);
 }
 
 ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
