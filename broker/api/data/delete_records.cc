@@ -67,13 +67,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
  private:
   // Lets acknowledged records commit first. A record that arrives meanwhile is not deleted by -1.
   void begin(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
-    partition::CommitDone resume = [self = shared_from_this(), topic, index, at, to, deadline](
+    partition::CommitDone resume = [self = shared_from_this(), topic, index, at, deadline](
                                        ErrorCode error, Offset end) {
-      if (error != ErrorCode::kNone) return self->answered(topic, index, {error, kNoOffset});
-      self->ask(topic, index, at, to == kNoOffset ? end : to, deadline);
+      if (error == ErrorCode::kNone) return self->ask(topic, index, at, end, deadline);
+      self->answered(topic, index, {error, kNoOffset}, /*has_begun=*/false);
     };
     if (at.error != ErrorCode::kNone ||
-        !at.replica->await_acknowledged(deadline, *connection_->loop, std::move(resume))) {
+        !at.replica->await_acknowledged(to, deadline, *connection_->loop, std::move(resume))) {
       ask(topic, index, at, to, deadline);
     }
   }
@@ -92,14 +92,16 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
     if (answer.has_value()) answered(topic, index, *answer);
   }
 
-  void answered(size_t topic, size_t index, const DeleteRecordsAnswer& answer) {
+  void answered(size_t topic, size_t index, const DeleteRecordsAnswer& answer,
+                bool has_begun = true) {
     auto& out = response_.topics[topic].partitions[index];
     out.error_code = code(answer.error);
     // As in Kafka, any error, including a timeout, returns no low watermark.
     out.low_watermark = answer.error == ErrorCode::kNone ? answer.low_watermark.value() : -1;
     if (first_error_ == ErrorCode::kNone) first_error_ = answer.error;
     // A deletion that times out may still complete.
-    if (answer.error == ErrorCode::kNone || answer.error == ErrorCode::kRequestTimedOut) {
+    if (answer.error == ErrorCode::kNone ||
+        (has_begun && answer.error == ErrorCode::kRequestTimedOut)) {
       audit_change(services_, *connection_, "DeleteRecords",
                    {{"topic", response_.topics[topic].name},
                     {"partition", std::to_string(out.partition_index), true},

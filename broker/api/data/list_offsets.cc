@@ -134,6 +134,11 @@ struct OffsetsLookup {
 
   // On any thread. A later call asks only the awaited partitions.
   void run(Services& services);
+  // `longest`, or the request's timeout if that is shorter.
+  Duration wait_limit(Duration longest) const {
+    if (message.timeout_ms <= 0) return longest;
+    return std::min<Duration>(longest, std::chrono::milliseconds(message.timeout_ms));
+  }
   void respond() { responder.send(response, first_error_of(response.topics)); }
 };
 
@@ -178,9 +183,7 @@ void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& l
   // The second task owns the lookup, so that it is destroyed on the connection's loop.
   Task then = [&services, lookup] {
     Executor& loop = *lookup->request.connection->loop;
-    const int32_t timeout_ms = lookup->message.timeout_ms;
-    Duration limit = kMaxTierWait;
-    if (timeout_ms > 0) limit = std::min<Duration>(limit, std::chrono::milliseconds(timeout_ms));
+    const Duration limit = lookup->wait_limit(kMaxTierWait);
     const Duration waited = loop.now() - lookup->request.received;
     const Duration pause = std::clamp(waited / 3, kMinTierPause, kMaxTierPause);
     if (lookup->awaited.empty() || lookup->responder.abandoned() || waited + pause >= limit) {
@@ -205,6 +208,7 @@ void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& l
 std::vector<ReplicaLookup> unreplicated(Services& services, const ListOffsetsRequest& message) {
   std::vector<ReplicaLookup> out;
   if (message.replica_id != kConsumer) return out;
+  std::set<metadata::TopicPartition> seen;  // a request may repeat a partition many times
   services.session.with_image([&](const metadata::Image& image) {
     for (const auto& named : message.topics) {
       const metadata::TopicImage* topic = image.topic_by_name(named.name);
@@ -212,7 +216,8 @@ std::vector<ReplicaLookup> unreplicated(Services& services, const ListOffsetsReq
         if (asked.timestamp < kLatest && asked.timestamp != kMaxTimestamp) continue;
         ReplicaLookup at = seek(topic, asked.partition_index);
         if (at.error == ErrorCode::kNone &&
-            topic->partitions[static_cast<size_t>(asked.partition_index)].replicas.size() == 1) {
+            topic->partitions[static_cast<size_t>(asked.partition_index)].replicas.size() == 1 &&
+            seen.insert(at.id).second) {
           out.push_back(std::move(at));
         }
       }
@@ -227,11 +232,12 @@ void look_up_after_commits(Services& services, const std::shared_ptr<OffsetsLook
     const auto alive = weak.lock();
     if (alive != nullptr && --alive->commits_awaited == 0) look_up_offsets(services, alive);
   };
-  const Instant deadline = lookup->request.received + kMaxCommitWait;
+  const Instant deadline = lookup->request.received + lookup->wait_limit(kMaxCommitWait);
   for (ReplicaLookup& at : unreplicated(services, lookup->message)) {
     find_replica(services, at);
     if (at.replica != nullptr &&
-        at.replica->await_acknowledged(deadline, *lookup->request.connection->loop, resume)) {
+        at.replica->await_acknowledged(kNoOffset, deadline, *lookup->request.connection->loop,
+                                       resume)) {
       ++lookup->commits_awaited;
     }
   }

@@ -126,7 +126,8 @@ TEST_F(UnsyncedRecords, NothingWaitsForRecordsThatWereNotAcknowledged) {
 TEST_F(UnsyncedRecords, NothingWaitsForAFollower) {
   create(1, {1, 2});
   append_ten();
-  EXPECT_FALSE(replica().await_acknowledged(Instant::max(), port.broker, [](ErrorCode, Offset) {}));
+  EXPECT_FALSE(replica().await_acknowledged(kNoOffset, Instant::max(), port.broker,
+                                            [](ErrorCode, Offset) {}));
   list(kLatest);
   EXPECT_TRUE(responds_within());
 }
@@ -182,6 +183,28 @@ TEST_F(UnsyncedRecords, DeletingAllKeepsThoseThatArriveDuringTheWait) {
   append_ten();
   ASSERT_TRUE(responds_only_after_the_sync());
   EXPECT_EQ(deleted().low_watermark, 10);
+}
+
+TEST_F(UnsyncedRecords, AnOffsetBeyondThemIsRefusedAtOnce) {
+  create();
+  append_ten();
+  delete_below(11);
+  ASSERT_TRUE(responds_within());
+  EXPECT_EQ(deleted().error_code, code(ErrorCode::kOffsetOutOfRange));
+}
+
+TEST_F(UnsyncedRecords, DeletingCommittedRecordsDoesNotDependOnThem) {
+  create();
+  port.disk.hold_syncs(false);
+  append_ten();
+  port.simulation.run_for(milliseconds(5));
+  port.disk.hold_syncs(true);
+  append_ten();
+  delete_below(5);
+  ASSERT_TRUE(responds_within(seconds(3)));
+  port.disk.hold_syncs(false);
+  port.simulation.run_for(milliseconds(100));
+  EXPECT_EQ(replica().view().log_start, Offset{5});
 }
 
 TEST_F(UnsyncedRecords, AStalledDiskTimesTheDeletionOut) {

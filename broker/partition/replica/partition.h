@@ -348,9 +348,11 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // waiter, if the fetch is ready now. A waiter is dropped after one wake or once it has expired.
   virtual bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) = 0;
   // With one replica, Kafka commits an acks=1 record before it responds, and clients rely on that.
-  // Here the commit waits for the sync. Returns false if no such record is uncommitted. Otherwise
-  // posts `done` to `loop` at their commit, the deadline, or the end of the leadership.
-  virtual bool await_acknowledged(Instant /*deadline*/, Executor& /*loop*/, CommitDone /*done*/) {
+  // Here the commit waits for the sync. Returns true if `end` (-1: the end of those records) lies
+  // above the high watermark and within them. `done` is then posted to `loop` at the commit, the
+  // deadline, or the end of the leadership.
+  virtual bool await_acknowledged(Offset /*end*/, Instant /*deadline*/, Executor& /*loop*/,
+                                  CommitDone /*done*/) {
     return false;
   }
   virtual ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) = 0;

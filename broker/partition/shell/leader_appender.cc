@@ -280,11 +280,12 @@ void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, 
   queue.park(std::move(parked));
 }
 
-bool LeaderAppender::await_acknowledged(Instant deadline, Executor& loop, CommitDone& done,
-                                        Outcome& outcome) {
+bool LeaderAppender::await_acknowledged(Offset end, Instant deadline, Executor& loop,
+                                        CommitDone& done, Outcome& outcome) {
   if (!core_.leading() || !replica_.has_log() || core_.state().replicas.size() != 1) return false;
-  const Offset end = std::min(acknowledged_end_, log().end());
-  if (end <= core_.high_watermark()) return false;
+  const Offset acknowledged = std::min(acknowledged_end_, log().end());
+  if (end == kNoOffset) end = acknowledged;
+  if (end <= core_.high_watermark() || end > acknowledged) return false;
   ProduceDone tell = [done = std::move(done), end](const ProduceAnswer& answer) mutable {
     done(answer.error, end);
   };

@@ -62,7 +62,8 @@ class LeaderAppender {
 
   // ---- Parked requests ----
   // As Partition::await_acknowledged(). Takes `done` only if it returns true.
-  bool await_acknowledged(Instant deadline, Executor& loop, CommitDone& done, Outcome& outcome);
+  bool await_acknowledged(Offset end, Instant deadline, Executor& loop, CommitDone& done,
+                          Outcome& outcome);
   // Completes the parked requests whose records are committed, or whose leadership has ended.
   void settle(Outcome& outcome);
   void fail_due(Instant now, Outcome& outcome);

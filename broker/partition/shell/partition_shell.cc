@@ -275,9 +275,10 @@ bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& w
   return false;
 }
 
-bool PartitionShell::await_acknowledged(Instant deadline, Executor& loop, CommitDone done) {
+bool PartitionShell::await_acknowledged(Offset end, Instant deadline, Executor& loop,
+                                        CommitDone done) {
   Step step(*this);
-  return appender_.await_acknowledged(deadline, loop, done, step.outcome);
+  return appender_.await_acknowledged(end, deadline, loop, done, step.outcome);
 }
 
 ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {

@@ -90,7 +90,7 @@ class PartitionShell final : public Partition, public Follower {
   void count_fetch(const FetchAnswer& answer) override;
   FetchAnswer fetch(const FetchArgs& args) override;
   bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) override;
-  bool await_acknowledged(Instant deadline, Executor& loop, CommitDone done) override;
+  bool await_acknowledged(Offset end, Instant deadline, Executor& loop, CommitDone done) override;
   ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) override;
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
                                                     DeleteRecordsDone done) override;
