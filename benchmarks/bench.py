@@ -2,6 +2,8 @@
 line."""
 
 import argparse
+import contextlib
+import glob
 import json
 import os
 import shutil
@@ -115,6 +117,16 @@ class Bench:
                 json.dump({"cores": os.cpu_count(), "runs": self.runs}, file, indent=1)
 
 
+def kill_children() -> None:
+    """A client that outlived its run would send its requests to the next cluster on the same ports."""
+    for path in glob.glob("/proc/self/task/*/children"):
+        with contextlib.suppress(FileNotFoundError), open(path, encoding="ascii") as file:
+            for pid in map(int, file.read().split()):
+                with contextlib.suppress(ProcessLookupError, ChildProcessError):
+                    os.kill(pid, signal.SIGKILL)
+                    os.waitpid(pid, 0)
+
+
 def main(bench_class, sections, doc, tools, more_options=None):
     """Runs the sections that the command line names. `tools`: more binaries and their packages."""
     parser = argparse.ArgumentParser(description=doc,
@@ -153,6 +165,7 @@ def main(bench_class, sections, doc, tools, more_options=None):
     finally:
         for cluster in list(bench.clusters):  # a section was interrupted, or failed
             bench.end(cluster)
+        kill_children()
         bench.report()
         shutil.rmtree(args.dir, ignore_errors=True)
     return 0

@@ -6,6 +6,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from pathlib import Path
 from xml.etree import ElementTree
 
 import harness
@@ -128,14 +129,23 @@ class Runs(unittest.TestCase):
         self.assertAlmostEqual(beside[f"p50 us: this / {self.directory}"]["value"],
                                beside["p50 us: this"]["value"] / beside[f"p50 us: {self.directory}"]["value"], 2)
 
-    def test_a_terminated_run_removes_its_cluster(self):
+    def test_a_terminated_run_removes_its_cluster_and_ends_its_clients(self):
+        kload, pid_file = Path(self.directory, "kload"), Path(self.directory, "pid")
+        real = kload.resolve()
+        kload.unlink()
+        kload.write_text(f'#!/bin/sh\n[ "$1" = produce ] || exec "{real}" "$@"\necho $$ >"{pid_file}"\nexec sleep 60\n')
+        kload.chmod(0o755)
+        pid_file.touch()
         command = [os.path.join(harness.ROOT, "benchmarks/run.sh"), "compare", "single", "--without-kafka",
                    "--settle", "0", "--probe-seconds", "0.05", *self.options(), "--runs", "100"]
         before = sorted(os.listdir(self.directory))
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as run:
-            self.assertIn("One record in flight\n", iter(run.stdout.readline, ""))
-            run.terminate()
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as run:
+            try:
+                harness.wait_until("the producer has started", pid_file.read_text, 120)
+            finally:
+                run.terminate()
         self.assertEqual(sorted(os.listdir(self.directory)), before)
+        self.assertFalse(os.path.exists(f"/proc/{int(pid_file.read_text())}"))
 
     def test_an_unknown_benchmark_is_named(self):
         ran = self.run_sh("nothing")
