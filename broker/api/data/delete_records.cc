@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -37,11 +38,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
 
   void run(const DeleteRecordsRequest& message) {
     std::vector<std::vector<ReplicaLookup>> lookups(message.topics.size());
+    std::map<metadata::TopicPartition, Entry> last_entries;
     services_.session.with_image([&](const metadata::Image& image) {
       for (size_t t = 0; t < message.topics.size(); ++t) {
         const metadata::TopicImage* topic = image.topic_by_name(message.topics[t].name);
         for (const auto& asked : message.topics[t].partitions) {
-          lookups[t].push_back(seek(topic, asked.partition_index));
+          const ReplicaLookup& at = lookups[t].emplace_back(seek(topic, asked.partition_index));
+          if (at.error == ErrorCode::kNone) last_entries[at.id] = {t, lookups[t].size() - 1};
         }
       }
     });
@@ -55,6 +58,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
       response_.topics[t].partitions.resize(topic.partitions.size());
       for (size_t p = 0; p < topic.partitions.size(); ++p) {
         response_.topics[t].partitions[p].partition_index = topic.partitions[p].partition_index;
+        if (lookups[t][p].error == ErrorCode::kNone) {
+          const Entry last = last_entries.at(lookups[t][p].id);
+          if (last != Entry{t, p}) {
+            repeats_.push_back({.entry = {t, p}, .last = last});
+            continue;
+          }
+        }
         if (is_internal_topic(topic.name)) lookups[t][p].error = ErrorCode::kInvalidTopicException;
         find_replica(services_, lookups[t][p]);
         ++pending_;
@@ -65,6 +75,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   }
 
  private:
+  using Entry = std::pair<size_t, size_t>;  // positions of a topic and a partition in the request
+  // As in Kafka, only a partition's last entry counts, so a request parks one deletion for it.
+  struct Repeat {
+    Entry entry;
+    Entry last;
+  };
+
   // Lets acknowledged records commit first. A record that arrives meanwhile is not deleted by -1.
   void begin(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
     partition::CommitDone resume = [self = shared_from_this(), topic, index, at, deadline](
@@ -110,7 +127,13 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
     if (--pending_ == 0) finish();
   }
 
-  void finish() { responder_.send(response_, code(first_error_)); }
+  void finish() {
+    for (const auto& [entry, last] : repeats_) {
+      response_.topics[entry.first].partitions[entry.second] =
+          response_.topics[last.first].partitions[last.second];
+    }
+    responder_.send(response_, code(first_error_));
+  }
 
   Services& services_;
   std::shared_ptr<const ConnectionFacts> connection_;
@@ -118,6 +141,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   Responder responder_;
   DeleteRecordsResponse response_;
   std::deque<std::string> texts_;  // strings that the response borrows
+  std::vector<Repeat> repeats_;
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself
 };

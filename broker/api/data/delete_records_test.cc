@@ -82,6 +82,24 @@ TEST_F(DeleteRecords, EachPartitionHasItsOwnAnswer) {
   EXPECT_EQ(error_of(answer, 2), ErrorCode::kUnknownTopicOrPartition);
 }
 
+TEST_F(DeleteRecords, OnlyTheLastEntryOfAPartitionCounts) {
+  const Uuid id = port.add_topic("board", 2);
+  append(id, 0, batch_of(10));
+  append(id, 1, batch_of(10));
+  DeleteRecordsRequest message = request("board", {{0, 8}, {1, 5}, {0, 99}});
+  message.topics.push_back(request("board", {{0, 3}}).topics[0]);
+  const auto answer = call(message);
+  std::vector<std::pair<int32_t, int64_t>> results;
+  for (const auto& topic : answer.body.topics) {
+    for (const auto& partition : topic.partitions) {
+      EXPECT_EQ(partition.error_code, 0);
+      results.emplace_back(partition.partition_index, partition.low_watermark);
+    }
+  }
+  EXPECT_EQ(results, (decltype(results){{0, 3}, {1, 5}, {0, 3}, {0, 3}}));
+  EXPECT_EQ(port.partitions.find({id, PartitionIndex{0}})->view().log_start, Offset{3});
+}
+
 TEST_F(DeleteRecords, WhatThisBrokerDoesNotLeadOrMustNotTouchIsRefused) {
   port.register_broker(2, 6, "127.0.0.1", 9093);
   port.add_topic("elsewhere", 1, {2}, 2);
