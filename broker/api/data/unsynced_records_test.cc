@@ -4,6 +4,7 @@
 
 #include "broker/testing/batches.h"
 #include "broker/testing/kafka_port.h"
+#include "common/audit_log.h"
 #include "kafka/messages/delete_records.h"
 #include "kafka/messages/list_offsets.h"
 
@@ -15,14 +16,24 @@ using kafka::ErrorCode;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr int16_t kListVersion = 7;
+constexpr int16_t kListVersion = 10;  // the first with a timeout
 constexpr int16_t kDeleteVersion = 2;
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
 
+struct ChangeCounter : AuditLog {
+  void record(AuditKind kind, const AuditSource& /*source*/,
+              std::initializer_list<AuditField> /*fields*/) override {
+    if (kind == AuditKind::kChange) ++changes;
+  }
+  int changes = 0;
+};
+
 class UnsyncedRecords : public testing::Test {
  protected:
+  UnsyncedRecords() { port.services.audit = &audit; }
+
   void create(int32_t partitions = 1, std::vector<int32_t> replicas = {1}) {
     port.register_broker(2, 6, "127.0.0.1", 9093);
     id = port.add_topic("board", partitions, std::move(replicas));
@@ -36,12 +47,14 @@ class UnsyncedRecords : public testing::Test {
     replica(index).produce(batch_of(10), acks, port.broker.now() + seconds(30), port.broker,
                            [](const partition::ProduceAnswer&) {});
   }
-  void list(int64_t timestamp, int32_t partitions = 1) {
+  void list(int64_t timestamp, const std::vector<int32_t>& partitions = {0},
+            int32_t timeout_ms = 30'000) {
     kafka::ListOffsetsRequest message;
     message.replica_id = -1;
+    message.timeout_ms = timeout_ms;
     auto& topic = message.topics.emplace_back();
     topic.name = "board";
-    for (int32_t index = 0; index < partitions; ++index) {
+    for (const int32_t index : partitions) {
       auto& partition = topic.partitions.emplace_back();
       partition.partition_index = index;
       partition.timestamp = timestamp;
@@ -75,6 +88,7 @@ class UnsyncedRecords : public testing::Test {
     return answer.body.topics.at(0).partitions.at(0);
   }
 
+  ChangeCounter audit;
   KafkaPort port;
   std::unique_ptr<RawClient> client = port.connect();
   Uuid id;
@@ -84,7 +98,7 @@ TEST_F(UnsyncedRecords, TheLatestOffsetsIncludeThem) {
   create(3);
   append_ten(0);
   append_ten(2);
-  list(kLatest, 3);
+  list(kLatest, {0, 1, 2});
   ASSERT_TRUE(responds_only_after_the_sync());
   EXPECT_EQ(listed(0).offset, 10);
   EXPECT_EQ(listed(1).offset, 0);
@@ -143,6 +157,16 @@ TEST_F(UnsyncedRecords, AStalledDiskDelaysListOffsetsByOneSecondAndFailsNoProduc
   EXPECT_EQ(replica().view().traffic.failed_produce_requests, 0U);
 }
 
+TEST_F(UnsyncedRecords, AShorterTimeoutOfTheRequestEndsTheWait) {
+  create();
+  append_ten();
+  list(kLatest, {0}, /*timeout_ms=*/300);
+  EXPECT_FALSE(responds_within(milliseconds(200)));
+  ASSERT_TRUE(responds_within(milliseconds(200)));
+  EXPECT_EQ(listed().error_code, 0);
+  EXPECT_EQ(listed().offset, 0);
+}
+
 TEST_F(UnsyncedRecords, TheWaitEndsWithTheLeadership) {
   create();
   append_ten();
@@ -173,6 +197,7 @@ TEST_F(UnsyncedRecords, TheyCanBeDeleted) {
   ASSERT_TRUE(responds_only_after_the_sync());
   EXPECT_EQ(deleted().error_code, 0);
   EXPECT_EQ(deleted().low_watermark, 5);
+  EXPECT_EQ(audit.changes, 1);
 }
 
 TEST_F(UnsyncedRecords, DeletingAllKeepsThoseThatArriveDuringTheWait) {
@@ -205,14 +230,19 @@ TEST_F(UnsyncedRecords, DeletingCommittedRecordsDoesNotDependOnThem) {
   port.disk.hold_syncs(false);
   port.simulation.run_for(milliseconds(100));
   EXPECT_EQ(replica().view().log_start, Offset{5});
+  EXPECT_EQ(audit.changes, 1);
 }
 
-TEST_F(UnsyncedRecords, AStalledDiskTimesTheDeletionOut) {
+TEST_F(UnsyncedRecords, AStalledDiskTimesTheDeletionOutBeforeItBegins) {
   create();
   append_ten();
   delete_below(5);
   ASSERT_TRUE(responds_within(seconds(3)));
   EXPECT_EQ(deleted().error_code, code(ErrorCode::kRequestTimedOut));
+  port.disk.hold_syncs(false);
+  port.simulation.run_for(milliseconds(100));
+  EXPECT_EQ(replica().view().log_start, Offset{0});
+  EXPECT_EQ(audit.changes, 0);
 }
 
 }  // namespace
