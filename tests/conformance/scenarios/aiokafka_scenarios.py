@@ -136,7 +136,7 @@ async def test_transactions_with_offsets():
 @scenario
 async def test_topic_administration():
     topic = await new_topic(**{"retention.ms": "1234567"})
-    await send(topic, "abc")
+    await send(topic, "abc", acks="all")  # only committed records can be deleted
     async with admin() as client:
         (response,) = await client.describe_configs([ConfigResource(ConfigResourceType.TOPIC, topic)])
         assert ("retention.ms", "1234567") in [entry[:2] for entry in response.resources[0][4]]
