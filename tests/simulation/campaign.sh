@@ -34,8 +34,8 @@ mkdir -p "$reports"
 touch "$record"
 if [[ -z $first ]]; then
   last=$(sed -n 's/^| [0-9-]* | [0-9a-f]* | [0-9]*-\([0-9]*\) |.*/\1/p' "$record" | sort -n | tail -1)
-  # docs/internals/simulation.md covers the seeds up to 2000951.
-  first=$((${last:-2000951} + 1))
+  # docs/internals/simulation.md covers the seeds up to 2002000.
+  first=$((${last:-2002000} + 1))
 fi
 
 bazel build --noshow_progress //tests/simulation:simulate

@@ -60,7 +60,7 @@ check "0 0" 0 1
 # Each campaign continues after the last recorded seed, unless --first names another.
 check "0 0" 0 1 --first 500
 starts=$(cut -d'|' -f4 "$record" | cut -d- -f1 | xargs)
-if [[ $starts != "2000952 2000974 2000996 2001018 500" ]]; then
+if [[ $starts != "2002001 2002023 2002045 2002067 500" ]]; then
   echo "the campaigns started at the seeds $starts"
   failed=1
 fi
