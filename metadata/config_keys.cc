@@ -299,6 +299,12 @@ absl::Status check_group_config(std::string_view key, std::string_view value) {
   if (value.size() > kMaxGroupSettingBytes) {
     return bad_value(*found, value, absl::StrCat("it exceeds ", kMaxGroupSettingBytes, " bytes"));
   }
+  if (std::vector<std::string> parts = split_list(value); found->type == KeyType::kList) {
+    std::ranges::sort(parts);
+    if (std::ranges::adjacent_find(parts) != parts.end()) {
+      return bad_value(*found, value, "a name is listed twice");
+    }
+  }
   if (key == "share.auto.offset.reset" && !parse_share_offset_reset(value).has_value()) {
     return bad_value(*found, value, "earliest, latest or by_duration:PnDTnHnMn.nS is expected");
   }
@@ -393,6 +399,7 @@ TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
   TopicSettings settings;
   settings.min_in_sync_replicas = read.small_number("min.insync.replicas");
   settings.max_message_bytes = read.small_number("max.message.bytes");
+  settings.max_decompressed_bytes = read.small_number("max.decompressed.message.bytes");
   settings.segment_bytes = read.number("segment.bytes");
   settings.segment_ms = read.number("segment.ms");
   settings.segment_jitter_ms = read.number("segment.jitter.ms");
@@ -430,6 +437,8 @@ TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
   settings.delete_on_disable = read.flag("remote.log.delete.on.disable");
   settings.local_retention_ms = read.number("local.retention.ms");
   settings.local_retention_bytes = read.number("local.retention.bytes");
+  settings.copy_lag_ms = read.number("remote.copy.lag.ms");
+  settings.copy_lag_bytes = read.number("remote.copy.lag.bytes");
   // A tiered topic cannot set cleanup.policy=compact, but a default may.
   settings.compacted &= !settings.tiered;
   return settings;

@@ -83,11 +83,13 @@ absl::Span<const ConfigKey> controller_keys();
 const ConfigKey* find_controller_key(std::string_view name);
 
 inline constexpr int64_t kAsTotalRetention = -2;  // of local.retention.ms and .bytes
+inline constexpr int32_t kNoDecompressedLimit = 2'147'483'639;
 
 // The effective settings of a topic: its own, else the defaults that default_layers.h resolves.
 struct TopicSettings {
   int32_t min_in_sync_replicas = 1;
   int32_t max_message_bytes = 1'048'588;
+  int32_t max_decompressed_bytes = kNoDecompressedLimit;
   int64_t segment_bytes = int64_t{1} << 30;
   int64_t segment_ms = 604'800'000;
   int64_t segment_jitter_ms = 0;
@@ -116,6 +118,8 @@ struct TopicSettings {
   bool delete_on_disable = false;  // remote.log.delete.on.disable
   int64_t local_retention_ms = kAsTotalRetention;
   int64_t local_retention_bytes = kAsTotalRetention;
+  int64_t copy_lag_ms = 0;      // remote.copy.lag.ms
+  int64_t copy_lag_bytes = -1;  // remote.copy.lag.bytes
 
   bool operator==(const TopicSettings&) const = default;
 };

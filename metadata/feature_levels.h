@@ -42,10 +42,14 @@ enum class Level : int32_t {
   kClientMetrics = 9,
   // Brokers apply the keys of runtime_keys.h while they run.
   kRuntimeSettings = 9,
+  // Streams groups store the instance ids of static members.
+  kStaticStreamsMembers = 10,
+  // The quorum stores the keys that Kafka 4.4 added (key_levels.cc).
+  kKafka44Settings = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
-inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kTieredStorage);
+inline constexpr int32_t kNewestMetadataVersion = static_cast<int32_t>(Level::kKafka44Settings);
 
 inline bool is_finalized(const Image& image, Level level) {
   return image.feature_level(kMetadataVersion) >= static_cast<int32_t>(level);

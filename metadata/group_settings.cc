@@ -183,6 +183,7 @@ ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& d
                     .jitter = values.fraction("share.retry.backoff.jitter")};
   settings.dead_letter_topic = values.text(kDeadLetterTopicKey);
   settings.copy_dead_letters = values.text(kDeadLetterCopyKey) == "true";
+  settings.creates_dead_letter_topic = values.broker_text(kDeadLetterCreateKey) == "true";
   settings.max_size = values.broker_number("group.share.max.size");
   settings.max_share_sessions = values.broker_number("group.share.max.share.sessions");
   return settings;
@@ -196,6 +197,11 @@ StreamsGroupSettings streams_group_settings(const ConfigMap& own, const ConfigMa
   settings.initial_rebalance_delay = values.time("streams.initial.rebalance.delay.ms");
   settings.standby_replicas =
       std::min(values.number(kStandbysKey), values.broker_number(kMaxStandbysKey));
+  settings.task_offset_interval = values.time("streams.task.offset.interval.ms");
+  static_cast<void>(absl::SimpleAtoi(values.text("streams.acceptable.recovery.lag"),
+                                     &settings.acceptable_recovery_lag));
+  settings.rack_tags =
+      absl::StrSplit(values.text("streams.rack.aware.assignment.tags"), ',', absl::SkipEmpty());
   settings.max_size = values.broker_number("group.streams.max.size");
   return settings;
 }

@@ -27,6 +27,7 @@ inline constexpr size_t kMaxGroupSettingBytes = 255;
 inline constexpr char kDeadLetterTopicKey[] = "errors.deadletterqueue.topic.name";  // of a group
 inline constexpr char kDeadLetterCopyKey[] = "errors.deadletterqueue.copy.record.enable";
 inline constexpr char kDeadLetterEnableKey[] = "errors.deadletterqueue.group.enable";  // of a topic
+inline constexpr char kDeadLetterCreateKey[] = "errors.deadletterqueue.auto.create.topics.enable";
 inline constexpr char kDeadLetterPrefixKey[] = "errors.deadletterqueue.topic.name.prefix";
 
 struct ConsumerGroupSettings {
@@ -48,8 +49,11 @@ struct StreamsGroupSettings {
   std::chrono::milliseconds heartbeat_interval{5000};  // less than session_timeout
   std::chrono::milliseconds assignment_interval{1000};
   std::chrono::milliseconds initial_rebalance_delay{3000};
+  std::chrono::milliseconds task_offset_interval{60'000};
+  int64_t acceptable_recovery_lag = 10'000;
   int32_t standby_replicas = 0;
-  int32_t max_size = INT32_MAX;  // group.streams.max.size
+  std::vector<std::string> rack_tags = {};  // streams.rack.aware.assignment.tags
+  int32_t max_size = INT32_MAX;             // group.streams.max.size
 
   bool operator==(const StreamsGroupSettings&) const = default;
 };
@@ -90,6 +94,7 @@ struct ShareGroupSettings {
   bool copy_dead_letters = false;      // with key, value and headers; false: context headers only
 
   // The same for all groups.
+  bool creates_dead_letter_topic = false;
   int32_t max_size = 200;             // group.share.max.size
   int32_t max_share_sessions = 2000;  // group.share.max.share.sessions, per broker
 

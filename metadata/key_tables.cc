@@ -87,6 +87,9 @@ constexpr ConfigKey kTopicKeys[] = {
      "log.local.retention.ms", -2},
     {"max.compaction.lag.ms", KeyType::kLong, kLongMaxText,
      "Maximum time before a record is compacted.", "log.cleaner.max.compaction.lag.ms", 1},
+    {"max.decompressed.message.bytes", KeyType::kInt, "2147483639",
+     "Maximum size of one record of a compressed batch, after decompression.",
+     "max.decompressed.message.bytes", 1, 2147483639},
     {"max.message.bytes", KeyType::kInt, "1048588",
      "Maximum size of a record batch, after compression by the producer.", "message.max.bytes", 0},
     {"message.timestamp.after.max.ms", KeyType::kLong, "3600000",
@@ -113,6 +116,14 @@ constexpr ConfigKey kTopicKeys[] = {
      "Batch validation: strict checks every record, as Kafka does; relaxed does not decompress, "
      "and trusts the header of a compressed batch.",
      "produce.validation", INT64_MIN, INT64_MAX, "relaxed,strict"},
+    {"remote.copy.lag.bytes", KeyType::kLong, "-1",
+     "Of a tiered topic: a closed segment is uploaded once this many newer bytes follow it, or "
+     "remote.copy.lag.ms has passed; -1: as local.retention.bytes.",
+     "log.remote.copy.lag.bytes", -1},
+    {"remote.copy.lag.ms", KeyType::kLong, "0",
+     "Of a tiered topic: a closed segment is uploaded at this age, or at remote.copy.lag.bytes; "
+     "0: at once; -1: as local.retention.ms.",
+     "log.remote.copy.lag.ms", -1},
     {"remote.log.copy.disable", KeyType::kBool, "false",
      "Stops the uploads of a tiered topic. Its uploaded records stay readable.", ""},
     {"remote.log.delete.on.disable", KeyType::kBool, "false",

@@ -56,7 +56,9 @@ absl::Status check_schema_settings(const Image& image, std::string_view topic,
                        "; run 'barnabas upgrade finalize' first."));
     }
   }
-  if (after.contains(kSchemasOwnerKey) && topic != kSchemasTopic) {
+  // Every topic is described with the default.
+  if (const std::string owner = own_value(after, kSchemasOwnerKey);
+      !owner.empty() && owner != "auto" && topic != kSchemasTopic) {
     return absl::InvalidArgumentError(
         absl::StrCat(kSchemasOwnerKey, " is only for the topic ", kSchemasTopic, "."));
   }

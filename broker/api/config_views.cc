@@ -264,7 +264,10 @@ std::vector<ConfigView> group_configs(const Image& image, std::string_view group
   for (const ConfigKey& key : metadata::group_keys()) {
     ConfigView& view = out.emplace_back(key);
     add_if_set(own, key.name, ConfigSource::kGroup, view);
-    defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
+    // An enumeration without a default has no value.
+    if (!key.default_value.empty() || key.allowed.empty()) {
+      defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
+    }
     settle(view);
   }
   return out;

@@ -1,4 +1,4 @@
-// The public keys of an Apache Kafka 4.3.1 broker that metadata/config_keys.h lacks, or that have
+// The public keys of an Apache Kafka 4.4.0 broker that metadata/config_keys.h lacks, or that have
 // another type or an empty default there. tests/differential/settings compares them with Kafka.
 
 #pragma once

@@ -16,6 +16,29 @@ TEST_F(TierJobs, S41_LocalRetentionWaitsForTheCommit) {
   EXPECT_EQ(a.partition->view().log_start, Offset{20});
 }
 
+TEST_F(TierJobs, UploadsWaitForTheCopyLagButNotBeyondLocalRetention) {
+  produce_records(40);
+  const auto due_with = [&](int64_t lag_ms, int64_t lag_bytes, int64_t local_bytes) {
+    topic.copy_lag_ms = lag_ms;
+    topic.copy_lag_bytes = lag_bytes;
+    topic.local_retention_bytes = local_bytes;
+    configure(topic);
+    a.partition->look_at_retention();
+    return a.partition->tier_work().upload_end;
+  };
+  constexpr int64_t kCentury = int64_t{100} * 365 * 86'400'000;
+  const Offset closed = due_with(0, -1, -1);
+  EXPECT_GT(closed, Offset{20});
+  EXPECT_EQ(due_with(kCentury, -1, -1), Offset{0});
+  EXPECT_EQ(a.partition->tier_work().backlog_bytes, 0);
+  const Offset by_size = due_with(kCentury, 1200, -1);
+  EXPECT_GT(by_size, Offset{0});
+  EXPECT_LT(by_size, closed);
+  EXPECT_EQ(due_with(kCentury, -1, 1200), by_size);
+  EXPECT_EQ(due_with(kCentury, 1'000'000, 1200), by_size);
+  EXPECT_EQ(due_with(kCentury, 0, -1), closed);
+}
+
 TEST_F(TierJobs, S39_OnlyCommittedRecordsAreDue) {
   image.in_sync = {partition::kSelf, partition::kOther};
   commit();

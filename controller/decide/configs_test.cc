@@ -4,6 +4,7 @@
 
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
+#include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
@@ -277,6 +278,19 @@ TEST_F(ConfigsTest, WhatAcknowledgedRecordsDependOnIsOneForTheCluster) {
     change(resource(4, ""), key, value);
     EXPECT_EQ(code(), 0) << key;
   }
+}
+
+TEST_F(ConfigsTest, AnInheritedValueIsAcceptedWhereItCannotBeStored) {
+  for (const metadata::ConfigKey& key : metadata::topic_keys()) {
+    change(resource(2, "board"), std::string(key.name), std::string(key.default_value));
+    EXPECT_EQ(code(), 0) << key.name;
+  }
+  EXPECT_FALSE(of_topic().contains("remote.copy.lag.ms")) << "its level is not finalized";
+  change(resource(2, "board"), "remote.copy.lag.ms", "5");
+  EXPECT_EQ(code(), 40);
+  change(resource(4, "1"), "min.insync.replicas", "1");
+  EXPECT_EQ(code(), 0);
+  EXPECT_EQ(records_, 0);
 }
 
 TEST_F(ConfigsTest, AResourceAndAKeyAreNamedOnce) {

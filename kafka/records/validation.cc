@@ -144,7 +144,7 @@ bool Validator::check_records() {
   // A largest timestamp before the first one is none: sarama left it out until 2025.
   const bool dated = batch().max_timestamp() >= batch().base_timestamp();
   if (rules_.validation == Validation::kRelaxed && !rules_.compacted && !verdict_.recompress &&
-      dated && rules_.check == nullptr) {
+      dated && rules_.check == nullptr && !rules_.max_record_bytes.has_value()) {
     return check_header_timestamps();
   }
   const size_t bound = std::min(rules_.decompression.max_output, rules_.inflate_at_most);
@@ -190,6 +190,10 @@ void Validator::check_record(int32_t index, const RecordView& record) {
   std::optional<std::string> problem;
   if (rules_.compacted && !record.key.has_value()) {
     problem = "a compacted topic needs records with a key";
+  } else if (record.size > rules_.max_record_bytes.value_or(SIZE_MAX) && batch().compressed()) {
+    problem =
+        absl::StrCat("the record has ", record.size,
+                     " bytes; max.decompressed.message.bytes allows ", *rules_.max_record_bytes);
   } else if (problem = timestamp_problem(record.timestamp); problem.has_value()) {
     // One of these gives the whole batch its code, whatever else is wrong (as in the reference).
     record_error_ = ErrorCode::kInvalidTimestamp;

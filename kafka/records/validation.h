@@ -2,7 +2,7 @@
 //
 // Strict validation checks the header and every record, as Apache Kafka does, and derives the max
 // timestamp from the records. Relaxed validation trusts the header of a compressed batch, unless
-// the topic is compacted, has its own codec or checks records.
+// the topic is compacted, has its own codec, or checks or limits records.
 //
 // The bytes are never changed here. The verdict says what the leader has to do: stamp offset and
 // epoch (outside the checksum), correct the timestamps, or rebuild the batch.
@@ -49,6 +49,8 @@ struct AppendRules {
   bool zstd_allowed = true;
   // max.message.bytes: of the whole batch, as it was sent.
   size_t max_batch_bytes = 1'048'588;
+  // max.decompressed.message.bytes: of each record of a compressed batch.
+  std::optional<size_t> max_record_bytes;
   // How far a record's timestamp may lie before or after the clock, for create time.
   int64_t timestamp_before_max_ms = INT64_MAX;
   int64_t timestamp_after_max_ms = INT64_MAX;

@@ -214,6 +214,22 @@ TEST_P(BothDepths, ACompactedTopicNeedsKeysAlsoInsideCompressedBatches) {
   }
 }
 
+TEST_P(BothDepths, EachRecordOfACompressedBatchHasASizeLimit) {
+  rules_.max_record_bytes = 100;
+  for (const Codec codec : {Codec::kNone, Codec::kSnappy}) {
+    BatchBuilder builder({.codec = codec});
+    for (const size_t bytes : {size_t{80}, size_t{120}, size_t{80}}) {
+      builder.append(kNow, "k", std::string(bytes, 'v'));
+    }
+    const std::string batch = builder.finish();
+    const AppendVerdict verdict = judge(batch);
+    ASSERT_EQ(verdict.record_errors.size(), codec == Codec::kNone ? 0u : 1u);
+    if (codec == Codec::kNone) continue;
+    EXPECT_EQ(verdict.error, ErrorCode::kInvalidRecord);
+    EXPECT_EQ(verdict.record_errors[0].index, 1);
+  }
+}
+
 TEST_P(BothDepths, RecordErrorsAreBounded) {
   rules_.compacted = true;
   BatchBuilder builder;

@@ -7,11 +7,26 @@
 #include "common/status.h"
 
 namespace barnabas::partition {
+namespace {
+
+storage::RetentionRules total_retention(const metadata::TopicSettings& settings) {
+  if (!settings.deletes) return {};
+  return {settings.retention_ms, settings.retention_bytes};
+}
+
+storage::RetentionRules local_retention(const metadata::TopicSettings& settings) {
+  storage::RetentionRules rules = total_retention(settings);
+  constexpr int64_t kAsTotal = metadata::kAsTotalRetention;
+  if (settings.local_retention_ms != kAsTotal) rules.keep_ms = settings.local_retention_ms;
+  if (settings.local_retention_bytes != kAsTotal) rules.keep_bytes = settings.local_retention_bytes;
+  return rules;
+}
+
+}  // namespace
 
 absl::Status TierRetention::look() {
   const metadata::TopicSettings& settings = replica_.settings();
-  storage::RetentionRules total;
-  if (settings.deletes) total = {settings.retention_ms, settings.retention_bytes};
+  const storage::RetentionRules total = total_retention(settings);
   // S56: only the source moves the start of a mirrored log.
   ASSIGN_OR_RETURN(const Offset start, total_retention_start(replica_.core().state().is_mirrored()
                                                                  ? storage::RetentionRules()
@@ -21,15 +36,31 @@ absl::Status TierRetention::look() {
       << " are no longer kept (retention.ms=" << total.keep_ms
       << ", retention.bytes=" << total.keep_bytes << ")";
   want_start(start);
-  const auto local = [](int64_t own, int64_t of_total) {
-    return own == metadata::kAsTotalRetention ? of_total : own;
-  };
+  const WallTime now = replica_.clock().wall();
   ASSIGN_OR_RETURN(local_start_,
-                   log().retention_start({local(settings.local_retention_ms, total.keep_ms),
-                                          local(settings.local_retention_bytes, total.keep_bytes)},
-                                         replica_.committed_end(), replica_.clock().wall()));
+                   log().retention_start(local_retention(settings), replica_.committed_end(), now));
+  if (const auto lag = copy_lag()) {
+    ASSIGN_OR_RETURN(aged_end_, log().retention_start(*lag, replica_.committed_end(), now));
+  }
   settings_version_ = replica_.settings_version();
   return absl::OkStatus();
+}
+
+std::optional<storage::RetentionRules> TierRetention::copy_lag() const {
+  const metadata::TopicSettings& settings = replica_.settings();
+  storage::RetentionRules lag = local_retention(settings);
+  if (settings.copy_lag_ms >= 0) lag.keep_ms = settings.copy_lag_ms;
+  if (settings.copy_lag_bytes >= 0) lag.keep_bytes = settings.copy_lag_bytes;
+  const bool waits =
+      lag.keep_ms != 0 && lag.keep_bytes != 0 && (lag.keep_ms > 0 || lag.keep_bytes > 0);
+  return waits ? std::optional(lag) : std::nullopt;
+}
+
+// Local retention wins, because it deletes only what has been uploaded.
+Offset TierRetention::upload_limit() const {
+  if (!copy_lag().has_value()) return log().end();
+  const bool is_current = settings_version_ == replica_.settings_version();
+  return is_current ? std::max(aged_end_, local_start_) : Offset{0};
 }
 
 // Counts no part of the segment that holds `offset`, unless it is all after it or is in memory.
@@ -103,8 +134,8 @@ void TierRetention::add_to(TierWork& work) const {
     if (offset == wanted_local_start() || offset <= log().start()) return offset;
     return log().segments().holding(offset).base();
   };
-  work.upload_end = whole_segments_below(safe);
-  const Offset due = whole_segments_below(log().end());
+  work.upload_end = whole_segments_below(std::min(safe, upload_limit()));
+  const Offset due = whole_segments_below(std::min(log().end(), upload_limit()));
   if (due > tier.end) {
     const uint64_t all = bytes_after(tier.end);
     work.backlog_bytes = all - std::min(all, bytes_after(due));

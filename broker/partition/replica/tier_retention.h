@@ -23,7 +23,7 @@ class TierRetention {
   absl::Status look();
   void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Forgets all decisions. Call it when the role changes, tiered or not.
-  void reset() { wanted_start_ = local_start_ = Offset{0}; }
+  void reset() { wanted_start_ = local_start_ = aged_end_ = Offset{0}; }
 
   // How far the local log may be trimmed (S41).
   Offset local_start() const;
@@ -37,12 +37,17 @@ class TierRetention {
   uint64_t bytes_after(Offset offset) const;
   // The start that the current local retention settings call for.
   Offset wanted_local_start() const;
+  // The limits of remote.copy.lag.ms and .bytes; nothing if uploads do not wait.
+  std::optional<storage::RetentionRules> copy_lag() const;
+  // Segments from this offset on are too new to upload.
+  Offset upload_limit() const;
 
   const Replica& replica_;
   const ProducerTracker& producers_;
   Offset wanted_start_{0};
   Offset local_start_{0};
-  uint32_t settings_version_ = 0;  // that `local_start_` comes from
+  Offset aged_end_{0};             // the segments below it have passed copy_lag()
+  uint32_t settings_version_ = 0;  // that `local_start_` and `aged_end_` come from
 };
 
 // S44: whether the log holds the same records as the tier, up to the tier's end.

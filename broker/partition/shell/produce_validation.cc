@@ -23,6 +23,9 @@ kafka::AppendRules rules_of(const metadata::TopicSettings& settings) {
   rules.compacted = settings.compacted;
   rules.codec = demanded_codec(settings.compression_type);
   rules.max_batch_bytes = static_cast<size_t>(std::max(settings.max_message_bytes, 0));
+  if (settings.max_decompressed_bytes != metadata::kNoDecompressedLimit) {
+    rules.max_record_bytes = static_cast<size_t>(settings.max_decompressed_bytes);
+  }
   rules.timestamp_before_max_ms = settings.timestamp_before_max_ms;
   rules.timestamp_after_max_ms = settings.timestamp_after_max_ms;
   return rules;

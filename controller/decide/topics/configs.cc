@@ -22,8 +22,8 @@
 #include "metadata/discarded_offsets.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
+#include "metadata/key_levels.h"
 #include "metadata/mirrors.h"
-#include "metadata/move_settings.h"
 #include "metadata/runtime_keys.h"
 #include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
@@ -192,7 +192,17 @@ Failure change_list(const ConfigKey& key, const proto::ConfigChange& change, Con
   return {};
 }
 
-Failure apply(const Image& image, const proto::ConfigResource& asked, bool replace,
+// Whether the key is described for this resource, but only the cluster or a mirror may change it.
+bool is_set_elsewhere(const Image& image, const Resource& resource, const ConfigKey& key) {
+  if (is_one_broker(resource)) {
+    return key.change == metadata::KeyChange::kCluster;
+  }
+  const metadata::TopicImage* topic =
+      resource.first == ResourceType::kTopic ? image.topic_by_name(resource.second) : nullptr;
+  return topic != nullptr && topic->is_mirrored() && metadata::is_mirrored_key(key.name);
+}
+
+Failure apply(const Image& image, const proto::ConfigResource& asked, bool replace, bool by_mirror,
               ConfigMap& values) {
   const Resource resource{static_cast<ResourceType>(asked.type()), asked.name()};
   if (replace) values.clear();
@@ -216,14 +226,17 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
     } else if (Failure failure = change_list(*key, change, values); failure.failed()) {
       return failure;
     }
-    absl::Status allowed = metadata::check_discard_allowed(image, change.key());
-    if (resource.first != ResourceType::kBrokerFile) {
-      allowed.Update(metadata::check_move_key_allowed(image, change.key()));
-      allowed.Update(metadata::check_group_feature_key_allowed(image, change.key()));
-      allowed.Update(metadata::check_runtime_key_allowed(image, change.key()));
+    std::string& value = values[change.key()];
+    const absl::Status allowed = resource.first == ResourceType::kBrokerFile
+                                     ? metadata::check_discard_allowed(image, change.key())
+                                     : metadata::check_key_level(image, change.key());
+    if ((!allowed.ok() || (!by_mirror && is_set_elsewhere(image, resource, *key))) &&
+        !current(image, resource).contains(change.key()) &&
+        metadata::is_inherited(image, *key, value)) {
+      values.erase(change.key());
+      continue;
     }
     if (!allowed.ok()) return {ErrorCode::kInvalidConfig, std::string(allowed.message())};
-    std::string& value = values[change.key()];
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
       failure = normalize_advertised(image, resource.second, value);
@@ -415,7 +428,7 @@ Decided<proto::AlterConfigsAnswer> decide_alter_configs(const Image& image,
       failure = {ErrorCode::kInvalidRequest, "The resource is named twice in one request."};
     }
     ConfigMap values = current(image, resource);
-    if (!failure.failed()) failure = apply(image, asked, command.replace(), values);
+    if (!failure.failed()) failure = apply(image, asked, command.replace(), by_mirror, values);
     if (!failure.failed() && !by_mirror) failure = check_mirrored_keys(image, resource, values);
     if (!failure.failed() && resource.first == ResourceType::kClientMetrics) {
       failure = admit_subscription(current(image, resource), values, subscriptions);
