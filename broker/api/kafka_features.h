@@ -16,7 +16,7 @@ inline constexpr int16_t kKafkasMetadataVersion = 25;
 // Clients use the protocol of KIP-890 if this feature has level 2.
 inline constexpr std::string_view kTransactionVersion = "transaction.version";
 
-// Level 1: share groups (KIP-932).
+// Level 1: share groups (KIP-932). Level 2: their dead letters (KIP-1191).
 inline constexpr std::string_view kShareVersion = "share.version";
 
 // Level 1: streams groups (KIP-1071).
@@ -35,7 +35,7 @@ inline int16_t kafka_feature_level(const metadata::Image& image, std::string_vie
     return metadata::is_finalized(image, metadata::Level::kConsumerGroups) ? 1 : 0;
   }
   if (name == kShareVersion) {
-    return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 1 : 0;
+    return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 2 : 0;
   }
   if (name == kStreamsVersion) {
     return metadata::is_finalized(image, metadata::Level::kStreamsGroups) ? 1 : 0;

@@ -86,6 +86,7 @@ void handle_create_acls(Services&, Request, Responder);
 void handle_delete_acls(Services&, Request, Responder);
 void handle_describe_cluster(Services&, Request, Responder);
 void handle_unregister_broker(Services&, Request, Responder);
+void handle_unregister_controller(Services&, Request, Responder);
 void handle_add_raft_voter(Services&, Request, Responder);
 void handle_remove_raft_voter(Services&, Request, Responder);
 void handle_update_features(Services&, Request, Responder);
@@ -129,5 +130,6 @@ void handle_get_telemetry_subscriptions(Services&, Request, Responder);
 void handle_push_telemetry(Services&, Request, Responder);
 void handle_streams_group_heartbeat(Services&, Request, Responder);
 void handle_streams_group_describe(Services&, Request, Responder);
+void handle_topology_description(Services&, Request, Responder);
 
 }  // namespace barnabas::api

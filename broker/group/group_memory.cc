@@ -57,6 +57,9 @@ Growth growth_of(GroupTable& table, const CommitOffsetsCommand& command) {
 Growth growth_of(GroupTable& /*table*/, const StreamsHeartbeatCommand& command) {
   if (command.member_epoch < kJoinEpoch) return {};
   size_t bytes = command.detail_bytes();
+  for (const auto* offsets : {&command.offsets, &command.end_offsets}) {
+    if (offsets->has_value()) bytes += offset_bytes_of(**offsets);
+  }
   if (command.topology.has_value()) {
     bytes += kMemberBytes + command.member_id.size() + command.client_id.size() +
              command.topology->bytes();

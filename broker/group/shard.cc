@@ -260,6 +260,10 @@ void Shard::add_facts(CoordinatorFacts& facts) const {
   if (!active()) return;
   coordination_->table.each_group([&](const ListedGroup& group, size_t members) {
     facts.groups.push_back({group.group, group.state, members});
+    const Group* const base = members == 0 ? nullptr : coordination_->table.lookup(group.group);
+    if (base == nullptr) return;
+    const Topics topics = base->topics().value_or(Topics());
+    facts.groups.back().topics.assign(topics.begin(), topics.end());
   });
   for (const auto& [name, group] : coordination_->table.groups()) {
     for (const auto& [topic, partitions] : group->offsets.committed()) {

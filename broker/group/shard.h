@@ -55,6 +55,7 @@ struct GroupFacts {
   std::string group;
   GroupState state = GroupState::kEmpty;
   size_t members = 0;
+  std::vector<std::string> topics = {};  // that its members subscribe to
 };
 struct OffsetFacts {
   std::string group;

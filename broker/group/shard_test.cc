@@ -388,8 +388,8 @@ TEST_F(GroupShard, StatisticsCountWhatIsThere) {
   }
   EXPECT_EQ(seen, 1U);
   std::map<std::string, size_t> members;
-  for (const auto& [group, state, size] : facts.groups) {
-    members[group + " " + name_of(state)] = size;
+  for (const GroupFacts& one : facts.groups) {
+    members[one.group + " " + name_of(one.state)] = one.members;
   }
   EXPECT_EQ(members, (std::map<std::string, size_t>{{"g Stable", 2}, {"simple Empty", 0}}));
 }

@@ -142,6 +142,8 @@ constexpr ApiPermissions kRows[] = {
     {ApiKey::kDeleteShareGroupOffsets,
      guard_delete_share_group_offsets,
      {group(kDelete), topic(kRead)}},
+    {WHOLE(StreamsGroupTopologyDescriptionUpdate), {group(kRead)}},
+    {WHOLE(UnregisterController), {cluster(kAlter)}},
     {WHOLE(DurableReport), {cluster(kClusterAction)}},
     {WHOLE(SchemaLog), {cluster(kClusterAction)}},
 };

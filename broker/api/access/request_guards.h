@@ -30,8 +30,10 @@
 #include "kafka/messages/list_partition_reassignments.h"
 #include "kafka/messages/remove_raft_voter.h"
 #include "kafka/messages/schema_log.h"
+#include "kafka/messages/streams_group_topology_description_update.h"
 #include "kafka/messages/sync_group.h"
 #include "kafka/messages/unregister_broker.h"
+#include "kafka/messages/unregister_controller.h"
 #include "kafka/messages/update_features.h"
 #include "kafka/messages/write_txn_markers.h"
 

@@ -26,13 +26,9 @@ using kafka::ErrorCode;
 using StreamsBeat = kafka::StreamsGroupHeartbeatRequest;
 using StreamsBeatResponse = kafka::StreamsGroupHeartbeatResponse;
 
-// Null if the request is valid as far as only its wire form can tell. Kafka 4.3 lacks these
-// features too.
+// Null if the request is valid as far as only its wire form can tell. Kafka 4.4 lacks source
+// topic patterns too.
 const char* why_unsupported(const StreamsBeat& message) {
-  if (message.instance_id.has_value()) return "Static membership is not yet supported.";
-  if (message.task_offsets.has_value() || message.task_end_offsets.has_value()) {
-    return "TaskOffsets and TaskEndOffsets are not supported yet.";
-  }
   if (message.warmup_tasks.has_value() && !message.warmup_tasks->empty()) {
     return "WarmupTasks are not supported yet.";
   }
@@ -48,6 +44,11 @@ const char* why_unsupported(const StreamsBeat& message) {
   if (has_tasks && (std::ranges::any_of(*message.active_tasks, has_long_id) ||
                     std::ranges::any_of(*message.standby_tasks, has_long_id))) {
     return "The subtopology of a task does not exist in the topology.";
+  }
+  for (const auto* offsets : {&message.task_offsets, &message.task_end_offsets}) {
+    if (offsets->has_value() && std::ranges::any_of(**offsets, has_long_id)) {
+      return "The subtopology of a task offset does not exist in the topology.";
+    }
   }
   if (!message.topology.has_value()) return nullptr;
   for (const auto& one : message.topology->subtopologies) {
@@ -86,7 +87,12 @@ group::StreamsHeartbeatCommand streams_command(const Request& request, const Str
     command.owned = {group::task_set_of(*message.active_tasks),
                      group::task_set_of(*message.standby_tasks)};
   }
+  command.instance_id = message.instance_id;
   command.process_id = message.process_id;
+  if (const auto& list = message.task_offsets) command.offsets = group::task_offsets_of(*list);
+  if (const auto& list = message.task_end_offsets) {
+    command.end_offsets = group::task_offsets_of(*list);
+  }
   if (const auto& at = message.user_endpoint) command.endpoint = {std::string(at->host), at->port};
   if (message.client_tags.has_value()) command.tags = group::pairs_of(*message.client_tags);
   command.shutdown_application = message.shutdown_application;
@@ -103,7 +109,7 @@ void write_partitions(const group::EndpointPartitions::ByTopic& topics,
   }
 }
 
-void send_streams_heartbeat(Responder& responder, std::string_view member_id,
+void send_streams_heartbeat(Responder& responder, int16_t version, std::string_view member_id,
                             const group::StreamsHeartbeatAnswer& answer) {
   StreamsBeatResponse response;
   response.error_code = code(answer.error);
@@ -111,8 +117,12 @@ void send_streams_heartbeat(Responder& responder, std::string_view member_id,
   if (response.error_code == 0) response.member_id = member_id;
   response.member_epoch = answer.member_epoch;
   response.heartbeat_interval_ms = answer.heartbeat_interval_ms;
+  response.task_offset_interval_ms = answer.task_offset_interval_ms;
+  response.acceptable_recovery_lag = answer.acceptable_recovery_lag;
   response.status.emplace();
   for (const group::StreamsStatus& status : answer.statuses) {
+    // An older client fails at a status that it does not know.
+    if (version == 0 && status.code == group::StreamsStatus::Code::kMissingClientTags) continue;
     auto& out = response.status->emplace_back();
     out.status_code = static_cast<int8_t>(status.code);
     out.status_detail = status.detail;
@@ -194,12 +204,18 @@ void handle_streams_group_heartbeat(Services& services, Request request, Respond
   StreamsBeat message;
   if (!decode(request, message, responder)) return;
   const auto refuse = [&](ErrorCode error, std::string why) {
-    send_streams_heartbeat(responder, "", {error, std::move(why)});
+    send_streams_heartbeat(responder, request.version, "", {error, std::move(why)});
   };
   if (!is_finalized(services, metadata::Level::kStreamsGroups)) {
     return refuse(ErrorCode::kUnsupportedVersion,
                   "group.protocol=streams needs a finalized upgrade. Run `barnabas upgrade "
                   "finalize`, or set group.protocol=classic.");
+  }
+  if (message.instance_id.has_value() &&
+      !is_finalized(services, metadata::Level::kStaticStreamsMembers)) {
+    return refuse(ErrorCode::kInvalidRequest,
+                  "Static members of a streams group need a finalized upgrade. Run `barnabas "
+                  "upgrade finalize`, or remove group.instance.id.");
   }
   if (message.topology.has_value()) {
     std::string why = why_invalid_names(*message.topology);
@@ -215,7 +231,7 @@ void handle_streams_group_heartbeat(Services& services, Request request, Respond
         if (!answer.topics_to_create.empty()) {
           create_internal_topics(services, request, std::string(group_id), answer.topics_to_create);
         }
-        send_streams_heartbeat(responder, member_id, answer);
+        send_streams_heartbeat(responder, request.version, member_id, answer);
       });
 }
 

@@ -27,6 +27,7 @@ class TxnCommitCall : public AsyncCall<TxnCommitCall> {
  private:
   static constexpr int16_t kAbortableVersion = 4;
   static constexpr int16_t kAddingVersion = 5;
+  static constexpr int16_t kTopicIdVersion = 6;
   static constexpr Duration kVerificationTimeout = std::chrono::seconds(5);
 
   void take_guard();
@@ -62,8 +63,9 @@ ErrorCode as_coordinator_error(ErrorCode error) {
 
 void TxnCommitCall::run() {
   if (!decode(request_, message_, responder_)) return;
-  command_ =
-      commit_command(services_, request_, message_, /*by_id=*/false, response_, error_codes_);
+  const bool by_id = request_.version >= kTopicIdVersion;
+  command_ = commit_command(services_, request_, message_, by_id, response_, error_codes_);
+  command_.is_v9_or_later = by_id;
   if (error_codes_.empty()) return respond();
   if (message_.producer_id < 0 || message_.producer_epoch < 0) {
     return fail(ErrorCode::kInvalidProducerIdMapping);

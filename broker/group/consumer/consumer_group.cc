@@ -156,7 +156,8 @@ ErrorCode ConsumerGroup::check_commit(const CommitOffsetsCommand& command,
                                       const Catalog& catalog) const {
   const Consumer* member = find(command.member_id);
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  const bool expects_generation = member->classic != nullptr || command.transaction.has_value();
+  const bool expects_generation =
+      member->classic != nullptr || (command.transaction.has_value() && !command.is_v9_or_later);
   if (!expects_generation && !command.is_v9_or_later) {
     return ErrorCode::kUnsupportedVersion;
   }

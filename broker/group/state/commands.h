@@ -162,7 +162,7 @@ struct CommitOffsetsCommand {
   int64_t retention_ms = -1;
   // True from v9: a commit with a generation to an unknown group gets GROUP_ID_NOT_FOUND instead of
   // ILLEGAL_GENERATION. Members of the consumer protocol must use v9 or later.
-  bool is_v9_or_later = false;
+  bool is_v9_or_later = false;  // or version 6 of TxnOffsetCommit, which has the same errors
   std::vector<TopicOffsetsToCommit> topics;
   // TxnOffsetCommit: the offsets are pending until the producer's marker arrives.
   std::optional<partition::TransactionGuard> transaction{};

@@ -20,8 +20,14 @@ size_t Topology::bytes() const {
   return sum;
 }
 
+size_t offset_bytes_of(const TaskOffsets& offsets) {
+  size_t sum = 0;
+  for (const auto& [task, offset] : offsets) sum += kTaskOffsetBytes + task.subtopology.size();
+  return sum;
+}
+
 size_t StreamsHeartbeatCommand::detail_bytes() const {
-  return text_bytes(rack) + text_bytes(process_id) +
+  return text_bytes(rack) + text_bytes(instance_id) + text_bytes(process_id) +
          (endpoint.has_value() ? endpoint->host.size() : 0) +
          (tags.has_value() ? pair_bytes(*tags) : 0);
 }

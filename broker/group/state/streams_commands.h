@@ -30,6 +30,12 @@ struct Tasks {
   friend bool operator==(const Tasks&, const Tasks&) = default;
 };
 
+// For each task with local state, the sum of its changelogs' offsets.
+using TaskOffsets = std::map<TaskId, int64_t>;
+inline constexpr size_t kTaskOffsetBytes = 100;  // an entry's memory, besides a long id
+
+size_t offset_bytes_of(const TaskOffsets& offsets);
+
 struct InternalTopicSpec {
   std::string name;
   int32_t partitions = 0;          // 0: the coordinator derives it
@@ -92,7 +98,8 @@ struct StreamsStatus {
     kIncorrectlyPartitionedTopics,
     kMissingInternalTopics,
     kShutdownApplication,
-    kAssignmentDelayed
+    kAssignmentDelayed,
+    kMissingClientTags
   };
   Code code = Code::kStaleTopology;
   std::string detail;
@@ -103,6 +110,8 @@ struct StreamsHeartbeatAnswer {
   std::string message = {};
   int32_t member_epoch = 0;
   int32_t heartbeat_interval_ms = 0;
+  int32_t task_offset_interval_ms = 0;
+  int64_t acceptable_recovery_lag = -1;
   std::vector<StreamsStatus> statuses = {};
   std::optional<Tasks> assignment = {};  // nullopt: unchanged
   int32_t endpoint_epoch = 0;
@@ -122,16 +131,19 @@ struct StreamsHeartbeatCommand {
   std::optional<Topology> topology = {};  // of a joining member
   std::optional<Tasks> owned = {};
   std::optional<std::string> rack = {};
+  std::optional<std::string> instance_id = {};
   std::optional<std::string> process_id = {};
   std::optional<UserEndpoint> endpoint = {};
   std::optional<std::map<std::string, std::string>> tags = {};
+  std::optional<TaskOffsets> offsets = {};
+  std::optional<TaskOffsets> end_offsets = {};
   bool shutdown_application = false;
   int32_t endpoint_epoch = 0;  // of the EndpointMap that the member has
   std::string client_id = {};
   std::string client_host = {};
   std::string user{};  // is charged for the memory
 
-  // Of the rack, process id, endpoint and tags.
+  // Of the rack, instance id, process id, endpoint and tags.
   size_t detail_bytes() const;
 };
 
@@ -164,6 +176,9 @@ struct DescribedStreamsMember {
   StreamsMemberDetails details;
   Tasks assigned;
   Tasks target;
+  std::optional<std::string> instance_id = {};
+  TaskOffsets offsets = {};
+  TaskOffsets end_offsets = {};
 };
 
 struct DescribeStreamsAnswer {

@@ -33,6 +33,25 @@ void write_task_set(const TaskSet& tasks, std::vector<TaskIds>& out) {
   }
 }
 
+template <class Entry>
+TaskOffsets task_offsets_of(const std::vector<Entry>& list) {
+  TaskOffsets offsets;
+  for (const Entry& one : list) {
+    offsets[{std::string(one.subtopology_id), one.partition}] = one.offset;
+  }
+  return offsets;
+}
+
+template <class Entry>
+void write_task_offsets(const TaskOffsets& offsets, std::vector<Entry>& out) {
+  for (const auto& [task, offset] : offsets) {
+    Entry& one = out.emplace_back();
+    one.subtopology_id = task.subtopology;
+    one.partition = task.partition;
+    one.offset = offset;
+  }
+}
+
 template <class Pair>
 std::map<std::string, std::string> pairs_of(const std::vector<Pair>& list) {
   std::map<std::string, std::string> pairs;

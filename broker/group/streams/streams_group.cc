@@ -49,14 +49,38 @@ int32_t endpoint_hash(const EndpointMap& endpoints) {
 
 }  // namespace
 
-StreamsMember& StreamsGroup::add(std::string member_id, std::string process_id) {
+StreamsMember& StreamsGroup::add(std::string member_id, std::string process_id,
+                                 std::optional<std::string> instance_id) {
   CHECK(find(member_id) == nullptr) << "a member id is in use";
   auto owned = std::make_unique<StreamsMember>();
   owned->id = std::move(member_id);
+  owned->instance_id = std::move(instance_id);
   owned->details.process_id = std::move(process_id);
   StreamsMember& member = members_.add(std::move(owned));
   touch(member, StreamsMember::kMetadata);
   return member;
+}
+
+void StreamsGroup::suspend(StreamsMember& member) {
+  CHECK(member.instance_id.has_value()) << "only a static member can be away";
+  release(member, std::exchange(member.revoking, {}));
+  if (member.state == StreamsMemberState::kUnrevoked) {
+    member.state = StreamsMemberState::kUnreleased;
+  }
+  member.is_away = true;
+  member.previous_epoch = -1;
+  touch(member, StreamsMember::kCurrent);
+}
+
+void StreamsGroup::resume(StreamsMember& member, const std::string& member_id) {
+  if (member.id != member_id) {
+    CHECK(member.is_away && find(member_id) == nullptr) << "a running member is replaced";
+    changes.members.erase(member.id);
+    changes.removed.push_back(member.id);
+    members_.rename(member, member_id);
+    touch(member, StreamsMember::kMetadata | StreamsMember::kTarget);
+  }
+  if (std::exchange(member.is_away, false)) touch(member, StreamsMember::kCurrent);
 }
 
 void StreamsGroup::remove(StreamsMember& member) {
@@ -219,8 +243,9 @@ size_t StreamsGroup::bytes() const {
   for (const auto& [id, member] : members_) {
     const StreamsMemberDetails& details = member->details;
     sum += kMemberBytes + id.size() + member->client_id.size() + text_bytes(member->rack) +
-           details.process_id.size() + pair_bytes(details.tags) +
-           details.endpoint.value_or(UserEndpoint()).host.size() +
+           text_bytes(member->instance_id) + offset_bytes_of(member->offsets) +
+           offset_bytes_of(member->end_offsets) + details.process_id.size() +
+           pair_bytes(details.tags) + details.endpoint.value_or(UserEndpoint()).host.size() +
            member->target.size() * kAssignedTaskBytes;
   }
   return sum;
@@ -243,10 +268,10 @@ ErrorCode StreamsGroup::check_commit(const CommitOffsetsCommand& command,
   if (member == nullptr) return ErrorCode::kUnknownMemberId;
   const bool is_transactional = command.transaction.has_value();
   if (!is_transactional && !command.is_v9_or_later) return ErrorCode::kUnsupportedVersion;
-  if (command.generation == member->epoch) return ErrorCode::kNone;
   const ErrorCode stale =
-      is_transactional ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
-  if (command.generation > member->epoch) return stale;
+      command.is_v9_or_later ? ErrorCode::kStaleMemberEpoch : ErrorCode::kIllegalGeneration;
+  if (member->is_away || command.generation > member->epoch) return stale;
+  if (command.generation == member->epoch) return ErrorCode::kNone;
   std::map<std::string_view, const std::string*> readers;  // subtopology ids, by topic
   for (const auto& entry : topology.subtopologies) {
     entry.second.each_input([&](const std::string& topic) { readers[topic] = &entry.first; });

@@ -38,7 +38,12 @@ struct StreamsMember : MemberIdentity {
   int32_t rebalance_timeout_ms = -1;
   StreamsMemberDetails details;  // its process id never changes
 
+  // Not stored: members report them again.
+  TaskOffsets offsets;
+  TaskOffsets end_offsets;
+
   // Only StreamsGroup changes these.
+  bool is_away = false;  // a static member has stopped, and keeps its tasks for its session
   int32_t epoch = kJoinEpoch;
   int32_t previous_epoch = -1;  // the member may have missed the response with `epoch`
   StreamsMemberState state = StreamsMemberState::kStable;
@@ -48,6 +53,9 @@ struct StreamsMember : MemberIdentity {
 
   uint32_t session_timer = 0;  // handles of MemberTimers
   uint32_t rebalance_timer = 0;
+
+  // As in the log and in descriptions.
+  int32_t shown_epoch() const { return is_away ? kStaticLeaveEpoch : epoch; }
 };
 
 class StreamsGroup final : public ModernGroup {
@@ -80,6 +88,7 @@ class StreamsGroup final : public ModernGroup {
   int64_t metadata_hash = 0;
   bool is_ready = false;
   int32_t standbys = 0;
+  std::vector<std::string> rack_tags;
 
   // ---- Not stored ----
   Changes changes;
@@ -92,11 +101,18 @@ class StreamsGroup final : public ModernGroup {
   std::string creation_failure;
   std::optional<std::string> shutdown_by;  // a member id
   bool rebalancing = false;
+  // False after a load: a crash may have kept only a part of a static member's replacement.
+  bool are_targets_checked = false;
 
   // ---- Members ----
   const Members<StreamsMember>& members() const { return members_; }
   StreamsMember* find(std::string_view member_id) const { return members_.find(member_id); }
-  StreamsMember& add(std::string member_id, std::string process_id);
+  StreamsMember& add(std::string member_id, std::string process_id,
+                     std::optional<std::string> instance_id);
+  // A static member stops. It has given up the tasks that were being revoked.
+  void suspend(StreamsMember& member);
+  // A member joins again, a static one possibly under a new id.
+  void resume(StreamsMember& member, const std::string& member_id);
   void remove(StreamsMember& member);
   void touch(const StreamsMember& member, uint8_t records);
 

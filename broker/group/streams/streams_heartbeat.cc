@@ -1,6 +1,7 @@
 // StreamsGroupHeartbeat: joining, staying and leaving.
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <utility>
@@ -20,7 +21,11 @@ const char* why_malformed(const StreamsHeartbeatCommand& command, size_t max_app
   if (command.member_id.empty()) return "MemberId can't be empty.";
   if (command.group.empty()) return "GroupId can't be empty.";
   if (command.rack == "") return "RackId can't be empty.";
-  if (command.member_epoch < kLeaveEpoch) return "MemberEpoch must be at least -1.";
+  if (command.instance_id == "") return "InstanceId can't be empty.";
+  if (command.member_epoch < kStaticLeaveEpoch) return "MemberEpoch must be at least -2.";
+  if (command.member_epoch == kStaticLeaveEpoch && !command.instance_id.has_value()) {
+    return "MemberEpoch -2 needs an InstanceId.";
+  }
   if (command.rebalance_timeout_ms < -1) return "RebalanceTimeoutMs can't be negative.";
   if (command.member_epoch == kJoinEpoch) {
     if (command.rebalance_timeout_ms == -1) {
@@ -47,8 +52,33 @@ const char* why_malformed(const StreamsHeartbeatCommand& command, size_t max_app
   return nullptr;
 }
 
+// Checks the ids of a sender that claims to be a member already.
+StreamsHeartbeatAnswer check_streams_ids(const StreamsGroup& group,
+                                         const StreamsHeartbeatCommand& command) {
+  const ErrorCode error = group.members().check(command.member_id, command.instance_id);
+  if (error == ErrorCode::kNone) return {};
+  if (error == ErrorCode::kFencedInstanceId) {
+    return {error, absl::StrCat("Instance id ", shown_id(*command.instance_id),
+                                " now belongs to another member.")};
+  }
+  return {error, absl::StrCat("Member ", shown_id(command.member_id), " is not a member of group ",
+                              shown_id(command.group), ".")};
+}
+
+// The member whose place a joining one takes: itself, or the holder of its instance id.
+StreamsMember* predecessor(const StreamsGroup& group, const StreamsHeartbeatCommand& command) {
+  return command.instance_id.has_value() ? group.members().find_static(*command.instance_id)
+                                         : group.find(command.member_id);
+}
+
+// Whether only stopped static members are left.
+bool is_idle(const StreamsGroup& group) {
+  return std::ranges::all_of(group.members(), [](auto& entry) { return entry.second->is_away; });
+}
+
 // The previous epoch is valid too, because the response with the new one may have been lost.
 bool has_valid_epoch(const StreamsMember& member, const StreamsHeartbeatCommand& command) {
+  if (member.is_away) return false;
   if (command.member_epoch == member.epoch) return true;
   return command.member_epoch == member.previous_epoch && command.owned.has_value() &&
          std::ranges::includes(member.assigned.active, command.owned->active) &&
@@ -81,7 +111,26 @@ bool update_streams_member(StreamsMember& member, StreamsHeartbeatCommand& comma
   }
   if (command.endpoint.has_value()) update(member.details.endpoint, command.endpoint);
   if (command.tags.has_value()) update(member.details.tags, *command.tags);
+  if (command.offsets.has_value()) member.offsets = *std::move(command.offsets);
+  if (command.end_offsets.has_value()) member.end_offsets = *std::move(command.end_offsets);
   return changed;
+}
+
+bool lacks_targets(const StreamsGroup& group) {
+  int64_t missing = 0;
+  for (const auto& [id, tasks] : group.configured.tasks) missing += tasks;
+  for (const auto& [id, member] : group.members()) missing -= std::ssize(member->target.active);
+  return missing != 0;
+}
+
+std::optional<StreamsStatus> missing_tags(const StreamsGroup& group, const StreamsMember& member) {
+  std::vector<std::string> missing = group.settings.rack_tags;
+  std::erase_if(missing, [&](const std::string& tag) { return member.details.tags.contains(tag); });
+  if (missing.empty()) return std::nullopt;
+  return StreamsStatus{
+      StreamsStatus::Code::kMissingClientTags,
+      absl::StrCat("The member lacks the client tags ", absl::StrJoin(missing, ","),
+                   " of streams.rack.aware.assignment.tags.")};
 }
 
 std::chrono::milliseconds heartbeat_interval(const StreamsGroup& group, const StreamsMember& member,
@@ -130,22 +179,16 @@ StreamsHeartbeatAnswer StreamsProtocol::respond(StreamsHeartbeatCommand& command
     return {ErrorCode::kGroupIdNotFound,
             absl::StrCat("Streams group ", shown_id(command.group), " not found.")};
   }
+  if (Reply refusal = check_streams_ids(*group, command); refusal.error != ErrorCode::kNone) {
+    return refusal;
+  }
   StreamsMember* const member = group->find(command.member_id);
-  if (member == nullptr) {
-    return {ErrorCode::kUnknownMemberId,
-            absl::StrCat("Member ", shown_id(command.member_id), " is not a member of group ",
-                         shown_id(command.group), ".")};
-  }
-  if (command.member_epoch == kLeaveEpoch) {
-    if (command.shutdown_application && !group->shutdown_by) group->shutdown_by = member->id;
-    remove_member(*group, *member, RebalanceKind::kMemberLeft, "left", now, effects);
-    return {.member_epoch = kLeaveEpoch};
-  }
+  if (command.member_epoch < kJoinEpoch) return leave(*group, *member, command, now, effects);
   if (!has_valid_epoch(*member, command)) {
     ++table_.counted.fenced_members;
     return {ErrorCode::kFencedMemberEpoch,
             absl::StrCat("The member sent epoch ", command.member_epoch, " and its epoch is ",
-                         member->epoch, ". It must give up all its tasks and join again.")};
+                         member->shown_epoch(), ". It must give up all its tasks and join again.")};
   }
   if (command.process_id.has_value() && *command.process_id != member->details.process_id) {
     return {ErrorCode::kInvalidRequest, "ProcessId can only change when (re-)joining."};
@@ -159,6 +202,22 @@ StreamsHeartbeatAnswer StreamsProtocol::respond(StreamsHeartbeatCommand& command
   return serve(*group, *member, command, now, effects);
 }
 
+StreamsHeartbeatAnswer StreamsProtocol::leave(StreamsGroup& group, StreamsMember& member,
+                                              const StreamsHeartbeatCommand& command, Now now,
+                                              Effects& effects) {
+  if (command.shutdown_application && !group.shutdown_by) group.shutdown_by = member.id;
+  // A request for a shutdown ends only when the group is empty, so it must not outlive a restart.
+  if (command.member_epoch == kLeaveEpoch || group.shutdown_by.has_value()) {
+    remove_member(group, member, RebalanceKind::kMemberLeft, "left", now, effects);
+  } else {
+    timers_.end_rebalance(member);
+    timers_.keep_alive(member, now.steady + group.settings.session_timeout);
+    group.suspend(member);
+    append_changes(group, now, effects);
+  }
+  return {.member_epoch = command.member_epoch};
+}
+
 StreamsHeartbeatAnswer StreamsProtocol::check_join(const StreamsGroup* group,
                                                    const StreamsHeartbeatCommand& command) const {
   const Topology& topology = *command.topology;
@@ -170,24 +229,42 @@ StreamsHeartbeatAnswer StreamsProtocol::check_join(const StreamsGroup* group,
             "The topology is too large for max.message.bytes of __consumer_offsets."};
   }
   if (group == nullptr || group->size() == 0) return {};
-  if (topology.epoch >= group->topology.epoch && topology != group->topology) {
+  const StreamsMember* const same_id = group->find(command.member_id);
+  if (same_id != nullptr && same_id->instance_id != command.instance_id) {
+    return {ErrorCode::kInvalidRequest, "The MemberId is in use with another InstanceId."};
+  }
+  const StreamsMember* const earlier = predecessor(*group, command);
+  if (earlier != same_id && !earlier->is_away) {
+    return {ErrorCode::kUnreleasedInstanceId,
+            absl::StrCat("Instance id ", shown_id(*command.instance_id), " belongs to member ",
+                         shown_id(earlier->id),
+                         ", which has not left and whose session has not ended.")};
+  }
+  if (topology.epoch >= group->topology.epoch && topology != group->topology && !is_idle(*group)) {
     return {ErrorCode::kInvalidRequest,
             "Topology updates are not supported yet. Stop all members of the group, and then start "
             "those with the new topology."};
   }
   const int32_t max_size = table_.options.catalog->streams_settings(command.group).max_size;
-  if (group->find(command.member_id) != nullptr || std::cmp_less(group->size(), max_size))
-    return {};
+  if (earlier != nullptr || std::cmp_less(group->size(), max_size)) return {};
   return {ErrorCode::kGroupMaxSizeReached,
           absl::StrCat("The streams group has reached its maximum capacity of ", max_size,
                        " members (group.streams.max.size).")};
 }
 
 // A member that joins again has given up its tasks. It keeps its claim to them, unless it is in
-// another process now.
+// another process now. A static member then still keeps its target.
 StreamsMember& StreamsProtocol::join(StreamsGroup& group, StreamsHeartbeatCommand& command, Now now,
                                      Effects& effects) {
   const int32_t topology_epoch = command.topology->epoch;
+  // A new version of the application need not wait for the sessions of the stopped one.
+  if (group.topology != *command.topology && is_idle(group)) {
+    while (group.size() > 0) {
+      StreamsMember& stopped = *group.members().begin()->second;
+      timers_.remove(stopped);
+      group.remove(stopped);
+    }
+  }
   if (group.size() == 0) {
     if (group.topology != *command.topology) {
       group.topology = *std::move(command.topology);
@@ -199,13 +276,18 @@ StreamsMember& StreamsProtocol::join(StreamsGroup& group, StreamsHeartbeatComman
     group.next_creation = {};
   }
   std::string process = command.process_id.value_or(command.member_id);
-  StreamsMember* member = group.find(command.member_id);
+  StreamsMember* member = predecessor(group, command);
+  Tasks inherited;
   if (member != nullptr && member->details.process_id != process) {
+    if (member->instance_id.has_value()) inherited = member->target;
     timers_.remove(*member);
     group.remove(*std::exchange(member, nullptr));
   }
-  if (member == nullptr) {
-    member = &group.add(command.member_id, std::move(process));
+  if (member != nullptr) {
+    group.resume(*member, command.member_id);
+  } else {
+    member = &group.add(command.member_id, std::move(process), command.instance_id);
+    group.set_target(*member, std::move(inherited));
     timers_.add(group, *member);
     bump_epoch(group, RebalanceKind::kMemberJoined,
                absl::StrCat("member ", shown_id(member->id), " joined"), now, effects);
@@ -224,7 +306,15 @@ void StreamsProtocol::update_target(StreamsGroup& group, Now now, Effects& effec
   } else if (group.standbys != group.settings.standby_replicas) {
     bump_epoch(group, RebalanceKind::kSubscriptionChanged, "streams.num.standby.replicas changed",
                now, effects);
+  } else if (group.rack_tags != group.settings.rack_tags) {
+    bump_epoch(group, RebalanceKind::kSubscriptionChanged,
+               "streams.rack.aware.assignment.tags changed", now, effects);
+  } else if (!std::exchange(group.are_targets_checked, true) && is_ready &&
+             group.epoch == group.assignment_epoch && lacks_targets(group)) {
+    bump_epoch(group, RebalanceKind::kMemberLeft, "a member was lost in a coordinator's crash", now,
+               effects);
   }
+  group.rack_tags = group.settings.rack_tags;
   group.metadata_hash = group.configured.hash;
   group.is_ready = is_ready;
   group.standbys = group.settings.standby_replicas;
@@ -232,12 +322,14 @@ void StreamsProtocol::update_target(StreamsGroup& group, Now now, Effects& effec
 
   TaskAssignorInput input;
   input.standbys = group.standbys;
+  input.rack_tags = group.rack_tags;
   for (const auto& [id, one] : group.topology.subtopologies) {
     if (is_ready)
       input.work.push_back({id, group.configured.tasks.at(id), !one.changelogs.empty()});
   }
   for (const auto& [id, member] : group.members()) {
-    input.members.push_back({member->details.process_id, &member->target});
+    input.members.push_back(
+        {member->details.process_id, &member->target, &member->offsets, &member->details.tags});
   }
   std::vector<Tasks> targets = assign_tasks(input);
   auto target = targets.begin();
@@ -269,6 +361,8 @@ StreamsHeartbeatAnswer StreamsProtocol::serve(StreamsGroup& group, StreamsMember
   Reply reply{.member_epoch = member.epoch};
   reply.heartbeat_interval_ms =
       static_cast<int32_t>(heartbeat_interval(group, member, now).count());
+  reply.task_offset_interval_ms = static_cast<int32_t>(group.settings.task_offset_interval.count());
+  reply.acceptable_recovery_lag = group.settings.acceptable_recovery_lag;
   // A client reports its tasks after an error or a timeout, when it may have missed a response.
   if (reassigned || command.member_epoch == kJoinEpoch ||
       (command.owned.has_value() && *command.owned != member.assigned)) {
@@ -286,6 +380,7 @@ StreamsHeartbeatAnswer StreamsProtocol::serve(StreamsGroup& group, StreamsMember
                       " is behind the group's topology epoch ", group.topology.epoch, ".")});
   }
   if (group.configured.problem.has_value()) reply.statuses.push_back(problem_of(group));
+  if (auto status = missing_tags(group, member)) reply.statuses.push_back(*std::move(status));
   if (command.shutdown_application && !group.shutdown_by) group.shutdown_by = member.id;
   if (group.shutdown_by.has_value()) {
     reply.statuses.push_back(

@@ -156,9 +156,10 @@ void StreamsProtocol::handle(Token token, const DescribeStreamsCommand& command,
     }
   }
   for (const auto& [id, member] : group->members()) {
-    answer.members.push_back({member->id, member->epoch, member->rack, member->client_id,
+    answer.members.push_back({member->id, member->shown_epoch(), member->rack, member->client_id,
                               member->client_host, member->details, member->assigned,
-                              member->target});
+                              member->target, member->instance_id, member->offsets,
+                              member->end_offsets});
   }
   if (base->last_rebalance != nullptr) answer.last_rebalance = *base->last_rebalance;
   answer.offsets_expire_ms = base->first_expiry(table_.options.offsets_retention);

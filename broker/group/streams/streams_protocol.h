@@ -7,7 +7,7 @@
 // Why it is safe:
 //   - A member gets an active task only when the task has no active owner. An owner loses one only
 //     by reporting that it has given it up, by leaving, or when its session or rebalance timeout
-//     ends.
+//     ends. A static member's tasks pass to its successor only after it has said that it stopped.
 //   - A response waits until the group's records are committed, so the next coordinator knows every
 //     assignment that a member knows.
 
@@ -67,6 +67,8 @@ class StreamsProtocol final : public GroupKind {
                       Effects& effects);
   Reply serve(StreamsGroup& group, StreamsMember& member, StreamsHeartbeatCommand& command, Now now,
               Effects& effects);
+  Reply leave(StreamsGroup& group, StreamsMember& member, const StreamsHeartbeatCommand& command,
+              Now now, Effects& effects);
   void update_target(StreamsGroup& group, Now now, Effects& effects);
 
   // ---- Shared steps (streams_protocol.cc) ----

@@ -212,6 +212,32 @@ TEST_F(StreamsTest, ATaskMovesOnlyAfterItsOwnerHasGivenItUp) {
   EXPECT_EQ(told(staying("a", 3)), "epoch 4 [0 s1]");
 }
 
+TEST_F(StreamsTest, AStaticMemberReturnsToItsTasksWithoutARebalance) {
+  const auto of_pod = [](Beat beat, const char* process = "disk") {
+    beat.instance_id = "pod";
+    if (beat.member_epoch == kJoinEpoch) beat.process_id = process;
+    return beat;
+  };
+  EXPECT_EQ(told(of_pod(joining("a"))), "epoch 2 [0 1]");
+  EXPECT_EQ(told(of_pod(joining("b"))), "UNRELEASED_INSTANCE_ID");
+  EXPECT_EQ(told(of_pod(staying("a", kStaticLeaveEpoch))), "epoch -2");
+  world.restart();
+  EXPECT_EQ(describe().members.at(0).member_epoch, kStaticLeaveEpoch);
+  EXPECT_EQ(told(of_pod(staying("a", 2))), "FENCED_MEMBER_EPOCH");
+  EXPECT_EQ(told(of_pod(joining("b"))), "epoch 2 [0 1]");
+  EXPECT_EQ(told(of_pod(staying("a", 2))), "FENCED_INSTANCE_ID");
+  // With another state directory, its copies may meet others in one process.
+  call(of_pod(staying("b", kStaticLeaveEpoch)));
+  EXPECT_EQ(told(of_pod(joining("c"), "new disk")), "epoch 3 [0 1]");
+  call(of_pod(staying("c", kStaticLeaveEpoch)));
+  Beat changed = of_pod(joining("d"));
+  changed.topology.value().subtopologies["0"].changelogs.clear();
+  EXPECT_EQ(told(changed), "epoch 4 [0 1]");
+  call(of_pod(staying("d", kStaticLeaveEpoch)));
+  pass(46);
+  EXPECT_TRUE(describe().members.empty());
+}
+
 TEST_F(StreamsTest, MembersThatHoldOnOrFallSilentAreRemoved) {
   begin_revocation();
   pass(19);

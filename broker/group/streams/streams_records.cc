@@ -1,6 +1,8 @@
 #include "broker/group/streams/streams_records.h"
 
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
 
 #include "broker/group/streams/messages.h"
 #include "kafka/messages/records_group.h"
@@ -23,6 +25,7 @@ using TopologyValue = kafka::StreamsGroupTopologyValue;
 
 constexpr char kStreamsRecord[] = "streams group";
 constexpr char kStandbysConfig[] = "num.standby.replicas";
+constexpr char kRackTagsConfig[] = "rack.aware.assignment.tags";
 
 class StreamsRecordList {
  public:
@@ -44,8 +47,9 @@ class StreamsRecordList {
     value.epoch = group_.epoch;
     value.metadata_hash = group_.metadata_hash;
     value.validated_topology_epoch = group_.is_ready ? group_.topology.epoch : -1;
-    const std::map<std::string, std::string> configs = {
+    std::map<std::string, std::string> configs = {
         {kStandbysConfig, std::to_string(group_.standbys)}};
+    if (!group_.rack_tags.empty()) configs[kRackTagsConfig] = absl::StrJoin(group_.rack_tags, ",");
     write_pairs(configs, value.last_assignment_configs.emplace());
     add<EpochKey>(value);
   }
@@ -66,7 +70,7 @@ class StreamsRecordList {
 
   void details(const StreamsMember& member) {
     DetailsValue value;
-    value.instance_id.reset();
+    value.instance_id = member.instance_id;
     value.rack_id = member.rack;
     value.client_id = member.client_id;
     value.client_host = member.client_host;
@@ -84,8 +88,8 @@ class StreamsRecordList {
 
   void current(const StreamsMember& member) {
     CurrentTasksValue value;
-    value.member_epoch = member.epoch;
-    value.previous_member_epoch = member.previous_epoch;
+    value.member_epoch = member.shown_epoch();
+    value.previous_member_epoch = member.is_away ? member.epoch : member.previous_epoch;
     value.state = static_cast<int8_t>(member.state);
     write_active(member.assigned.active, value.active_tasks);
     write_active(member.revoking.active, value.active_tasks_pending_revocation);
@@ -120,12 +124,18 @@ void restore_epoch(StreamsGroup& group, const EpochValue& value) {
   group.metadata_hash = value.metadata_hash;
   group.is_ready = value.validated_topology_epoch >= 0;
   if (!value.last_assignment_configs.has_value()) return;
-  const std::string standbys = pairs_of(*value.last_assignment_configs)[kStandbysConfig];
-  if (!absl::SimpleAtoi(standbys, &group.standbys)) group.standbys = 0;
+  std::map<std::string, std::string> configs = pairs_of(*value.last_assignment_configs);
+  if (!absl::SimpleAtoi(configs[kStandbysConfig], &group.standbys)) group.standbys = 0;
+  group.rack_tags = absl::StrSplit(configs[kRackTagsConfig], ',', absl::SkipEmpty());
 }
 
 void restore_details(StreamsGroup& group, const std::string& id, const DetailsValue& value) {
-  StreamsMember& member = group.add(id, std::string(value.process_id));
+  std::optional<std::string> instance_id(value.instance_id);
+  // No coordinator writes one twice.
+  if (instance_id.has_value() && group.members().find_static(*instance_id) != nullptr) {
+    instance_id.reset();
+  }
+  StreamsMember& member = group.add(id, std::string(value.process_id), std::move(instance_id));
   member.rack = value.rack_id;
   member.client_id = value.client_id;
   member.client_host = value.client_host;
@@ -138,8 +148,10 @@ void restore_details(StreamsGroup& group, const std::string& id, const DetailsVa
 
 // Leaves out the tasks that have an owner. No coordinator writes such records.
 void restore_current(StreamsGroup& group, StreamsMember& member, const CurrentTasksValue& value) {
-  member.epoch = std::clamp(value.member_epoch, kJoinEpoch, group.assignment_epoch);
-  member.previous_epoch = value.previous_member_epoch;
+  member.is_away = value.member_epoch == kStaticLeaveEpoch && member.instance_id.has_value();
+  member.epoch = std::clamp(member.is_away ? value.previous_member_epoch : value.member_epoch,
+                            kJoinEpoch, group.assignment_epoch);
+  member.previous_epoch = member.is_away ? -1 : value.previous_member_epoch;
   const auto restore = [&](const auto& lists, bool as_active, TaskSet& out) {
     for (const CurrentTasksValue::TaskIds& list : lists) {
       for (size_t i = 0; i < list.partitions.size(); ++i) {

@@ -1,5 +1,6 @@
-// Random histories of one streams group. Members start, stop, crash and stall, responses are lost,
-// topics and settings change, appends fail and the coordinator moves. The checks:
+// Random histories of one streams group. Members, some of them static, start, stop, crash and
+// stall, responses are lost, topics and settings change, appends fail and the coordinator moves.
+// The checks:
 //
 //   - among the members that the coordinator cannot have removed yet, no task has two active
 //     owners, and no process has two copies of a task;
@@ -50,6 +51,7 @@ class StreamsHistory {
   struct App {
     std::string id;  // empty: it is down
     std::string process;
+    std::optional<std::string> instance;
     int32_t epoch = kJoinEpoch;
     Tasks owned;
     Tasks assigned;  // differs from `owned` during a revocation
@@ -86,7 +88,10 @@ class StreamsHistory {
     } else if (app.id.empty()) {
       if (draw < 420) start(index);
     } else if (draw < 340) {
-      if (draw < 337) world_.send(StreamsHeartbeatCommand{"g", app.id, kLeaveEpoch});
+      const bool returns = app.instance.has_value() && draw < 335;
+      StreamsHeartbeatCommand leave{"g", app.id, returns ? kStaticLeaveEpoch : kLeaveEpoch};
+      leave.instance_id = app.instance;
+      if (draw < 337) world_.send(std::move(leave));
       app = {};
     } else if (draw < 343) {
       app.stalled_until = world_.now().steady + std::chrono::seconds(random_->below(15));
@@ -101,6 +106,7 @@ class StreamsHistory {
   void start(size_t index) {
     apps_[index].id = absl::StrCat(index, "-", random_->below(3));
     apps_[index].process = absl::StrCat(random_->below(3));
+    if (index % 2 == 1) apps_[index].instance = absl::StrCat("pod-", index);
   }
 
   void reconfigure() {
@@ -149,6 +155,7 @@ class StreamsHistory {
     }
     if (gives_up) app.adopt();
     StreamsHeartbeatCommand beat{"g", app.id, app.epoch};
+    beat.instance_id = app.instance;
     if (std::exchange(app.must_report, false)) beat.owned = app.owned;
     if (app.epoch == kJoinEpoch) {
       beat.topology = topology_;
@@ -160,11 +167,13 @@ class StreamsHistory {
   }
 
   void hear(App& app, const StreamsHeartbeatAnswer& answer) {
-    if (answer.error == Error::kFencedMemberEpoch || answer.error == Error::kUnknownMemberId) {
+    if (answer.error == Error::kFencedMemberEpoch || answer.error == Error::kUnknownMemberId ||
+        answer.error == Error::kFencedInstanceId) {
       app.epoch = kJoinEpoch;
       app.owned = app.assigned = {};
     } else if (answer.error != Error::kNone && answer.error != Error::kNotCoordinator &&
-               answer.error != Error::kCoordinatorNotAvailable) {
+               answer.error != Error::kCoordinatorNotAvailable &&
+               answer.error != Error::kUnreleasedInstanceId) {
       report("unexpected error: " + answer.message);
     }
     app.must_report |= answer.error != Error::kNone;
@@ -203,7 +212,7 @@ class StreamsHistory {
     for (size_t index = 0; index < apps_.size(); ++index) {
       if (apps_[index].id.empty()) start(index);
     }
-    for (int round = 0; round < 120; ++round) {
+    for (int round = 0; round < 160; ++round) {
       delete_unfit_topics();
       for (App& app : apps_) step(app, /*gives_up=*/true);
       world_.advance(std::chrono::milliseconds(250));

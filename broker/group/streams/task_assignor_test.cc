@@ -33,9 +33,14 @@ void expect_promises(const std::vector<AssignedMember>& members, const TaskAssig
     }
   }
   const size_t quota = wanted.size() / members.size();
-  size_t spare = wanted.size() % members.size();
-  size_t keepable = 0;
-  size_t kept = 0;
+  const auto is_stateful = [&](const TaskId& task) {
+    return std::ranges::find(input.work, task.subtopology, &TaskAssignorInput::Work::subtopology)
+        ->is_stateful;
+  };
+  size_t all_stateful = 0;
+  for (const auto& [task, copies] : wanted) all_stateful += is_stateful(task) ? 1 : 0;
+  const size_t stateful_quota = all_stateful / members.size();
+  std::map<std::string, std::pair<size_t, size_t>> odd;  // a process's odd stateful tasks, threads
   std::map<TaskId, std::pair<int, int>> given;
   std::set<std::pair<TaskId, std::string>> copies;
   for (size_t i = 0; i < members.size(); ++i) {
@@ -48,17 +53,30 @@ void expect_promises(const std::vector<AssignedMember>& members, const TaskAssig
         EXPECT_TRUE(copies.emplace(task, members[i].process).second) << "two copies in a process";
       }
     }
-    size_t had = 0;
-    for (const TaskId& task : members[i].tasks.active) {
-      had += wanted.count(task);
-      kept += std::ranges::binary_search(tasks.active, task) ? 1 : 0;
+    const auto stateful = static_cast<size_t>(std::ranges::count_if(tasks.active, is_stateful));
+    EXPECT_TRUE(stateful == stateful_quota || stateful == stateful_quota + 1);
+    odd[members[i].process].first += stateful - stateful_quota;
+    ++odd[members[i].process].second;
+    // No member gives up one task of a kind and gets another.
+    for (const bool kind : {true, false}) {
+      const auto only_in = [&](const TaskSet& one, const TaskSet& other) {
+        return std::ranges::any_of(one, [&](const TaskId& task) {
+          return wanted.contains(task) && is_stateful(task) == kind &&
+                 !std::ranges::binary_search(other, task);
+        });
+      };
+      EXPECT_FALSE(only_in(members[i].tasks.active, tasks.active) &&
+                   only_in(tasks.active, members[i].tasks.active));
     }
-    const size_t extra = had > quota && spare > 0 ? 1 : 0;
-    spare -= extra;
-    keepable += std::min(had, quota) + extra;
   }
   EXPECT_TRUE(given == wanted);
-  EXPECT_EQ(kept, keepable);
+  // Without its last odd task, a process has no more for its size than any other.
+  for (const auto& [name, one] : odd) {
+    for (const auto& [other_name, other] : odd) {
+      if (one.first == 0) continue;
+      EXPECT_LE((one.first - 1) * other.second, other.first * one.second);
+    }
+  }
 }
 
 TEST(TaskAssignor, KeepsItsPromisesWhileMembersAndTasksChange) {
@@ -77,7 +95,55 @@ TEST(TaskAssignor, KeepsItsPromisesWhileMembersAndTasksChange) {
     const std::vector<Tasks> result = assign_to(members, input);
     expect_promises(members, input, result);
     for (size_t i = 0; i < members.size(); ++i) members[i].tasks = result.at(i);
+    const std::vector<Tasks> again = assign_to(members, input);
+    for (size_t i = 0; i < members.size(); ++i) EXPECT_TRUE(again[i].active == result[i].active);
   }
+}
+
+TEST(TaskAssignor, StatefulTasksSpreadWhenTheApplicationScalesOut) {
+  const TaskAssignorInput input{{{"0", 12, false}, {"1", 12, true}}, {}, 0};
+  std::vector<AssignedMember> members;
+  for (int count = 1; count <= 4; ++count) {
+    members.push_back({std::to_string(count)});
+    const std::vector<Tasks> result = assign_to(members, input);
+    for (size_t i = 0; i < members.size(); ++i) {
+      members[i].tasks = result[i];
+      EXPECT_EQ(std::ranges::count(result[i].active, "1", &TaskId::subtopology), 12 / count);
+    }
+  }
+}
+
+TEST(TaskAssignor, ProcessesComeBeforeThreads) {
+  const TaskAssignorInput input{{{"0", 2, true}}, {}, 0};
+  const Tasks first{{{"0", 0}}, {}};
+  const Tasks second{{{"0", 1}}, {}};
+  const auto result = assign_to({{"p", first}, {"p", second}, {"q"}, {"q"}}, input);
+  EXPECT_EQ(result[0].size() + result[1].size(), 1u);
+}
+
+TEST(TaskAssignor, AColdStartFindsTheNewestLocalState) {
+  const Tasks none;
+  const TaskOffsets of_p = {{{"0", 0}, 5}, {{"0", 1}, 90}, {{"gone", 0}, 7}};
+  const TaskOffsets of_q = {{{"0", 0}, 80}, {{"0", 1}, 6}};
+  const auto result = assign_tasks({{{"0", 2, true}}, {{"p", &none, &of_p}, {"q", &none, &of_q}}});
+  EXPECT_TRUE(result[0].active == TaskSet({{"0", 1}}));
+  EXPECT_TRUE(result[1].active == TaskSet({{"0", 0}}));
+}
+
+TEST(TaskAssignor, AStandbyGoesToAnotherZone) {
+  using Tags = std::map<std::string, std::string>;
+  const Tags east = {{"zone", "east"}};
+  const Tags west = {{"zone", "west"}};
+  const Tasks active{{{"0", 0}}, {}};
+  const Tasks standby{{}, {{"0", 0}}};
+  const Tasks none;
+  const auto result = assign_tasks({{{"0", 1, true}},
+                                    {{"p", &active, nullptr, &east},
+                                     {"q", &standby, nullptr, &east},
+                                     {"r", &none, nullptr, &west}},
+                                    1,
+                                    {"zone"}});
+  EXPECT_TRUE(result[2] == standby);
 }
 
 TEST(TaskAssignor, ATaskThatMovesFollowsItsState) {

@@ -1,6 +1,7 @@
 #include "broker/share/service/dead_letter_writer.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 #include <set>
 #include <utility>
@@ -8,6 +9,8 @@
 #include "broker/share/service/dead_letter_batch.h"
 #include "common/probe.h"
 #include "metadata/config_keys.h"
+#include "metadata/group_settings.h"
+#include "proto/admin.pb.h"
 
 namespace barnabas::share {
 namespace {
@@ -36,6 +39,48 @@ struct Attempt {
   }
 };
 
+// Then makes the attempt again, without another creation.
+void create_dead_letter_topic(const std::shared_ptr<Links>& links, DeadLetterJob job,
+                              absl::AnyInvocable<void(DeadLetterOutcome)> done) {
+  constexpr Duration kCreationLimit = std::chrono::seconds(10);
+  proto::AdminRequest request;
+  proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
+  topic.set_name(job.topic);
+  topic.set_partitions(-1);
+  topic.set_replication_factor(-1);
+  proto::ConfigEntry& opt_in = *topic.add_configs();
+  opt_in.set_key(metadata::kDeadLetterEnableKey);
+  opt_in.set_value("true");
+  job.creates_topic = false;
+  auto resume = [weak = std::weak_ptr(links), job = std::move(job),
+                 done = std::move(done)](std::string error) mutable {
+    const std::shared_ptr<Links> alive = weak.lock();
+    if (alive == nullptr) return;
+    if (error.empty()) return write_dead_letters(alive, std::move(job), std::move(done));
+    done({std::move(job.letters),
+          absl::StrCat("cannot create dead letter topic ", job.topic, ": ", error)});
+  };
+  broker::ControllerSession& session = links->services().session;
+  session.admin(
+      std::move(request), kCreationLimit,
+      [&session, &loop = links->loop(),
+       resume = std::move(resume)](absl::StatusOr<proto::AdminAnswer> answer) mutable {
+        std::string error(answer.ok() ? answer->error().message() : answer.status().message());
+        const proto::CreateTopicsAnswer created =
+            answer.ok() ? answer->create_topics() : proto::CreateTopicsAnswer();
+        for (const proto::CreatedTopic& one : created.topics()) {
+          if (one.error().code() == static_cast<int>(kafka::ErrorCode::kTopicAlreadyExists))
+            continue;
+          error += one.error().message();
+          LOG_IF(INFO, error.empty()) << "created the dead letter topic " << one.name();
+        }
+        Task report = [error, resume = std::move(resume)]() mutable { resume(error); };
+        session.when_applied(
+            LogIndex{created.index()}, kCreationLimit,
+            [&loop, report = std::move(report)]() mutable { loop.post(std::move(report)); });
+      });
+}
+
 }  // namespace
 
 void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
@@ -57,6 +102,9 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
       if (targets.empty() || targets.back() != settings) targets.push_back(std::move(settings));
     }
   });
+  if (absl::IsNotFound(usable) && job.creates_topic) {
+    return create_dead_letter_topic(links, std::move(job), std::move(done));
+  }
   if (!usable.ok()) return done({std::move(job.letters), std::string(usable.message())});
 
   DeadLetterOrigin origin{job.group,

@@ -20,6 +20,7 @@ struct DeadLetterJob {
   std::string topic;  // the dead letter topic; empty: the group no longer has one
   bool copy = false;
   std::vector<DeadLetters> letters;  // not empty
+  bool creates_topic = false;        // if it is missing
 };
 
 struct DeadLetterOutcome {

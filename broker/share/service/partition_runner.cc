@@ -290,8 +290,12 @@ void PartitionRunner::step() {
     if (!active.writing && active.retry_at <= time.steady &&
         active.partition.count(Phase::kArchiving) > 0) {
       active.writing = true;
-      job = {replica_, key_.group, settings_.dead_letter_topic, settings_.copy_dead_letters,
-             active.cursor.next(active.partition, kMaxDeadLettersPerWrite)};
+      job = {replica_,
+             key_.group,
+             settings_.dead_letter_topic,
+             settings_.copy_dead_letters,
+             active.cursor.next(active.partition, kMaxDeadLettersPerWrite),
+             settings_.creates_dead_letter_topic};
       job_done = while_current([](PartitionRunner& self, DeadLetterOutcome outcome) {
         self.dead_letters_returned(std::move(outcome));
       });

@@ -76,6 +76,8 @@ public final class ChaosStreams {
     config.put("client.id", instance);
     config.put("state.dir", Path.of(words[0], "streams", instance).toString());
     config.put("group.protocol", "streams");
+    if (instance.equals("instance-1"))
+      config.put("group.instance.id", instance);
     config.put("processing.guarantee", "exactly_once_v2");
     config.put("replication.factor", 3);
     config.put("topic.segment.bytes", 1 << 20);

@@ -64,7 +64,8 @@ void StreamsApp::replace(size_t index) {
   members_[index] = std::make_unique<TaskRunner>(
       std::move(client),
       TaskRunner::Options{absl::StrCat("member-", clients_),
-                          absl::StrCat("process-", index / kMembersInAProcess), replicas()},
+                          absl::StrCat("process-", index / kMembersInAProcess), replicas(),
+                          index == 1 ? std::optional<std::string>("pod") : std::nullopt},
       owners_, cluster_.simulation());
 }
 

@@ -1,5 +1,6 @@
-// The streams group of a run's workload. Its members, two to a process, are replaced again and
-// again. The source topic is created late, and the coordinator must create the internal topics.
+// The streams group of a run's workload. Its members, two to a process and one of them static, are
+// replaced again and again. The source topic is created late, and the coordinator must create the
+// internal topics.
 
 #pragma once
 

@@ -11,7 +11,7 @@ namespace barnabas::simulation {
 namespace {
 
 constexpr char kStreamsGroup[] = "counter";
-constexpr int16_t kStreamsVersion = 0;
+constexpr int16_t kStreamsVersion = 1;
 constexpr Duration kStreamsRequestLimit = std::chrono::seconds(1);
 constexpr Duration kStreamsRetry = std::chrono::milliseconds(100);
 // With a margin for the coordinator's clock.
@@ -79,6 +79,7 @@ TaskRunner::Request TaskRunner::request(int32_t epoch) const {
   message.group_id = kStreamsGroup;
   message.member_id = options_.id;
   message.member_epoch = epoch;
+  message.instance_id = options_.instance;
   if (epoch == 0) {
     message.process_id = options_.process;
     message.topology = counting_topology(options_.replicas);
@@ -88,7 +89,8 @@ TaskRunner::Request TaskRunner::request(int32_t epoch) const {
 
 void TaskRunner::leave() {
   client_->ask<Response>(
-      coordinator_, request(-1), kStreamsRequestLimit, [](const auto&) {}, kStreamsVersion);
+      coordinator_, request(options_.instance.has_value() ? -2 : -1), kStreamsRequestLimit,
+      [](const auto&) {}, kStreamsVersion);
 }
 
 void TaskRunner::heartbeat() {
@@ -128,7 +130,7 @@ void TaskRunner::hear(const Response& response, Instant lease) {
   using kafka::ErrorCode;
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error == ErrorCode::kFencedMemberEpoch || error == ErrorCode::kUnknownMemberId ||
-      error == ErrorCode::kGroupIdNotFound) {
+      error == ErrorCode::kGroupIdNotFound || error == ErrorCode::kFencedInstanceId) {
     epoch_ = 0;
     assigned_.clear();
     adopt();

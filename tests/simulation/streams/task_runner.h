@@ -30,6 +30,7 @@ class TaskRunner {
     std::string id;
     std::string process;
     int16_t replicas = 0;  // of the internal topics
+    std::optional<std::string> instance = {};
   };
   struct Copy {
     bool is_active = false;
