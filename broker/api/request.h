@@ -113,6 +113,10 @@ class ResponseSink {
   // acks=0: there is no response.
   virtual void respond_nothing(uint64_t slot) = 0;
   virtual void keep(uint64_t slot, std::shared_ptr<void> parked) = 0;
+  // No later request is read until the returned task runs.
+  virtual Task pause() {
+    return [] {};
+  }
   // Closes the connection; the reason goes to a rate-limited log line.
   virtual void close_because(std::string_view reason) = 0;
   // Charges a response to the client's quotas, and returns its throttle time in milliseconds.
@@ -194,6 +198,10 @@ class Responder {
   }
   void keep(std::shared_ptr<void> parked) {
     if (const auto sink = sink_.lock()) sink->keep(slot_, std::move(parked));
+  }
+  Task pause() {
+    const auto sink = sink_.lock();
+    return sink == nullptr ? Task([] {}) : sink->pause();
   }
   void close(std::string_view reason) {
     if (const auto sink = sink_.lock()) sink->close_because(reason);

@@ -49,6 +49,8 @@ struct RequestMetrics {
   Count unreached_clients;    // hosts whose clients never connect to the advertised addresses
   Count produced_bytes;
   Count produce_refused_disk_full;
+  Count held_for_metadata;  // replica_wait.h
+  Count held_for_replica;
 
   void received(int16_t api_key, size_t bytes) {
     apis[static_cast<size_t>(place(api_key))].requests.add(1);

@@ -6,7 +6,8 @@
 // not the handling of later requests. So side effects happen in request order, and a pipelining
 // producer is never slowed by its own earlier batches. Requests and bytes in flight are bounded: at
 // a limit the connection is muted, and TCP pushes back on the client. It is also muted while a
-// request waits for its quota, or is handled on the worker (worker_call.h).
+// request waits for its quota, is handled on the worker (worker_call.h), or is a Produce that waits
+// for a new replica (broker/api/replica_wait.h).
 //
 // Metadata alone is handled only when the earlier responses of other APIs are sent, and mutes the
 // connection until then. A response that was held back could name a former leader to a client that
@@ -78,6 +79,7 @@ class Connection final : public LinkSink,
   void respond(uint64_t slot, BufferChain response, int16_t error) override;
   void respond_nothing(uint64_t slot) override;
   void keep(uint64_t slot, std::shared_ptr<void> parked) override;
+  Task pause() override;
   void close_because(std::string_view reason) override;
   int32_t charge_response(int16_t api_key, size_t bytes) override;
   void decoded(uint64_t slot, size_t entries) override;
@@ -109,8 +111,6 @@ class Connection final : public LinkSink,
   void delay(api::Request request, uint64_t slot, Duration wait);
   void dispatch_delayed_after(Duration wait);
   void dispatch(api::Request request, uint64_t slot, Instant now);
-  // Mutes the connection until the returned task runs.
-  Task pause();
   void mark_answered(Slot& slot);
   void evict();
   // Detects a client that cannot reach the advertised addresses.

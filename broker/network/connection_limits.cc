@@ -47,6 +47,7 @@ size_t Connection::max_entries(const api::Request& request) const {
 
 Task Connection::pause() {
   paused_ = true;
+  set_mute();
   return [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;

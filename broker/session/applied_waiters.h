@@ -1,4 +1,4 @@
-// Tasks that wait until the image reaches an index. On the session's loop only.
+// Tasks that wait until a counter, such as the image's index, reaches a value. On one loop only.
 
 #pragma once
 
@@ -10,22 +10,23 @@
 
 namespace barnabas::broker {
 
-class AppliedWaiters {
+template <class Index>
+class IndexWaiters {
  public:
-  explicit AppliedWaiters(Executor& loop) : loop_(loop) {}
-  ~AppliedWaiters() {
+  explicit IndexWaiters(Executor& loop) : loop_(loop) {}
+  ~IndexWaiters() {
     for (auto& [key, waiter] : waiters_) loop_.cancel(waiter.timer);
   }
 
-  void add(LogIndex applied, LogIndex index, Duration deadline, Task then) {
+  void add(Index applied, Index index, Duration deadline, Task then) {
     if (index <= applied) return then();
-    const std::pair<LogIndex, uint64_t> key{index, ++last_};
+    const std::pair<Index, uint64_t> key{index, ++last_};
     Waiter& waiter = waiters_[key];
     waiter.then = std::move(then);
     waiter.timer = loop_.after(deadline, [this, key] { run(waiters_.find(key)); });
   }
 
-  void applied(LogIndex index) {
+  void applied(Index index) {
     while (!waiters_.empty() && waiters_.begin()->first.first <= index) run(waiters_.begin());
   }
 
@@ -34,9 +35,9 @@ class AppliedWaiters {
     Task then;
     TimerId timer = 0;
   };
-  using Waiters = std::map<std::pair<LogIndex, uint64_t>, Waiter>;
+  using Waiters = std::map<std::pair<Index, uint64_t>, Waiter>;
 
-  void run(Waiters::iterator at) {
+  void run(typename Waiters::iterator at) {
     if (at == waiters_.end()) return;
     Waiter waiter = std::move(at->second);
     waiters_.erase(at);
@@ -48,5 +49,7 @@ class AppliedWaiters {
   Waiters waiters_;
   uint64_t last_ = 0;
 };
+
+using AppliedWaiters = IndexWaiters<LogIndex>;
 
 }  // namespace barnabas::broker

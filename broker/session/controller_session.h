@@ -44,8 +44,14 @@ class ControllerSession : public partition::Proposer {
 
   // Runs `read` with the image under a reader lock; any thread; keep it short.
   virtual void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const = 0;
-  // Runs `then` on the session's loop once the image has reached `index`, or after `deadline`.
+  // Runs `then` on the session's loop once the image has reached `index` and its replicas are open,
+  // or after `deadline`.
   virtual void when_applied(LogIndex index, Duration deadline, Task then) = 0;
+  // Runs `then` once the image has all that the active controller had committed before this call,
+  // or after `deadline`. Without a controller it runs at once. Any thread; `then` runs on any.
+  virtual void when_current(Duration /*deadline*/, Task then) { then(); }
+  // Whether the image may hold changes that the open replicas have not been given yet. Any thread.
+  virtual bool is_applying() const { return false; }
 
   // The conditions that this broker reports to the controller. May be null.
   virtual std::shared_ptr<Conditions> conditions() const { return nullptr; }

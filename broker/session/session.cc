@@ -59,6 +59,8 @@ Session::Session(SessionOptions options, Transport& transport, Executor& loop, R
       learned_(options_.learned_controllers),
       cluster_id_(options_.cluster_id),
       waiters_(loop),
+      heartbeat_waiters_(loop),
+      image_waiters_(loop),
       admin_(loop, *random_,
              [this](uint64_t correlation, const proto::AdminRequest& request) {
                proto::BrokerMessage message;
@@ -278,9 +280,9 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
   follower_.begin_stream();
   lag_target_ = LogIndex{0};
   answered_at_ = loop_.now();
-  proto::BrokerMessage follow;
-  follow.mutable_follow()->set_applied(follower_.applied().value());
-  send(follow);
+  proto::BrokerMessage resume;
+  resume.mutable_follow()->set_applied(follower_.applied().value());
+  send(resume);
   if (options_.attached != nullptr) options_.attached();
   heartbeat();
   proposals_.attached();
@@ -355,6 +357,14 @@ void Session::update_known_controllers(
 
 // ---- Attached ----
 
+template <class Message>
+void Session::follow(const Message& message) {
+  is_applying_ = true;
+  take(follower_.take(message));
+  is_applying_ = false;
+  image_waiters_.applied(follower_.applied());
+}
+
 void Session::link_message(ControllerLink& link, const proto::ControllerMessage& message) {
   if (stopped_) return;
   using Message = proto::ControllerMessage;
@@ -388,9 +398,9 @@ void Session::link_message(ControllerLink& link, const proto::ControllerMessage&
     case Message::kImageChunk:
       // Heartbeat responses queue behind the whole snapshot, so a chunk counts as one.
       lag_since_ = answered_at_ = loop_.now();
-      return take(follower_.take(message.image_chunk()));
+      return follow(message.image_chunk());
     case Message::kCommitted:
-      return take(follower_.take(message.committed()));
+      return follow(message.committed());
     case Message::kHeartbeat:
       return heartbeat_answered(message.heartbeat());
     case Message::kAlterPartitions:

@@ -19,6 +19,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -53,6 +54,8 @@ struct SessionOptions {
   Duration heartbeat{std::chrono::milliseconds(400)};
   // The interval while the broker waits for a state change, such as unfencing or shutdown.
   Duration heartbeat_eager{std::chrono::milliseconds(50)};
+  // The shortest interval, for the heartbeats that when_current() asks for.
+  Duration heartbeat_gap{std::chrono::milliseconds(5)};
   // After this long without a heartbeat response, the controller counts as dead or paused. By the
   // time the next heartbeat detects that, the other controllers have elected a new one.
   Duration answer_limit{std::chrono::milliseconds(1000)};
@@ -143,6 +146,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void allocate_producer_ids(BlockDone done) override;
   void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const override;
   void when_applied(LogIndex index, Duration deadline, Task then) override;
+  void when_current(Duration deadline, Task then) override;
+  bool is_applying() const override { return is_applying_; }
 
  private:
   struct Candidate {
@@ -173,7 +178,10 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void refuse(const proto::Refused& refused);
   void fatal(absl::Status why);
 
+  template <class Message>
+  void follow(const Message& message);
   void take(absl::StatusOr<std::optional<metadata::Delta>> changed);
+  void heartbeat_soon();
   void send_heartbeat();
   std::string describe_offline_replicas(bool only_replicas) const;
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
@@ -213,7 +221,11 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   std::optional<bool> fenced_;
 
   MetadataFollower follower_;
-  AppliedWaiters waiters_;
+  std::atomic<bool> is_applying_{false};
+  AppliedWaiters waiters_;  // for `served_`
+  // The two steps of when_current(): a heartbeat's response, and then the index that it names.
+  IndexWaiters<uint64_t> heartbeat_waiters_;
+  AppliedWaiters image_waiters_;
   AdminQueue admin_;
   ProposalQueue proposals_;
   Mutex proposed_mutex_;
@@ -223,7 +235,9 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
 
   TimerId heartbeat_timer_ = 0;
   uint64_t heartbeat_sequence_ = 0;
+  Instant sent_at_{};
   Instant answered_at_{};
+  LogIndex reported_commit_{0};
   LogIndex lag_target_{0};  // 0: the stream is not behind
   Instant lag_since_{};
 

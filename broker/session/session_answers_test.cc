@@ -49,7 +49,7 @@ TEST_F(SessionAnswers, S10_ARegistrationSaysWhoseDirectoriesTheseAreAndHowTheyWe
   EXPECT_EQ(said.last_epoch(), 41);
   EXPECT_TRUE(said.clean_stop());
   EXPECT_EQ(said.software(), "barnabas 1");
-  EXPECT_EQ(said.features().at("metadata.version").max(), 9);
+  EXPECT_EQ(said.features().at("metadata.version").max(), 10);
 }
 
 TEST_F(SessionAnswers, S10_AnEpochThatCannotBeKeptIsNotServed) {

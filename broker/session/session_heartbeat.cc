@@ -1,9 +1,11 @@
 // The session's heartbeats. Their responses show that the controller is alive, whether the metadata
-// stream has stalled (S8), and whether this broker is fenced or may shut down.
+// stream is current or has stalled (S8), and whether this broker is fenced or may shut down.
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "broker/session/session.h"
 #include "broker/session/session_errors.h"
@@ -32,7 +34,30 @@ void Session::heartbeat() {
       loop_.after(eager() ? options_.heartbeat_eager : options_.heartbeat, [this] { heartbeat(); });
 }
 
+void Session::heartbeat_soon() {
+  const Instant earliest = sent_at_ + options_.heartbeat_gap;
+  if (loop_.now() >= earliest) return heartbeat();
+  loop_.cancel(heartbeat_timer_);
+  heartbeat_timer_ = loop_.at(earliest, [this] { heartbeat(); });
+}
+
+// The response to a heartbeat that is already in flight may predate what the caller has heard of.
+void Session::when_current(Duration deadline, Task then) {
+  post([this, deadline, then = std::move(then)]() mutable {
+    if (active_ == nullptr) return then();
+    Task await_image = [this, until = loop_.now() + deadline, then = std::move(then)]() mutable {
+      image_waiters_.add(follower_.applied(), reported_commit_,
+                         std::max<Duration>(until - loop_.now(), Duration::zero()),
+                         std::move(then));
+    };
+    heartbeat_waiters_.add(heartbeat_sequence_, heartbeat_sequence_ + 1, deadline,
+                           std::move(await_image));
+    heartbeat_soon();
+  });
+}
+
 void Session::send_heartbeat() {
+  sent_at_ = loop_.now();
   proto::BrokerMessage message;
   proto::Heartbeat& out = *message.mutable_heartbeat();
   out.set_epoch(epoch_.value());
@@ -85,6 +110,8 @@ void Session::heartbeat_answered(const proto::HeartbeatAnswer& answer) {
     lag_target_ = commit;
     lag_since_ = answered_at_;
   }
+  reported_commit_ = commit;
+  heartbeat_waiters_.applied(answer.sequence());
   if (fenced_ != answer.fenced()) {
     fenced_ = answer.fenced();
     events_.fenced(answer.fenced());

@@ -337,6 +337,49 @@ TEST_F(SessionTest, WaitersRunWhenTheIndexIsAppliedOrTheirTimeIsOver) {
   EXPECT_EQ(ran, (std::vector<int>{1, 2}));
 }
 
+TEST_F(SessionTest, TheImageIsCurrentOnceItHasWhatANewHeartbeatReports) {
+  start_and_catch_up(1);
+  quorum_.commit_topic("board", kSessionTopic);
+  int ran = 0;
+  for (int i = 0; i < 3; ++i) session_->when_current(seconds(1), [&] { ++ran; });
+  simulation_.run_for(milliseconds(100));
+  EXPECT_EQ(ran, 0);
+  active().say_committed(quorum_.log.back());
+  simulation_.run_for(milliseconds(20));
+  EXPECT_EQ(ran, 3);
+  session_->when_current(seconds(1), [&] { ++ran; });
+  simulation_.run_for(milliseconds(30));
+  EXPECT_EQ(ran, 4) << "a current image needs one round trip";
+}
+
+TEST_F(SessionTest, TheWaitForACurrentImageEndsIfTheControllerIsSilent) {
+  start_and_catch_up(1);
+  active().answers_heartbeats = false;
+  bool ran = false;
+  session_->when_current(milliseconds(200), [&] { ran = true; });
+  simulation_.run_for(milliseconds(150));
+  EXPECT_FALSE(ran);
+  simulation_.run_for(milliseconds(100));
+  EXPECT_TRUE(ran);
+}
+
+TEST_F(SessionTest, ManyWaitsForACurrentImageShareFewHeartbeats) {
+  start_and_catch_up(1);
+  const auto sent = [&] {
+    return active().last(proto::BrokerMessage::kHeartbeat)->heartbeat().sequence();
+  };
+  simulation_.run_for(milliseconds(50));
+  const uint64_t before = sent();
+  int ran = 0;
+  for (int i = 0; i < 1000; ++i) {
+    session_->when_current(seconds(1), [&] { ++ran; });
+    simulation_.run_for(std::chrono::microseconds(100));
+  }
+  simulation_.run_for(milliseconds(50));
+  EXPECT_EQ(ran, 1000);
+  EXPECT_LE(sent() - before, 22u);
+}
+
 TEST_F(SessionTest, ACleanStopWaitsForTheControllersLeave) {
   events_.on_caught_up = [&] { session_->set_ready(); };
   start_and_catch_up(1);

@@ -149,6 +149,7 @@ class HandController {
       answer.mutable_heartbeat()->set_fenced(keeps_fenced || !message.heartbeat().ready());
       answer.mutable_heartbeat()->set_may_shut_down(may_shut_down &&
                                                     message.heartbeat().want_shutdown());
+      answer.mutable_heartbeat()->set_sequence(message.heartbeat().sequence());
       answer.mutable_heartbeat()->set_commit(static_cast<int64_t>(quorum_.log.size()));
     } else {
       return;

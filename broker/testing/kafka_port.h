@@ -44,19 +44,30 @@ class HandSession final : public broker::ControllerSession {
     read(image);
   }
   void when_applied(LogIndex index, Duration, Task then) override {
-    if (image.index() >= index) return then();
+    if (image.index() >= index && !is_opening_replicas) return then();
     waiting.emplace_back(index, std::move(then));
+  }
+  void when_current(Duration, Task then) override {
+    if (!is_behind) return then();
+    catching_up.push_back(std::move(then));
+  }
+
+  void catch_up() {
+    is_behind = false;
+    for (Task& then : std::exchange(catching_up, {})) then();
+  }
+  void finish_opening_replicas() {
+    is_opening_replicas = false;
+    run_waiting();
   }
 
   void commit(const proto::Decision& decision) {
     image.apply(image.index().next(), decision);
-    auto still = std::exchange(waiting, {});
-    for (auto& [index, then] : still) {
-      if (image.index() >= index) {
-        then();
-      } else {
-        waiting.emplace_back(index, std::move(then));
-      }
+    run_waiting();
+  }
+  void run_waiting() {
+    for (auto& [index, then] : std::exchange(waiting, {})) {
+      HandSession::when_applied(index, {}, std::move(then));
     }
   }
 
@@ -65,6 +76,9 @@ class HandSession final : public broker::ControllerSession {
   std::deque<BlockDone> blocks;
   std::vector<partition::InSyncProposal> proposals;
   std::vector<std::pair<LogIndex, Task>> waiting;
+  bool is_behind = false;
+  bool is_opening_replicas = false;
+  std::vector<Task> catching_up;
 };
 
 class HandPartitions final : public partition::Partitions {

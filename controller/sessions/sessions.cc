@@ -59,12 +59,14 @@ struct Sessions::Session final : public LinkSink {
 };
 
 Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin,
-                   Executor& loop, const Limits& limits, acl::Authorizer* authorizer)
+                   Executor& loop, Random& random, const Limits& limits,
+                   acl::Authorizer* authorizer)
     : ledger_(ledger),
       feed_(feed),
       brokers_(brokers),
       admin_(admin),
       loop_(loop),
+      random_(random.fork("producer ids")),
       limits_(limits),
       authorizer_(authorizer) {}
 
@@ -360,7 +362,8 @@ void Sessions::alter_partitions(Session& session, const proto::AlterPartitions& 
 }
 
 void Sessions::allocate_producer_ids(Session& session, const proto::AllocateProducerIds& command) {
-  auto decided = decide_producer_ids(ledger_.working(), session.who->broker, command, limits_);
+  auto decided =
+      decide_producer_ids(ledger_.working(), session.who->broker, command, limits_, *random_);
   ControllerMessage response;
   *response.mutable_allocate_producer_ids() = std::move(decided.answer);
   commit_and_send(session.id, decided.decision, std::move(response));

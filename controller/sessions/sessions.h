@@ -30,7 +30,7 @@ namespace barnabas::controller {
 class Sessions {
  public:
   Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin, Executor& loop,
-           const Limits& limits, acl::Authorizer* authorizer);
+           Random& random, const Limits& limits, acl::Authorizer* authorizer);
   ~Sessions();
 
   void accept(LinkPtr link);
@@ -75,6 +75,7 @@ class Sessions {
   Brokers& brokers_;
   Admin& admin_;
   Executor& loop_;
+  const std::unique_ptr<Random> random_;
   const Limits& limits_;
   acl::Authorizer* const authorizer_;  // may be null
   std::map<SessionId, std::unique_ptr<Session>> sessions_;

@@ -89,11 +89,6 @@ def wait_until(what, condition, seconds=30.0, every=0.01):
         time.sleep(max(every, min(4 * (_cpu_seconds() - cpu_before), 0.15)))
 
 
-def wait_leads(connection, topic):
-    """A broker opens a new replica after the controller has named the leader, and refuses requests until then."""
-    wait_until(f"the broker leads {topic}", lambda: connection.offset_at(topic, -1)[0] == 0)
-
-
 class Barnabas(Cluster):
     """A cluster and the ways to talk to it."""
 
@@ -137,7 +132,6 @@ class Barnabas(Cluster):
         for key, value in configs.items():
             words += ["-c", f"{key.replace('_', '.')}={value}"]
         self.barnabas(*words)
-        self.wait_led(topic)
 
     def partitions(self, topic):
         return self.asked("topic", "describe", topic)["topics"][0]["partitions"]

@@ -13,7 +13,7 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/internal_topics.h"
-#include "broker/api/replicas.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -27,6 +27,12 @@ using partition::DeleteRecordsAnswer;
 // Kafka responds to a timeout of 0 with success if no follower has to confirm. Here the new log
 // start is synced first, which needs some time.
 constexpr Duration kMinDeleteRecordsTimeout = std::chrono::seconds(1);
+
+Duration timeout_of(const DeleteRecordsRequest& message, const Options& options) {
+  return std::min(
+      std::max<Duration>(std::chrono::milliseconds(message.timeout_ms), kMinDeleteRecordsTimeout),
+      options.request_timeout_max);
+}
 
 class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall> {
  public:
@@ -48,9 +54,7 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
         }
       }
     });
-    const Duration timeout = std::min(
-        std::max<Duration>(std::chrono::milliseconds(message.timeout_ms), kMinDeleteRecordsTimeout),
-        services_.options.request_timeout_max);
+    const Duration timeout = timeout_of(message, services_.options);
     response_.topics.resize(message.topics.size());
     for (size_t t = 0; t < message.topics.size(); ++t) {
       const auto& topic = message.topics[t];
@@ -146,12 +150,38 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   size_t pending_ = 1;  // one for run() itself
 };
 
+void delete_once_open(Services& services, const Request& request, Responder responder,
+                      ReplicaWait wait) {
+  DeleteRecordsRequest message;
+  if (!decode(request, message, responder)) return;
+  std::vector<ReplicaLookup> named;
+  services.session.with_image([&](const metadata::Image& image) {
+    for (const auto& topic : message.topics) {
+      const metadata::TopicImage* known = image.topic_by_name(topic.name);
+      for (const auto& asked : topic.partitions)
+        named.push_back(seek(known, asked.partition_index));
+    }
+  });
+  for (ReplicaLookup& at : named) {
+    find_replica(services, at);
+    wait.note(services, at, /*is_ahead=*/false);
+  }
+  if (!wait.is_needed()) {
+    return std::make_shared<DeleteRecordsCall>(services, request, std::move(responder))
+        ->run(message);
+  }
+  wait.start(services, *request.connection,
+             request.received + timeout_of(message, services.options),
+             [&services, request, responder, resume = responder.pause()](ReplicaWait next) mutable {
+               resume();
+               delete_once_open(services, request, std::move(responder), next);
+             });
+}
+
 }  // namespace
 
 void handle_delete_records(Services& services, Request request, Responder responder) {
-  DeleteRecordsRequest message;
-  if (!decode(request, message, responder)) return;
-  std::make_shared<DeleteRecordsCall>(services, request, std::move(responder))->run(message);
+  delete_once_open(services, request, std::move(responder), {});
 }
 
 }  // namespace barnabas::api

@@ -112,7 +112,23 @@ void FetchCall::run(const FetchRequest& message) {
                                              Duration::zero(), services_.options.fetch_wait_max);
   deadline_ = connection_->loop->now() + wait;
   take_from_message(message);
+  begin({});
+}
+
+void FetchCall::begin(ReplicaWait wait) {
   find_replicas(0);
+  // A follower has its own backoff, and its other partitions must not wait.
+  if (!by_follower_) {
+    for (const FetchItem& item : items_) wait.note(services_, item.at, item.args.leader_epoch);
+  }
+  if (wait.is_needed()) [[unlikely]] {
+    responder_.keep(shared_from_this());
+    // A fetch that does not wait for records still waits a little for its replica.
+    return wait.start(services_, *connection_, std::max(deadline_, received_ + kMaxMetadataWait),
+                      [weak = weak_from_this()](ReplicaWait next) {
+                        if (const auto self = weak.lock()) self->begin(next);
+                      });
+  }
   if (!replica_.has_value()) throttle_ = nullptr;
   if (throttle_ != nullptr) apply_throttle();
   go_on();

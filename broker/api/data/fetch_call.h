@@ -27,7 +27,7 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/fetch_session.h"
-#include "broker/api/replicas.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/request.h"
 #include "kafka/messages/fetch.h"
 
@@ -70,6 +70,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void take_from_session();
   void add_from_session(size_t place);
   void find_replicas(size_t first);
+  // Finds the replicas of all items, and reads once no wait for a new replica is needed.
+  void begin(ReplicaWait wait);
   void find_nearby(const metadata::Image& image, FetchItem& item);
   void apply_throttle();
   int32_t charge_throttle();  // returns throttle_time_ms

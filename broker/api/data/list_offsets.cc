@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "broker/api/reader_pool.h"
-#include "broker/api/replicas.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -232,7 +232,8 @@ void look_up_after_commits(Services& services, const std::shared_ptr<OffsetsLook
     const auto alive = weak.lock();
     if (alive != nullptr && --alive->commits_awaited == 0) look_up_offsets(services, alive);
   };
-  const Instant deadline = lookup->request.received + lookup->wait_limit(kMaxCommitWait);
+  const Instant deadline =
+      lookup->request.connection->loop->now() + lookup->wait_limit(kMaxCommitWait);
   for (ReplicaLookup& at : unreplicated(services, lookup->message)) {
     find_replica(services, at);
     if (at.replica != nullptr &&
@@ -245,13 +246,37 @@ void look_up_after_commits(Services& services, const std::shared_ptr<OffsetsLook
   lookup->responder.keep(lookup);
 }
 
+void look_up_once_open(Services& services, const std::shared_ptr<OffsetsLookup>& lookup,
+                       ReplicaWait wait) {
+  std::vector<std::pair<ReplicaLookup, LeaderEpoch>> named;
+  services.session.with_image([&](const metadata::Image& image) {
+    for (const auto& topic : lookup->message.topics) {
+      const metadata::TopicImage* known = image.topic_by_name(topic.name);
+      for (const auto& asked : topic.partitions) {
+        named.emplace_back(seek(known, asked.partition_index), asked.current_leader_epoch);
+      }
+    }
+  });
+  for (auto& [at, epoch] : named) {
+    find_replica(services, at);
+    wait.note(services, at, epoch);
+  }
+  if (!wait.is_needed()) return look_up_after_commits(services, lookup);
+  lookup->responder.keep(lookup);
+  wait.start(services, *lookup->request.connection,
+             lookup->request.received + lookup->wait_limit(kMaxReplicaWait),
+             [&services, weak = std::weak_ptr(lookup)](ReplicaWait next) {
+               if (const auto alive = weak.lock()) look_up_once_open(services, alive, next);
+             });
+}
+
 }  // namespace
 
 void handle_list_offsets(Services& services, Request request, Responder responder) {
   const auto lookup =
       std::make_shared<OffsetsLookup>(OffsetsLookup{std::move(request), std::move(responder)});
   if (decode(lookup->request, lookup->message, lookup->responder)) {
-    look_up_after_commits(services, lookup);
+    look_up_once_open(services, lookup, {});
   }
 }
 

@@ -16,6 +16,7 @@
 #include "broker/api/mutation_quota.h"
 #include "broker/api/partition_state.h"
 #include "broker/api/repeats.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 
@@ -254,7 +255,8 @@ void respond_after_fencing(Duration wait, Services& services, Request request,
   });
 }
 
-void answer(Services& services, Request request, MetadataRequest message, Responder responder) {
+void answer_or_create(Services& services, Request request, MetadataRequest message,
+                      Responder responder) {
   std::vector<std::string> wished =
       respond_or_list_missing(services, request, message, /*may_auto_create=*/true, responder);
   if (wished.empty()) return;
@@ -272,6 +274,43 @@ void answer(Services& services, Request request, MetadataRequest message, Respon
                                   respond_or_list_missing(services, request, message,
                                                           /*may_auto_create=*/false, responder);
                                 });
+}
+
+// Whether the image lacks a topic that the client names and may describe. An auto-creation asks the
+// controller anyway.
+bool names_unknown_topic(Services& services, const Request& request,
+                         const MetadataRequest& message) {
+  if (!message.topics.has_value()) return false;
+  const acl::Access access = access_of(services, *request.connection, "Metadata");
+  const bool creates = services.options.auto_create_topics &&
+                       (request.version < 4 || message.allow_auto_topic_creation);
+  bool found = false;
+  services.session.with_image([&](const metadata::Image& image) {
+    found = std::ranges::any_of(*message.topics, [&](const auto& asked) {
+      if (!asked.topic_id.is_none()) return image.topic(asked.topic_id) == nullptr;
+      const std::string_view name = asked.name.value_or("");
+      return image.topic_by_name(name) == nullptr &&
+             access.allows(Operation::kDescribe, Resource::kTopic, name) &&
+             !(creates && (access.allows(Operation::kCreate, Resource::kCluster) ||
+                           access.allows(Operation::kCreate, Resource::kTopic, name)));
+    });
+  });
+  return found;
+}
+
+// A client may have created the topic through another broker, which had the new image first.
+void answer(Services& services, Request request, MetadataRequest message, Responder responder) {
+  if (!names_unknown_topic(services, request, message)) {
+    return answer_or_create(services, std::move(request), std::move(message), std::move(responder));
+  }
+  Executor& loop = *request.connection->loop;
+  await_current_image(services, loop, kMaxMetadataWait,
+                      [&services, request = std::move(request), message = std::move(message),
+                       responder = std::move(responder)]() mutable {
+                        if (responder.abandoned()) return;
+                        answer_or_create(services, std::move(request), std::move(message),
+                                         std::move(responder));
+                      });
 }
 
 }  // namespace

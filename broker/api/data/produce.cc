@@ -1,7 +1,7 @@
 // Produce (0): passes each partition's batch to its replica as a view into the frame, and responds
 // when all partitions have completed. One thread does all the work until the request is parked.
 // Batches may first wait for their transaction coordinator, for their schemas or for the worker
-// (held_batches.h).
+// (held_batches.h), and the whole request for a new replica (replica_wait.h).
 
 #include "kafka/messages/produce.h"
 
@@ -12,6 +12,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,7 +23,7 @@
 #include "broker/api/config_views.h"
 #include "broker/api/data/held_batches.h"
 #include "broker/api/internal_topics.h"
-#include "broker/api/replicas.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "broker/clients/account.h"
 #include "broker/registry/service/service.h"
@@ -109,12 +110,17 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
         version_(request.version),
         responder_(std::move(responder)) {}
 
-  void run(const Request& request, ProduceRequest& message);
+  void run(const Request& request, ProduceRequest& message, ReplicaWait wait);
 
  private:
   // Finds the partitions in the image and lays out the response. Fills in the names of topics that
   // the request gives by id; the name stays empty if the id is unknown.
   std::vector<std::vector<ReplicaLookup>> look_up(ProduceRequest& message);
+  // Finds the replicas, and tells `wait` of those that the client may write to.
+  void find_replicas(const ProduceRequest& message, const acl::Access& access,
+                     std::vector<std::vector<ReplicaLookup>>& lookups, ReplicaWait& wait);
+  // Handles the request again after the wait. Later requests of the connection stay behind it.
+  void postpone(const Request& request, Instant deadline, const ReplicaWait& wait);
   bool by_id() const { return version_ >= kFirstProduceByTopicId; }
   // Validates a batch before it reaches its partition. kNone: the batch may proceed.
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
@@ -141,6 +147,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   std::deque<std::string> texts_;  // strings that the response borrows
   std::vector<BrokerId> new_leaders_;
   std::map<Uuid, metadata::Mirror> mirrored_;  // the request's read-only topics
+  // The request's partitions of which this broker is a follower in the ISR.
+  std::set<metadata::TopicPartition> electable_;
   ErrorCode first_error_ = ErrorCode::kNone;
   size_t pending_ = 1;  // one for run() itself
 };
@@ -224,8 +232,13 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
       }
       lookups[t].reserve(topic.partition_data.size());
       for (const auto& data : topic.partition_data) {
-        lookups[t].push_back(seek(known, data.index));
-        if (by_id() && known == nullptr) lookups[t].back().error = ErrorCode::kUnknownTopicId;
+        ReplicaLookup& at = lookups[t].emplace_back(seek(known, data.index));
+        if (by_id() && known == nullptr) at.error = ErrorCode::kUnknownTopicId;
+        const BrokerId self = services_.options.self;
+        if (at.error == ErrorCode::kNone && at.leader.leader != self &&
+            image.partition(at.id)->is_in_sync(self)) {
+          electable_.insert(at.id);
+        }
       }
     }
   });
@@ -243,19 +256,61 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
   return lookups;
 }
 
-void ProduceCall::run(const Request& request, ProduceRequest& message) {
+void ProduceCall::find_replicas(const ProduceRequest& message, const acl::Access& access,
+                                std::vector<std::vector<ReplicaLookup>>& lookups,
+                                ReplicaWait& wait) {
+  for (size_t t = 0; t < lookups.size(); ++t) {
+    ReplicaWait with_topic = wait;
+    for (ReplicaLookup& at : lookups[t]) {
+      find_replica(services_, at);
+      with_topic.note(services_, at, /*is_ahead=*/electable_.contains(at.id));
+    }
+    if (!with_topic.is_needed() || connection_->is_broker) continue;
+    // A delay would tell a client without permission whether the topic exists.
+    const std::string_view name = message.topic_data[t].name;
+    if (name.empty() || access.allows(acl::Operation::kWrite, acl::Resource::kTopic, name)) {
+      wait = with_topic;
+    }
+  }
+}
+
+void produce(Services& services, const Request& request, Responder responder, ReplicaWait wait) {
+  ProduceRequest message;
+  if (!decode(request, message, responder)) return;
+  // The call keeps no view of the frame: while a batch waits for its replicas its bytes are in the
+  // log, and need not be in memory twice.
+  std::make_shared<ProduceCall>(services, request, std::move(responder))
+      ->run(request, message, wait);
+}
+
+// The task owns the request, because a client with acks=0 may close its connection meanwhile.
+void ProduceCall::postpone(const Request& request, Instant deadline, const ReplicaWait& wait) {
+  wait.start(services_, *connection_, deadline,
+             [&services = services_, request, responder = responder_,
+              resume = responder_.pause()](ReplicaWait next) mutable {
+               resume();  // reads nothing before this task ends
+               produce(services, request, std::move(responder), next);
+             });
+}
+
+void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWait wait) {
   acks_ = message.acks;
   std::vector<std::vector<ReplicaLookup>> lookups = look_up(message);
   const Duration timeout =
       std::clamp<Duration>(std::chrono::milliseconds(message.timeout_ms), Duration::zero(),
                            services_.options.request_timeout_max);
   const Instant deadline = request.received + timeout;
+  const acl::Access access = access_of(services_, *connection_, "Produce");
+  find_replicas(message, access, lookups, wait);
+  if (wait.is_needed()) [[unlikely]] {
+    // With acks=0 the client does not wait, and some send no timeout.
+    return postpone(request, acks_ == 0 ? request.received + kMaxReplicaWait : deadline, wait);
+  }
   partition::WorkAllowance allowance = HeldBatches::inline_allowance(services_, request);
   const auto hold = [&] {
     return std::make_shared<HeldBatches>(services_, request, message, deadline, allowance);
   };
   std::shared_ptr<HeldBatches> held = HeldBatches::needed(request, message) ? hold() : nullptr;
-  const acl::Access access = access_of(services_, *connection_, "Produce");
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const std::string_view name = message.topic_data[t].name;
     const bool is_exempt =
@@ -269,12 +324,10 @@ void ProduceCall::run(const Request& request, ProduceRequest& message) {
         refusal = check(request, message, message.topic_data[t], data, lookups[t][p].id);
       ReplicaLookup& at = lookups[t][p];
       if (refusal.error == ErrorCode::kNone) {
-        find_replica(services_, at);
         refusal.error = at.error;
         refusal.leader = at.leader;
       }
       ++pending_;
-      if (refusal.error == ErrorCode::kKafkaStorageError) find_replica(services_, at);
       keep_order(request, message.topic_data[t], data, at.replica.get(), refusal.error);
       if (refusal.error != ErrorCode::kNone) {
         answered(t, p, std::move(refusal));
@@ -394,11 +447,7 @@ void ProduceCall::finish() {
 }  // namespace
 
 void handle_produce(Services& services, Request request, Responder responder) {
-  ProduceRequest message;
-  if (!decode(request, message, responder)) return;
-  // The call keeps no view of the frame: while a batch waits for its replicas its bytes are in the
-  // log, and need not be in memory twice.
-  std::make_shared<ProduceCall>(services, request, std::move(responder))->run(request, message);
+  produce(services, request, std::move(responder), {});
 }
 
 }  // namespace barnabas::api

@@ -87,7 +87,6 @@ class SavedFiles(CliTest):
             with self.subTest(topic):
                 self.cluster.create(topic, replicas=1, produce_validation="relaxed", retention_ms=-1)
                 with wire.Connection(self.cluster.leader_node(topic).port) as connection:
-                    harness.wait_leads(connection, topic)
                     for each in wire.batch(wire.record(b"before")), batch, wire.batch(wire.record(b"after")):
                         self.assertEqual(connection.produce_error(topic, each), 0)
                 self.assertEqual(self.run_cli("consume", topic, "-o", "start", "-e", exit_code=1), "before\n")

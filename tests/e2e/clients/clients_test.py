@@ -109,7 +109,6 @@ class Clients(harness.ClusterTest):
                 with self.subTest(client=client, codec=codec, acks=acks):
                     topic = f"{client}-{codec}-{acks}"
                     self.cluster.create(topic, min_insync_replicas=2)
-                    self.wait_committed(topic, 0)  # acks=0 is not retried if the leader is not ready
                     records = expected(topic)
                     getattr(self, "send_" + client)(topic, codec, acks, records)
                     reader = readers[level % len(readers)]  # each codec is read by all of them
@@ -118,9 +117,9 @@ class Clients(harness.ClusterTest):
                     self.assertEqual(getattr(self, "read_" + reader)(topic), records)
                     self.at_rest(topic, codec)
 
-    def wait_committed(self, topic, count=RECORDS):
+    def wait_committed(self, topic):
         with wire.Connection(self.cluster.leader_node(topic).port) as connection:
-            wait_until("all is committed", lambda: connection.offset_at(topic, -1) == (0, count), 20)
+            wait_until("all is committed", lambda: connection.offset_at(topic, -1) == (0, RECORDS), 20)
 
     def at_rest(self, topic, codec):
         self.cluster.wait_in_sync(topic)

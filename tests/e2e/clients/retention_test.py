@@ -135,7 +135,6 @@ class RetentionTest(harness.ClusterTest):
         self.cluster.restart(leader)
         self.cluster.wait_settled(topic)
         with wire.Connection(leader.port) as connection:
-            harness.wait_leads(connection, topic)
             return connection.offset_at(topic, -2)
 
     def test_a_deletion_that_min_isr_confirmed_survives_an_election(self):
@@ -163,6 +162,7 @@ class RetentionTest(harness.ClusterTest):
         self.fill("bounds", 5)
         self.assertEqual(self.delete_below("bounds", 6), "OFFSET_OUT_OF_RANGE")
         self.cluster.create("compacted", cleanup_policy="compact")
+        self.assertEqual(self.delete_below("compacted", 0), "POLICY_VIOLATION")
         self.fill("compacted", 5, keyed=True)
         self.assertEqual(self.delete_below("compacted", 3), "POLICY_VIOLATION")
         self.assertEqual(self.first_and_end("compacted"), (0, 5))

@@ -83,9 +83,7 @@ class UncachedReads(SlowDisk):
         kcat = ["kcat", "-b", self.cluster.bootstrap, "-t", "cold"]
         lines = b"".join(b"%0999d\n" % number for number in range(2000))
         for partition in "012":
-            # Without idempotence, a batch overtakes one that came before the replica was open.
-            subprocess.run([*kcat, "-P", "-p", partition, "-X", "enable.idempotence=true"],
-                           input=lines, check=True, timeout=60)
+            subprocess.run([*kcat, "-P", "-p", partition], input=lines, check=True, timeout=60)
         self.cluster.kill(self.broker)
         self.start_broker()
         self.cluster.wait_led("cold")

@@ -116,8 +116,7 @@ class Anonymous(CliTest):
         self.run_cli("acl", "add", "ANONYMOUS", "--cluster", "--op", "cluster-action", "--host", "127.0.0.0/8")
         self.run_cli("doctor", self.cluster.bootstrap)
         self.cluster.create("replicated", replicas=2)
-        wait_until("both replicas have a record",
-                   lambda: self.produce_error(self.cluster.leader_node("replicated"), "replicated") == 0)
+        self.assertEqual(self.produce_error(self.cluster.leader_node("replicated"), "replicated"), 0)
 
     def test_a_controller_with_an_authorizer_enforces_acls_on_grpc(self):
         controller = self.cluster.node("controller", 1)

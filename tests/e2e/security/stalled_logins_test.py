@@ -57,7 +57,6 @@ class StalledLogins(TlsTest):
             stalled.append(connection)
 
         with self.cluster.connect(broker.port) as established:
-            harness.wait_leads(established, "served")
             for _ in range(EACH_KIND):
                 stall(self.sasl_port + 1, unfinished_request, encrypted=True)
             for port, sent in ((self.sasl_port, unfinished_request), (broker.port, b""),

@@ -78,7 +78,6 @@ class Topic:
     def create(self, replicas=(1,), configs=None):
         words = [f"-c{key}={value}" for key, value in {**TIERED, **(configs or {})}.items()]
         self.cluster.barnabas("topic", "create", self.name, "--assign", "0=" + ",".join(map(str, replicas)), *words)
-        self.wait_served()
         return self
 
     def wait_served(self):
