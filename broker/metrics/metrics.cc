@@ -18,7 +18,9 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
   const std::vector<PartitionFacts> partitions =
       collect_partition_facts(sources_.session, sources_.partitions, sources_.self);
   partitions_.collect(partitions, sources_.self, query, into);
-  const group::CoordinatorFacts groups = sources_.groups.facts();
+  group::CoordinatorFacts groups = sources_.groups.facts();
+  sources_.session.with_image(
+      [&](const metadata::Image& image) { add_uncommitted(image, groups); });
   const ShareCollector shares(sources_.shares, sources_.session);
   std::vector<group::OffsetFacts> positions = groups.offsets;
   positions.insert(positions.end(), shares.starts().begin(), shares.starts().end());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace barnabas::broker {
@@ -61,6 +62,8 @@ void show_sums(const group::Statistics& sums, Exposition& into) {
 struct Lag {
   bool is_known = true;  // for every partition with a committed offset
   bool has_age = true;   // the first unconsumed timestamp is known for every lagging partition
+  bool is_lower_bound = false;
+  int64_t uncommitted_records = 0;
   std::optional<int64_t> records;
   std::optional<double> seconds;
 
@@ -73,24 +76,55 @@ struct Lag {
 
 }  // namespace
 
-std::optional<int64_t> GroupCollector::age(const group::OffsetFacts& committed,
-                                           const PartitionFacts& partition,
-                                           const partition::Partitions& replicas, WallTime now,
-                                           int& reads) {
+void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& facts) {
+  std::map<std::pair<std::string, std::string>, std::set<int32_t>> committed;  // by group and topic
+  for (const group::OffsetFacts& offset : facts.offsets) {
+    committed[{offset.group, offset.topic}].insert(offset.partition);
+  }
+  for (const group::GroupFacts& group : facts.groups) {
+    for (const std::string& topic : group.topics) committed[{group.group, topic}];
+  }
+  const size_t most = facts.offsets.size() + GroupCollector::kMaxUncommitted;
+  for (const auto& [names, indexes] : committed) {
+    const metadata::TopicImage* topic = image.topic_by_name(names.second);
+    if (topic == nullptr || topic->partitions.size() <= indexes.size()) continue;
+    for (int32_t index = 0; std::cmp_less(index, topic->partitions.size()); ++index) {
+      if (indexes.contains(index)) continue;
+      if (facts.offsets.size() >= most) return;
+      facts.offsets.push_back({names.first, names.second, index, -1});
+    }
+  }
+}
+
+const UnreadSearch& GroupCollector::find_unread(const group::OffsetFacts& committed,
+                                                const PartitionFacts& partition,
+                                                const partition::Partitions& replicas, int& reads) {
   Next& next = next_[{committed.group, committed.topic, committed.partition}];
   next.seen = true;
-  if (committed.offset >= partition.view.high_watermark.value()) return 0;
+  UnreadSearch& search = next.search;
+  const Offset end = partition.view.high_watermark;
+  if (search.first > end) search = {};  // the log was truncated
   // If retention has deleted the committed offset, the next record is at the log start offset.
-  const Offset first = std::max(Offset{committed.offset}, partition.view.earliest());
-  if (next.offset != first.value() || next.timestamp_ms < 0) {
-    if (++reads > kMaxReads) return std::nullopt;
-    const auto replica = replicas.find(partition.id);
-    if (replica == nullptr) return std::nullopt;
-    next.offset = first.value();
-    next.timestamp_ms = replica->timestamp_near(first).value_or(-1);
+  search.move_to(std::max(Offset{committed.offset}, partition.view.earliest()));
+  if (search.first >= end || search.timestamp_ms >= 0 || ++reads > kMaxReads) return search;
+  const auto replica = replicas.find(partition.id);
+  if (replica == nullptr) return search;
+  if (search.first < partition.view.log_start ||
+      search.first >= partition.view.last_stable_offset) {
+    // The record is tiered, or belongs to or follows an open transaction.
+    search.timestamp_ms = replica->timestamp_near(search.first).value_or(-1);
+    return search;
   }
-  if (next.timestamp_ms < 0) return std::nullopt;
-  return std::max<int64_t>(now.time_since_epoch().count() - next.timestamp_ms, 0);
+  partition::FetchArgs args;
+  args.offset = search.first;
+  args.max_bytes = kUnreadSearchBytes;
+  args.at_least_one = args.read_committed = args.any_replica = true;
+  const partition::FetchAnswer answer = replica->fetch(args);
+  std::vector<std::pair<ProducerId, Offset>> aborted;
+  aborted.reserve(answer.aborted.size());
+  for (const auto& one : answer.aborted) aborted.emplace_back(one.producer, one.first);
+  search.read(answer.records.view(), std::move(aborted));
+  return search;
 }
 
 void GroupCollector::collect(const group::CoordinatorFacts& groups,
@@ -127,38 +161,61 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
                            {"topic", committed.topic},
                            {"partition", std::to_string(committed.partition)}};
     const bool wanted = query.full && matches_any(query.topics, committed.topic);
-    if (wanted) {
+    const bool has_commit = committed.offset >= 0;
+    if (wanted && has_commit) {
       into.gauge("kafka_consumergroup_current_offset", "Committed offset", committed.offset,
                  labels);
     }
-    Lag& topic = of_topic[{committed.group, committed.topic}];
     const RemoteOffsets::Place place(committed.topic, committed.partition);
     const auto here = by_name.find(place);
     const auto told = remote.find(place);
     if (here == by_name.end() && told == remote.end()) {
-      group->second.is_known = topic.is_known = false;
+      group->second.is_lower_bound = true;
+      if (!has_commit) continue;
+      group->second.is_known = of_topic[{committed.group, committed.topic}].is_known = false;
       continue;
     }
     const bool is_here = here != by_name.end();
     const Offset start = is_here ? here->second->view.earliest() : told->second.log_start;
     const Offset end = is_here ? here->second->view.high_watermark : told->second.high_watermark;
-    const int64_t lag =
-        std::max<int64_t>(end.value() - std::max(committed.offset, start.value()), 0);
-    std::optional<int64_t> milliseconds = 0;
+    if (!has_commit) {
+      group->second.is_lower_bound |= end > start;
+      group->second.uncommitted_records += std::max<int64_t>(end.value() - start.value(), 0);
+      continue;
+    }
+    Offset first = std::max(Offset{committed.offset}, start);
+    std::optional<int64_t> milliseconds;
     if (is_here) {
-      milliseconds = age(committed, *here->second, replicas, now, reads);
-    } else if (lag > 0) {
+      const UnreadSearch& search = find_unread(committed, *here->second, replicas, reads);
+      first = search.first;
+      if (search.timestamp_ms >= 0) {
+        milliseconds = std::max<int64_t>(now.time_since_epoch().count() - search.timestamp_ms, 0);
+      }
+    } else if (const auto found = told->second.waiting.find(committed.group);
+               found != told->second.waiting.end()) {
+      first = found->second.lags_from(first);
       milliseconds = told->second.age(committed, now);
     }
+    const int64_t lag = std::max<int64_t>(end.value() - first.value(), 0);
+    if (lag == 0) milliseconds = 0;
     group->second.has_age &= milliseconds.has_value();
     group->second.add(lag, milliseconds);
-    topic.add(lag, milliseconds);
+    of_topic[{committed.group, committed.topic}].add(lag, milliseconds);
     if (wanted) {
       into.gauge("kafka_consumergroup_lag", "Records between the committed offset and the end", lag,
                  labels);
     }
   }
   for (const auto& [name, lag] : of_group) {
+    if (lag.is_lower_bound || lag.records.has_value()) {
+      into.gauge("barnabas_group_lag_lower_bound",
+                 "1: the lag omits a partition that has records but no committed offset, or whose "
+                 "end is unknown",
+                 lag.is_lower_bound, {{"group", name}});
+      into.gauge("barnabas_group_uncommitted_records",
+                 "Records in the partitions of a group's topics where it has committed no offset",
+                 lag.uncommitted_records, {{"group", name}});
+    }
     if (!lag.is_known || !lag.records.has_value()) continue;
     into.gauge("barnabas_group_lag_records", "Records that a group has not consumed yet",
                *lag.records, {{"group", name}});

@@ -1,9 +1,10 @@
 // Consumer group metrics: state, members and lag.
 //
-// Each group's coordinator exports its metrics. Lag is the high watermark minus the committed
-// offset. The high watermark comes from the local replica, or else from the leader
-// (remote_offsets.h). If it is unknown for any partition, the group's lag is omitted, because a
-// partial sum would be too small. Lag in seconds is the age of the first unconsumed record, by its
+// Each group's coordinator exports its metrics. Lag is the high watermark minus the offset of the
+// first unconsumed record (unread_records.h). The high watermark comes from the local replica, or
+// else from the leader (remote_offsets.h). If it is unknown for any partition, the group's lag is
+// omitted, because a partial sum would be too small. A partition that has records but no commit
+// makes the lag a lower bound. Lag in seconds is the age of the first unconsumed record, by its
 // timestamp, which is read from the local log or from the leader.
 
 #pragma once
@@ -23,10 +24,16 @@
 
 namespace barnabas::broker {
 
+// Adds the offset -1 for each partition without a commit, in the topics that a group has offsets in
+// or subscribes to.
+void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& facts);
+
 class GroupCollector {
  public:
   // At most this many groups get their own series. The others appear only in the totals.
   static constexpr size_t kMaxGroups = 1'000;
+  // At most this many partitions without a commit are looked at.
+  static constexpr size_t kMaxUncommitted = 100'000;
   // One scrape reads at most this many batches for their timestamps.
   static constexpr int kMaxReads = 200;
 
@@ -37,16 +44,15 @@ class GroupCollector {
 
  private:
   using Place = std::tuple<std::string, std::string, int32_t>;  // group, topic, partition
-  // Caches the timestamp of the first unconsumed record until its offset changes.
+  // Caches the first unconsumed record until the group's offset passes it.
   struct Next {
-    int64_t offset = -1;
-    int64_t timestamp_ms = -1;
+    UnreadSearch search;
     bool seen = false;
   };
 
-  // Milliseconds; nullopt: not known.
-  std::optional<int64_t> age(const group::OffsetFacts& committed, const PartitionFacts& partition,
-                             const partition::Partitions& replicas, WallTime now, int& reads);
+  const UnreadSearch& find_unread(const group::OffsetFacts& committed,
+                                  const PartitionFacts& partition,
+                                  const partition::Partitions& replicas, int& reads);
 
   std::map<Place, Next> next_;
 };

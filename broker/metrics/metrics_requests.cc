@@ -80,6 +80,13 @@ void RequestCollector::collect(const api::RequestMetrics& requests, Instant now,
   into.counter("barnabas_produce_refused_disk_full_total",
                "Batches refused because the disk is nearly full",
                number(requests.produce_refused_disk_full));
+  into.counter("barnabas_requests_held_for_metadata_total",
+               "Requests that waited for current metadata, as they named an unknown partition or "
+               "a newer leader",
+               number(requests.held_for_metadata));
+  into.counter("barnabas_requests_held_for_replica_total",
+               "Requests that waited for a new leader replica to open",
+               number(requests.held_for_replica));
 }
 
 }  // namespace barnabas::broker

@@ -210,6 +210,25 @@ TEST_F(CollectorTest, LagIsTheDistanceToTheHighWatermarkInRecordsAndInTime) {
               HasSubstr("barnabas_group_lag_seconds{group=\"landlady\"} 0\n"));
 }
 
+TEST_F(CollectorTest, RecordsWithoutACommitMakeTheLagALowerBound) {
+  produce(port_.add_topic("board", 2), 10);
+  group::CoordinatorFacts facts;
+  facts.groups = {{"landlady", group::GroupState::kEmpty, 0},
+                  {"lodger", group::GroupState::kEmpty, 0},
+                  {"new", group::GroupState::kStable, 1, {"board"}}};
+  facts.offsets = {{"landlady", "board", 1, 0}, {"lodger", "board", 0, 10}};
+  add_uncommitted(port_.session.image, facts);
+  const std::string text = groups(facts, {.full = true});
+  for (const char* line :
+       {"lag_records{group=\"landlady\"} 0\n", "lag_lower_bound{group=\"landlady\"} 1\n",
+        "uncommitted_records{group=\"landlady\"} 10\n", "lag_lower_bound{group=\"lodger\"} 0\n",
+        "uncommitted_records{group=\"new\"} 10\n"}) {
+    EXPECT_THAT(text, HasSubstr(line));
+  }
+  EXPECT_THAT(text, Not(HasSubstr("lag_records{group=\"new\"}")));
+  EXPECT_THAT(text, Not(HasSubstr("} -1")));
+}
+
 // A zero would be read as "keeps up".
 TEST_F(CollectorTest, LagIsNotToldWhereAnEndIsNotKnownOrNothingIsCommitted) {
   produce(port_.add_topic("board"), 10);
@@ -302,7 +321,7 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
   };
   ASSERT_TRUE(port_.until([&] {
     known = remote->look(facts.offsets, port_.session);
-    return known.count(place) != 0 && !known[place].waiting.empty();
+    return known.count(place) != 0 && known[place].waiting["landlady"].timestamp_ms >= 0;
   }));
   EXPECT_THAT(text(seconds(10)), HasSubstr("lag_seconds{group=\"landlady\"} 60\n"));
   EXPECT_THAT(text(seconds(10)), HasSubstr("lag_seconds{group=\"lodger\"} 0\n"));
@@ -317,7 +336,7 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
   EXPECT_EQ(known[place].waiting.count("landlady"), 1u);
   ASSERT_TRUE(port_.until([&] {
     known = remote->look(facts.offsets, port_.session);
-    return known[place].waiting.count("lodger") != 0;
+    return known[place].waiting["lodger"].timestamp_ms >= 0;
   }));
   EXPECT_EQ(port_.metrics.fetches_of_consumers.requests.value(), 2);
 

@@ -8,10 +8,8 @@
 #include "broker/api/replicas.h"
 #include "broker/partition/partitions.h"
 #include "broker/peer/kafka_client.h"
-#include "common/status.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
-#include "kafka/records/batch.h"
 
 namespace barnabas::broker {
 namespace {
@@ -39,7 +37,8 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
   struct Unread {
     Place place;
     std::string group;
-    Offset offset;
+    UnreadSearch search;
+    bool skips_aborted = true;  // false once that has returned nothing, as in an open transaction
   };
 
   void connected() override {
@@ -84,8 +83,9 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     topic.topic = unread.place.first;
     auto& line = topic.partitions.emplace_back();
     line.partition = unread.place.second;
-    line.fetch_offset = unread.offset.value();
-    line.partition_max_bytes = 1;  // the first batch is returned regardless of this limit
+    line.fetch_offset = unread.search.first.value();
+    line.partition_max_bytes = unread.skips_aborted ? kUnreadSearchBytes : 1;
+    request.isolation_level = unread.skips_aborted ? 1 : 0;
     call<kafka::FetchResponse>(request, kFetchVersion);
   }
 
@@ -122,11 +122,11 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
       range.when = owner_.loop_.clock().wall();
       for (const auto& [group, offset] : groups) {
         const Offset first = std::max(offset, range.log_start);
-        if (first >= range.high_watermark) continue;
-        if (const std::optional<Waiting> known = owner_.known(place, group, first)) {
-          range.waiting[group] = *known;
-        } else if (unread_.size() < kMaxReads) {
-          unread_.push_back({place, group, first});
+        if (offset < Offset{0} || first >= range.high_watermark) continue;
+        const UnreadSearch& search = range.waiting[group] = owner_.known(place, group, first);
+        if (search.timestamp_ms < 0 && search.first < range.high_watermark &&
+            unread_.size() < kMaxReads) {
+          unread_.push_back({place, group, search});
         }
       }
     }
@@ -134,15 +134,24 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
 
   // Caches each timestamp immediately, because the next refresh may cancel the remaining fetches.
   absl::Status read(const kafka::FetchResponse& response) {
-    const Unread unread = std::move(unread_.back());
+    Unread unread = std::move(unread_.back());
     unread_.pop_back();
     for (const auto& topic : response.responses) {
       for (const auto& line : topic.partitions) {
-        if (line.error_code != 0 || !line.records.has_value() || line.records->empty()) continue;
-        ASSIGN_OR_RETURN(const auto batch, kafka::BatchView::parse(line.records->view()));
-        if (batch.first_timestamp() < 0) continue;
+        if (line.error_code != 0) continue;
+        if (!line.records.has_value() || line.records->empty()) {
+          if (std::exchange(unread.skips_aborted, false)) unread_.push_back(unread);
+          continue;
+        }
+        std::vector<std::pair<ProducerId, Offset>> aborted;
+        if (line.aborted_transactions.has_value()) {
+          for (const auto& one : *line.aborted_transactions) {
+            aborted.emplace_back(ProducerId{one.producer_id}, Offset{one.first_offset});
+          }
+        }
+        unread.search.read(line.records->view(), std::move(aborted));
         Range& range = ranges_[unread.place];
-        range.waiting[unread.group] = {unread.offset, batch.first_timestamp()};
+        range.waiting[unread.group] = unread.search;
         owner_.told(leader_, {{unread.place, range}});
       }
     }
@@ -168,9 +177,11 @@ std::optional<int64_t> RemoteOffsets::Range::age(const group::OffsetFacts& commi
                                                  WallTime now) const {
   const auto found = waiting.find(committed.group);
   const Offset first = std::max(Offset{committed.offset}, log_start);
-  if (found == waiting.end() || first < found->second.offset) return std::nullopt;
+  if (found == waiting.end() || found->second.timestamp_ms < 0 || first < found->second.from) {
+    return std::nullopt;
+  }
   // If the group has advanced since the query, report the age as of that query.
-  const WallTime at = first == found->second.offset ? now : when;
+  const WallTime at = first <= found->second.first ? now : when;
   return std::max<int64_t>(at.time_since_epoch().count() - found->second.timestamp_ms, 0);
 }
 
@@ -233,15 +244,15 @@ void RemoteOffsets::told(BrokerId leader, const Ranges& ranges) {
   for (const auto& [place, range] : ranges) told_[place] = {leader, range, now};
 }
 
-std::optional<RemoteOffsets::Waiting> RemoteOffsets::known(const Place& place,
-                                                           const std::string& group,
-                                                           Offset offset) {
+UnreadSearch RemoteOffsets::known(const Place& place, const std::string& group, Offset offset) {
+  UnreadSearch search;
   MutexLock lock(mutex_);
-  const auto found = told_.find(place);
-  if (found == told_.end()) return std::nullopt;
-  const auto waiting = found->second.range.waiting.find(group);
-  if (waiting == found->second.range.waiting.end()) return std::nullopt;
-  return waiting->second.offset == offset ? std::optional(waiting->second) : std::nullopt;
+  if (const auto found = told_.find(place);
+      found != told_.end() && found->second.range.waiting.contains(group)) {
+    search = found->second.range.waiting.at(group);
+  }
+  search.move_to(offset);
+  return search;
 }
 
 }  // namespace barnabas::broker

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "broker/group/coordinator.h"
+#include "broker/metrics/unread_records.h"
 #include "broker/peer/dialer.h"
 #include "broker/session/controller_session.h"
 #include "common/clock.h"
@@ -40,15 +41,10 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   // One scrape fetches at most this many batches from each leader for their timestamps.
   static constexpr size_t kMaxReads = 200;
 
-  // The first record that a group had not consumed.
-  struct Waiting {
-    Offset offset;
-    int64_t timestamp_ms = -1;
-  };
   struct Range {
     Offset log_start, high_watermark;
-    WallTime when{};                           // when the offsets were received
-    std::map<std::string, Waiting> waiting{};  // by group
+    WallTime when{};                                // when the offsets were received
+    std::map<std::string, UnreadSearch> waiting{};  // by group
 
     // Age of the group's first unconsumed record, in milliseconds; nullopt: not known.
     std::optional<int64_t> age(const group::OffsetFacts& committed, WallTime now) const;
@@ -77,8 +73,8 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
 
   void ask(const std::map<BrokerId, Leader>& leaders);
   void told(BrokerId leader, const Ranges& ranges);
-  // The group's cached first unconsumed record, if that record is at `offset`.
-  std::optional<Waiting> known(const Place& place, const std::string& group, Offset offset);
+  // The group's cached search, moved to `offset`.
+  UnreadSearch known(const Place& place, const std::string& group, Offset offset);
 
   const BrokerId self_;
   const peer::Dialer dialer_;

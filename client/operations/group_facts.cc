@@ -27,13 +27,43 @@ std::vector<PartitionLag> partitions_of(
   return out;
 }
 
+std::string name_of_partition(const PartitionLag& lag) {
+  return lag.partition.topic + ":" + std::to_string(lag.partition.partition);
+}
+
+// A member that stopped before its first commit has left no other trace of its partitions.
+void add_untouched(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
+  std::set<std::string> topics;
+  for (const GroupFacts& group : groups) {
+    for (const PartitionLag& lag : group.partitions) {
+      if (lag.code == 0) topics.insert(lag.partition.topic);
+    }
+  }
+  if (topics.empty()) return;
+  // A topic that cannot be looked up has just failed in add_ends() too, and is marked there.
+  auto known = brokers.partitions(topics);
+  if (!known.ok()) return;
+  for (GroupFacts& group : groups) {
+    std::map<std::string, std::set<int32_t>> listed;
+    for (const PartitionLag& lag : group.partitions) {
+      listed[lag.partition.topic].insert(lag.partition.partition);
+    }
+    for (const auto& [topic, indexes] : listed) {
+      for (const int32_t index : known.value()[topic]) {
+        if (!indexes.contains(index)) group.untouched.emplace_back().partition = {topic, index};
+      }
+    }
+  }
+}
+
 // Where the first unread record would be.
 int64_t unread_from(const PartitionLag& lag) { return std::max(lag.committed, lag.start); }
 
-std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
+std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups,
+                                std::vector<PartitionLag> GroupFacts::* list) {
   std::set<TopicPartition> partitions;
   for (const GroupFacts& group : groups) {
-    for (const PartitionLag& lag : group.partitions) partitions.insert(lag.partition);
+    for (const PartitionLag& lag : group.*list) partitions.insert(lag.partition);
   }
   if (partitions.empty()) return std::nullopt;
   auto end = brokers.offsets_at(partitions, kAtEnd);
@@ -41,7 +71,7 @@ std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& g
   auto start = brokers.offsets_at(partitions, kAtStart);
   if (!start.ok()) return start.problem();
   for (GroupFacts& group : groups) {
-    for (PartitionLag& lag : group.partitions) {
+    for (PartitionLag& lag : group.*list) {
       const OffsetAnswer& last = end.value()[lag.partition];
       const OffsetAnswer& first = start.value()[lag.partition];
       if (lag.code == 0) lag.code = last.code != 0 ? last.code : first.code;
@@ -109,11 +139,40 @@ int64_t GroupFacts::lag() const {
 
 std::vector<std::string> GroupFacts::unknown_partitions() const {
   std::vector<std::string> out;
-  for (const PartitionLag& one : partitions) {
-    if (one.code != 0)
-      out.push_back(one.partition.topic + ":" + std::to_string(one.partition.partition));
+  for (const auto* list : {&partitions, &untouched}) {
+    for (const PartitionLag& one : *list) {
+      if (one.code != 0) out.push_back(name_of_partition(one));
+    }
   }
   return out;
+}
+
+std::vector<std::string> GroupFacts::uncommitted_partitions() const {
+  std::vector<std::string> out;
+  for (const auto* list : {&partitions, &untouched}) {
+    for (const PartitionLag& one : *list) {
+      if (one.has_uncommitted_records()) out.push_back(name_of_partition(one));
+    }
+  }
+  return out;
+}
+
+int64_t GroupFacts::uncommitted_records() const {
+  int64_t sum = 0;
+  for (const auto* list : {&partitions, &untouched}) {
+    for (const PartitionLag& one : *list) {
+      if (one.has_uncommitted_records()) sum += one.end - one.start;
+    }
+  }
+  return sum;
+}
+
+bool GroupFacts::is_lower_bound(const std::string& topic) const {
+  const auto is_open = [&](const PartitionLag& one) {
+    return (topic.empty() || one.partition.topic == topic) &&
+           (one.code != 0 || one.has_uncommitted_records());
+  };
+  return std::ranges::any_of(partitions, is_open) || std::ranges::any_of(untouched, is_open);
 }
 
 int64_t GroupFacts::lag_ms() const {
@@ -152,7 +211,9 @@ Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
     if (group.view.code != 0) continue;
     group.partitions = partitions_of(group.view, committed.value()[group.view.id]);
   }
-  if (auto problem = add_ends(brokers, groups)) return *problem;
+  if (auto problem = add_ends(brokers, groups, &GroupFacts::partitions)) return *problem;
+  add_untouched(brokers, groups);
+  if (auto problem = add_ends(brokers, groups, &GroupFacts::untouched)) return *problem;
   return groups;
 }
 

@@ -26,16 +26,26 @@ struct PartitionLag {
   std::string metadata;
   std::string member;  // that reads it now; empty: nobody
   int code = 0;        // why its offsets are not known
+
+  // The group may have read any number of these records, or skipped them.
+  bool has_uncommitted_records() const { return committed < 0 && end > start; }
 };
 
 struct GroupFacts {
   GroupView view;
   std::vector<PartitionLag> partitions;  // committed or assigned, in order
+  // The other partitions of their topics: no commit, and no member.
+  std::vector<PartitionLag> untouched;
   // Sums over what is known; kUnknown where nothing is.
   int64_t lag() const;
   int64_t lag_ms() const;  // the largest
-  // "topic:0" of each partition whose offsets could not be read. lag() is then a lower bound.
+  // "topic:0" of each partition whose offsets could not be read.
   std::vector<std::string> unknown_partitions() const;
+  // The same for those that have records but no committed offset, and the number of their records.
+  std::vector<std::string> uncommitted_partitions() const;
+  int64_t uncommitted_records() const;
+  // Whether there are partitions of either kind. An empty `topic` stands for any.
+  bool is_lower_bound(const std::string& topic = "") const;
 };
 
 // Every group of `names`, or all groups where none is named; a group that does not exist has

@@ -89,6 +89,10 @@ Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& o
                        ? "nothing was changed, and would not be: " + escape_text(refusal->came_back)
                        : "nothing was changed; --execute does it";
   }
+  if (from.empty() && group.members.empty() && (group.code != 0 || group.state == "Dead")) {
+    absl::StrAppend(&changes.note, options.execute ? "created" : ", and creates", " group ",
+                    escape_text(options.group), ", which did not exist");
+  }
   return changes;
 }
 

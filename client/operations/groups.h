@@ -28,7 +28,7 @@ struct OffsetChange {
 
 struct OffsetChanges {
   std::vector<OffsetChange> offsets;
-  std::string note;  // of a dry run
+  std::string note;  // of a dry run, or if the group is new
 };
 
 // Never commits while the group has members: their next commit would overwrite the offsets.

@@ -46,7 +46,8 @@ void add_lag_totals(const client::GroupFacts& group, Json& object) {
   object["members"] = group.view.members.size();
   object["partitions"] = group.partitions.size();
   object["lag"] = client::number_or_null(group.lag());
-  object["lower_bound"] = !group.unknown_partitions().empty();
+  object["lower_bound"] = group.is_lower_bound();
+  object["uncommitted_records"] = group.uncommitted_records();
   const bool untimed = group.lag() > 0 && group.lag_ms() == 0;
   object["lag_ms"] = client::number_or_null(untimed ? client::kUnknown : group.lag_ms());
 }
@@ -73,9 +74,11 @@ client::Result<std::vector<client::GroupFacts>> offsets_in(Call& call,
   auto facts = client::gather_offsets(call.reachable, names);
   if (!facts.ok()) return facts;
   for (client::GroupFacts& group : facts.value()) {
-    std::erase_if(group.partitions, [&](const client::PartitionLag& lag) {
-      return !topic.empty() && lag.partition.topic != topic;
-    });
+    for (auto* list : {&group.partitions, &group.untouched}) {
+      std::erase_if(*list, [&](const client::PartitionLag& lag) {
+        return !topic.empty() && lag.partition.topic != topic;
+      });
+    }
   }
   return facts;
 }

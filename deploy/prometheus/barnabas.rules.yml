@@ -137,6 +137,20 @@ groups:
             It consumes more slowly than is produced, or not at all. barnabas group describe shows
             its members; barnabas_group_lag_seconds how old what it reads is.
 
+      - alert: GroupDoesNotCommit
+        expr: >-
+          sum by (group) (barnabas_group_uncommitted_records) > 1000
+          and sum by (group) (deriv(barnabas_group_uncommitted_records[10m])) > 0
+          and on (group) barnabas_group_state{state="Stable"}
+          and on (group) barnabas_group_lag_records
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "group {{ $labels.group }} commits nothing in partitions with {{ $value }} records"
+          description: >-
+            Its lag omits them. A member may be stuck before its first commit there. barnabas group
+            describe names the partitions and their members.
+
       - alert: GroupRebalanceStuck
         expr: max by (group) (barnabas_group_state{state!~"Stable|Empty|Dead"}) > 0
         for: 10m

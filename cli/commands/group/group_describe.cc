@@ -107,6 +107,7 @@ Json group_json(const client::GroupFacts& group) {
       details.last_rebalance.has_value() ? last_rebalance_json(*details.last_rebalance) : Json();
   object["lag"] = number_or_null(group.lag());
   object["lag_seconds"] = seconds_or_null(group.lag_ms());
+  add_lower_bound(group, object);
   object["members"] = members;
   object["offsets"] = offsets;
   return object;
@@ -198,9 +199,11 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
   }
   if (!view.assignor.empty()) output.out << "   assignor " << escape_text(view.assignor);
   output.out << "   coordinator " << view.coordinator.id << " (" << view.coordinator.endpoint
-             << ")   lag " << number_text(group.lag());
+             << ")   lag " << (group.is_lower_bound() && group.lag() >= 0 ? ">=" : "")
+             << number_text(group.lag());
   if (group.lag_ms() > 0) output.out << ", " << age_text(group.lag_ms()) << " behind";
   output.out << '\n';
+  warn_of_lower_bound(output, group);
   if (view.streams.has_value() && !view.streams->not_ready_reason.empty()) {
     output.out << "not ready: " << escape_text(view.streams->not_ready_reason) << '\n';
   }

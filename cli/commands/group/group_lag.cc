@@ -20,7 +20,6 @@ struct TopicLag {
   int partitions = 0;
   int64_t lag = client::kUnknown;
   int64_t lag_ms = client::kUnknown;
-  bool is_lower_bound = false;
 };
 
 std::map<std::string, TopicLag> by_topic(const client::GroupFacts& group) {
@@ -28,7 +27,6 @@ std::map<std::string, TopicLag> by_topic(const client::GroupFacts& group) {
   for (const client::PartitionLag& one : group.partitions) {
     TopicLag& topic = topics[one.partition.topic];
     ++topic.partitions;
-    topic.is_lower_bound |= one.code != 0;
     if (one.lag != client::kUnknown) topic.lag = std::max<int64_t>(topic.lag, 0) + one.lag;
     topic.lag_ms = std::max(topic.lag_ms, one.lag_ms);
   }
@@ -49,20 +47,45 @@ Json lag_json(const client::GroupFacts& group) {
                           {"lag", number_or_null(topic.lag)},
                           {"lag_seconds", seconds_or_null(topic.lag_ms)},
                           {"partitions", partitions}});
+    if (group.is_lower_bound(name)) topics.back()["lower_bound"] = true;
   }
   Json object{{"group", group.view.id},
               {"state", group.view.state},
               {"lag", number_or_null(group.lag())},
               {"lag_seconds", seconds_or_null(group.lag_ms())}};
-  if (const auto unknown = group.unknown_partitions(); !unknown.empty()) {
-    object["lower_bound"] = true;
-    object["unknown_partitions"] = unknown;
-  }
+  add_lower_bound(group, object);
   object["topics"] = topics;
   return object;
 }
 
 }  // namespace
+
+void add_lower_bound(const client::GroupFacts& group, Json& object) {
+  if (!group.is_lower_bound()) return;
+  object["lower_bound"] = true;
+  object["unknown_partitions"] = group.unknown_partitions();
+  if (group.uncommitted_records() == 0) return;
+  object["uncommitted_partitions"] = group.uncommitted_partitions();
+  object["uncommitted_records"] = group.uncommitted_records();
+}
+
+void warn_of_lower_bound(const Output& output, const client::GroupFacts& group) {
+  const auto warn = [&](std::vector<std::string> partitions, const std::string& before,
+                        const std::string& after) {
+    constexpr size_t kShownPartitions = 10;
+    if (partitions.empty()) return;
+    if (const size_t count = partitions.size(); count > kShownPartitions) {
+      partitions.resize(kShownPartitions);
+      partitions.push_back(absl::StrCat("and ", count - kShownPartitions, " more"));
+    }
+    output.err << "warning: the lag of " << escape_text(group.view.id)
+               << " is a lower bound: " << before << escape_text(absl::StrJoin(partitions, ", "))
+               << after << '\n';
+  };
+  warn(group.unknown_partitions(), "the offsets of ", " cannot be read; see barnabas status");
+  warn(group.uncommitted_partitions(), "it has committed no offset in ",
+       ", with up to " + counted(group.uncommitted_records(), "record", "records"));
+}
 
 int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& options,
               int64_t now_ms) {
@@ -85,12 +108,7 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
       continue;
     }
     tally.done();
-    if (const auto unknown = group.unknown_partitions(); !unknown.empty()) {
-      output.err << "warning: the lag of " << escape_text(view.id)
-                 << " is a lower bound: the offsets of "
-                 << escape_text(absl::StrJoin(unknown, ", "))
-                 << " cannot be read; see barnabas status\n";
-    }
+    warn_of_lower_bound(output, group);
     if (output.data()) {
       rows.push_back(client::packed(lag_json(group)));
     } else if (output.quiet) {
@@ -105,7 +123,7 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
     } else {
       for (const auto& [name, topic] : by_topic(group)) {
         table.add({view.id, view.state, name, "", absl::StrCat(topic.partitions),
-                   (topic.is_lower_bound && topic.lag != client::kUnknown ? ">=" : "") +
+                   (group.is_lower_bound(name) && topic.lag != client::kUnknown ? ">=" : "") +
                        number_text(topic.lag),
                    age_text(topic.lag_ms)});
       }

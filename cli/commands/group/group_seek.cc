@@ -39,7 +39,8 @@ int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOption
   }
   Tally tally(output);
   for (const client::OffsetChange& change : plan.value().offsets) tally.add(change.problem);
-  if (!options.execute) output.note(plan.value().note);
+  if (!options.execute || (!output.data() && !plan.value().note.empty()))
+    output.note(plan.value().note);
   return tally.exit();
 }
 

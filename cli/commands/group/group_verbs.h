@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/framework/command.h"
+#include "client/operations/group_facts.h"
 #include "client/operations/groups.h"
 
 namespace barnabas::cli {
@@ -33,5 +34,9 @@ int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOption
 int group_delete(ClusterPort& brokers, const Output& output, const GroupNames& options);
 int group_offset_delete(ClusterPort& brokers, const Output& output,
                         const OffsetDeleteOptions& options);
+
+// Both do nothing unless a part of the group's lag is unknown.
+void add_lower_bound(const client::GroupFacts& group, Json& object);
+void warn_of_lower_bound(const Output& output, const client::GroupFacts& group);
 
 }  // namespace barnabas::cli

@@ -219,7 +219,7 @@ class Metrics(Watched):
             "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
             "ClientTableFull", "ClientTelemetryLost",
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
-            "ElectionWaiting", "FilesDamaged", "GroupMembersTooSlow", "GroupRebalanceStuck",
+            "ElectionWaiting", "FilesDamaged", "GroupDoesNotCommit", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MirrorLagging", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
             "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",

@@ -304,6 +304,31 @@ tests:
                 It consumes more slowly than is produced, or not at all. barnabas group describe shows
                 its members; barnabas_group_lag_seconds how old what it reads is.
 
+  - name: a group commits in some partitions only, and another one stores its offsets elsewhere
+    interval: 1m
+    input_series:
+      - series: barnabas_group_uncommitted_records{group="stuck"}
+        values: 0+500x40
+      - series: barnabas_group_lag_records{group="stuck"}
+        values: 0x40
+      - series: barnabas_group_state{group="stuck", state="Stable"}
+        values: 1x40
+      - series: barnabas_group_uncommitted_records{group="external"}
+        values: 0+500x40
+      - series: barnabas_group_state{group="external", state="Stable"}
+        values: 1x40
+    alert_rule_test:
+      - { eval_time: 10m, alertname: GroupDoesNotCommit, exp_alerts: [] }
+      - eval_time: 40m
+        alertname: GroupDoesNotCommit
+        exp_alerts:
+          - exp_labels: { severity: warning, group: stuck }
+            exp_annotations:
+              summary: "group stuck commits nothing in partitions with 20000 records"
+              description: >-
+                Its lag omits them. A member may be stuck before its first commit there. barnabas group
+                describe names the partitions and their members.
+
   - name: one group keeps rebalancing, another finishes, and a slow consumer is removed
     interval: 1m
     input_series:

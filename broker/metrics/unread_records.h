@@ -1,0 +1,38 @@
+// Finds a group's first unread record. Its committed offset may point at a transaction marker or at
+// aborted records instead, which no consumer commits past.
+
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/ids.h"
+
+namespace barnabas::broker {
+
+// One read covers this many bytes, or one batch. The next scrape continues after them.
+inline constexpr size_t kUnreadSearchBytes = size_t{16} << 10;
+
+struct UnreadSearch {
+  Offset from = kNoOffset;    // the committed offset, or the log start offset if that is higher
+  Offset first = kNoOffset;   // there is no record from `from` up to here
+  int64_t timestamp_ms = -1;  // of the record at `first`; -1: it has not been found yet
+
+  // Starts again, unless `offset` lies in the range that has been searched.
+  void move_to(Offset offset) {
+    if (offset < from || offset > first) *this = {offset, offset};
+  }
+  // The offset from which a group at `offset` lags.
+  Offset lags_from(Offset offset) const {
+    return offset >= from && offset <= first ? first : offset;
+  }
+  // `batches` were read from `first` on. `aborted` has the producer and the first offset of each
+  // aborted transaction in them.
+  void read(std::string_view batches, std::vector<std::pair<ProducerId, Offset>> aborted);
+};
+
+}  // namespace barnabas::broker
