@@ -100,6 +100,7 @@ class AdminClient {
   Relay* relay();
 
   const std::vector<std::string>& endpoints() const { return endpoints_; }
+  const Patience& patience() const { return patience_; }
 
  private:
   Controller& at(const std::string& endpoint);

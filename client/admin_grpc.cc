@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <thread>
+#include <utility>
 
 #include "client/broker_relay.h"
 #include "client/connection/tls_client.h"
@@ -38,7 +39,11 @@ bool sends_login(const ConnectionSettings& settings) {
 
 class GrpcController final : public Controller {
  public:
-  GrpcController(const ConnectionSettings& settings, const std::string& endpoint) {
+  // Guessed controllers do not decide the cluster if the user has named its brokers.
+  GrpcController(const ConnectionSettings& settings, const std::string& endpoint)
+      : endpoint_(endpoint),
+        cluster_(settings.cluster),
+        may_pin_(!settings.controllers_are_guessed || settings.bootstrap.empty()) {
     grpc::ChannelArguments arguments;
     // One channel is one attempt to connect: AdminClient makes another after a failure. (A
     // channel's own attempts make progress only while a call waits in it.)
@@ -79,7 +84,14 @@ class GrpcController final : public Controller {
       context.AddMetadata("authorization", *header);
     }
     context.set_deadline(std::chrono::system_clock::now() + patience);
-    const grpc::Status status = stub_->Call(&context, request, &reply.answer);
+    proto::AdminRequest addressed = request;
+    addressed.set_cluster_id(cluster_->id());
+    const grpc::Status status = stub_->Call(&context, addressed, &reply.answer);
+    const std::string responder = std::exchange(*reply.answer.mutable_cluster_id(), "");
+    if (may_pin_ || !addressed.cluster_id().empty()) {
+      const absl::Status same = cluster_->admit(responder, endpoint_);
+      if (!same.ok()) return {Outcome::kRefused, {}, std::string(same.message())};
+    }
     if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
       return refusal(kafka::ErrorCode::kClusterAuthorizationFailed, status.error_message());
     }
@@ -107,6 +119,9 @@ class GrpcController final : public Controller {
     return reply;
   }
 
+  const std::string endpoint_;
+  const std::shared_ptr<ClusterPin> cluster_;
+  const bool may_pin_;
   sasl::ClientSettings login_;  // may be empty
   std::shared_ptr<grpc::Channel> channel_;
   std::unique_ptr<AdminService::Stub> stub_;
@@ -129,7 +144,8 @@ AdminClient connect_controllers(const ConnectionSettings& settings, Milliseconds
   AdminClient client(settings.controllers, dial, real_patience(),
                      Uuid::make(*system_random()).bytes(), timeout);
   client.diagnose_with([settings](const std::string& endpoint, const std::string& tried) {
-    return diagnose_controller_tls(settings, endpoint, tried);
+    auto problem = other_cluster_problem(settings.cluster->last_refusal(), tried);
+    return problem.has_value() ? problem : diagnose_controller_tls(settings, endpoint, tried);
   });
   if (settings.controllers_are_guessed) {
     client.choose_relay_with([settings, timeout](AdminClient& direct) {

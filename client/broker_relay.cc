@@ -103,10 +103,7 @@ class BrokerRelay final : public Relay {
     ASSIGN_OR_RETURN(const Endpoint endpoint, parse_endpoint(address));
     ASSIGN_OR_RETURN(auto link, Connection::open(settings_, endpoint, deadline));
     ASSIGN_OR_RETURN(const auto cluster, exchange(*link, "", deadline));
-    if (cluster_id_.empty()) cluster_id_ = cluster.body.cluster_id;
-    if (cluster_id_ != cluster.body.cluster_id) {
-      return absl::UnavailableError(absl::StrCat(address, " belongs to another cluster"));
-    }
+    cluster_id_ = cluster.body.cluster_id;
     if (!kafka::relayed_bytes(cluster.body.unknown_tags).has_value()) {
       return absl::UnimplementedError(absl::StrCat(address, " does not relay admin requests"));
     }
@@ -160,6 +157,7 @@ class BrokerRelay final : public Relay {
 
   static Problem no_broker(const absl::Status& status, const std::string& tried) {
     if (auto problem = tls_problem(status, tried)) return *std::move(problem);
+    if (auto problem = other_cluster_problem(status, tried)) return *std::move(problem);
     if (absl::IsUnimplemented(status)) {
       return {ExitCode::kUnreachable, tried, std::string(status.message()),
               "it is an older release of Barnabas, or another implementation of Kafka",

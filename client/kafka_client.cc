@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "client/connection/addresses.h"
 #include "client/connection/connection.h"
 #include "client/connection/tls_client.h"
 #include "client/connection/wire.h"
+#include "client/kafka_cluster_check.h"
 #include "client/kafka_login.h"
 #include "common/transport.h"
 #include "kafka/messages/metadata.h"
@@ -45,12 +47,7 @@ std::optional<Problem> check_admission(const ConnectionSettings& settings,
     const auto endpoint = parse_endpoint(address);
     if (!endpoint.ok()) continue;
     const Deadline deadline = std::chrono::steady_clock::now() + limit;
-    const auto opened = Connection::open(settings, *endpoint, deadline);
-    // A listener that wants a login says so only at the first request.
-    const absl::Status status =
-        !opened.ok() || uses_sasl(settings.protocol)
-            ? opened.status()
-            : (*opened)->call<kafka::MetadataResponse>(kafka::MetadataRequest(), deadline).status();
+    const absl::Status status = Connection::open(settings, *endpoint, deadline).status();
     if (status.ok()) return std::nullopt;
     if (absl::IsUnauthenticated(status) && !problem.has_value()) {
       problem = tls_problem(status, "connect to " + address);
@@ -115,6 +112,13 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
                      "https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md"};
     }
   }
+  // Our own connections cannot follow librdkafka's TLS properties.
+  if (auto problem = overrides_tls(stream.properties)
+                         ? std::nullopt
+                         : check_cluster_of_brokers(stream.connection, conf)) {
+    rd_kafka_conf_destroy(conf);
+    return *std::move(problem);
+  }
   rd_kafka_conf_set_log_cb(conf, no_log);
   rd_kafka_conf_set_opaque(conf, opaque);
   if (delivered != nullptr) rd_kafka_conf_set_dr_msg_cb(conf, delivered);
@@ -133,6 +137,11 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
 
 Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
                       const StreamOptions& stream) {
+  // librdkafka's own errors say only that it could not use a broker.
+  if (auto problem = other_cluster_problem(stream.connection.cluster->last_refusal(), tried);
+      problem.has_value() && error < 0) {
+    return *std::move(problem);
+  }
   const std::string code = absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error));
   switch (error) {
     case RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN:
@@ -217,6 +226,23 @@ Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptio
                    absl::StrCat("barnabas topic describe ", stream.topic)};
   }
   return found;
+}
+
+bool is_unknown_topic(const StreamOptions& stream) {
+  const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics->emplace_back().name = stream.topic;
+  for (const std::string& address : split_addresses(stream.connection.bootstrap)) {
+    const auto endpoint = parse_endpoint(address);
+    const auto link = endpoint.ok() ? Connection::open(stream.connection, *endpoint, deadline)
+                                    : endpoint.status();
+    if (!link.ok()) continue;
+    const auto response = (*link)->call<kafka::MetadataResponse>(request, deadline);
+    return response.ok() && !response->body.topics.empty() &&
+           response->body.topics[0].error_code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+  }
+  return false;
 }
 
 bool is_kafka_property(const std::string& key, const std::string& value) {

@@ -47,6 +47,9 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
 Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
                       const StreamOptions& stream);
 
+// Whether a broker says within a second that the topic does not exist. Creates no topic.
+bool is_unknown_topic(const StreamOptions& stream);
+
 // The topic's partitions, or why they cannot be had.
 Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptions& stream,
                                            std::chrono::milliseconds timeout,

@@ -12,6 +12,7 @@
 #include "kafka/api_table.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/headers.h"
+#include "kafka/messages/metadata.h"
 
 namespace barnabas::client {
 namespace {
@@ -50,9 +51,22 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
     // Version 3 is the newest that every broker of the last years answers.
     if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
     RETURN_IF_ERROR(connection->log_in(deadline));
+    RETURN_IF_ERROR(connection->check_cluster(deadline));
     return connection;
   }
   return why;
+}
+
+// Metadata of no topic needs no ACL, and has had the cluster id since Kafka 0.10.1.
+absl::Status Connection::check_cluster(Deadline deadline) {
+  constexpr Versions kWithClusterId{2, kafka::MetadataRequest::kMaxVersion};
+  if (!version_of(kafka::MetadataRequest::kApiKey, kWithClusterId).ok()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const auto response,
+                   call<kafka::MetadataResponse>(kafka::MetadataRequest(), deadline));
+  for (const auto& broker : response.body.brokers) {
+    advertised_.push_back({std::string(broker.host), static_cast<uint16_t>(broker.port)});
+  }
+  return settings_.cluster->admit(response.body.cluster_id.value_or(""), to_string(peer_));
 }
 
 absl::Status Connection::connect(const SocketAddress& address, Deadline deadline) {

@@ -2,7 +2,7 @@
 // speaks the codec of this project directly: a client library would start threads, fetch metadata
 // and take a hundred times as long as the question.
 //
-//   open() -> ApiVersions -> call()* -> destroyed
+//   open() -> ApiVersions -> login -> cluster id -> call()* -> destroyed
 //
 // Every wait ends at a deadline. Each call is sent in the newest version that both sides know.
 // Errors: kUnavailable with Kafka's "connection refused"-like reason when the other side cannot be
@@ -23,6 +23,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "client/connection/connection_settings.h"
 #include "client/connection/wire.h"
@@ -48,7 +49,7 @@ struct Versions {
 
 class Connection {
  public:
-  // Resolves, connects, asks for the versions, and logs in.
+  // Resolves, connects, asks for the versions, logs in, and checks the cluster (cluster_pin.h).
   static absl::StatusOr<std::unique_ptr<Connection>> open(const ConnectionSettings& settings,
                                                           const Endpoint& to, Deadline deadline);
 
@@ -67,6 +68,8 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   const Endpoint& peer() const { return peer_; }
+  // The cluster's brokers, as of open().
+  const std::vector<Endpoint>& advertised() const { return advertised_; }
   const Wire& wire() const { return wire_; }
   // How the last step ended.
   Reach reach() const { return reach_; }
@@ -109,6 +112,7 @@ class Connection {
   }
 
  private:
+  absl::Status check_cluster(Deadline deadline);
   void begin(kafka::MessageWriter& out, int16_t api_key, int16_t version);
   absl::StatusOr<std::string> exchange(kafka::MessageWriter& out, Deadline deadline);
   absl::Status skip_header(ByteReader& in, int16_t api_key, int16_t version);
@@ -128,6 +132,7 @@ class Connection {
   Deadline renew_at_ = Deadline::max();
   bool is_probe_ = false;  // opened by check_login_required()
   std::map<int16_t, Versions> apis_;
+  std::vector<Endpoint> advertised_;
 };
 
 }  // namespace barnabas::client

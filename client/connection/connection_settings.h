@@ -6,10 +6,12 @@
 
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "client/connection/cluster_pin.h"
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
 #include "security/sasl/settings.h"
@@ -29,6 +31,8 @@ struct ConnectionSettings {
   TlsSettings tls = {};  // filled by apply_tls_setting()
   // The user did not name `controllers`, so a broker may relay admin requests (broker_relay.h).
   bool controllers_are_guessed = false;
+  // Copies of these settings share it.
+  std::shared_ptr<ClusterPin> cluster = std::make_shared<ClusterPin>();
 
   bool controllers_use_tls() const { return uses_tls(controller_protocol.value_or(protocol)); }
 };

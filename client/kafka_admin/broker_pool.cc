@@ -101,6 +101,7 @@ Problem BrokerPool::broken(const absl::Status& status, const std::string& tried)
   const std::string text(status.message());
   links_.clear();
   if (auto problem = tls_problem(status, tried)) return *std::move(problem);
+  if (auto problem = other_cluster_problem(status, tried)) return *std::move(problem);
   switch (status.code()) {
     case absl::StatusCode::kNotFound:  // of a host's name
     case absl::StatusCode::kUnavailable:

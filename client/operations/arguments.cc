@@ -156,13 +156,30 @@ std::optional<int64_t> parse_rate(std::string_view text) {
   remove("/s");
   remove("b");
   const bool binary = remove("i");
-  const size_t power = word.empty() ? 0 : std::string_view("kmg").find(word.back()) + 1;
+  const size_t power = word.empty() ? 0 : std::string_view("kmgt").find(word.back()) + 1;
   if (power > 0) word.pop_back();
   double number = 0;
   if ((binary && power == 0) || !absl::SimpleAtod(word, &number)) return std::nullopt;
   number *= std::pow(binary ? 1024 : 1000, power);
   if (number != 0 && !(number >= 1 && number <= kLargestRate)) return std::nullopt;
   return static_cast<int64_t>(number);
+}
+
+std::string without_unit(std::string_view key, const std::string& value) {
+  const auto is_digit = [](char c) { return absl::ascii_isdigit(static_cast<unsigned char>(c)); };
+  if (value.empty() || !is_digit(value.front()) || is_digit(value.back())) return value;
+  if (key.ends_with(".ms")) {
+    const auto time = value.back() == '.' ? std::nullopt : parse_duration(value);
+    return time.has_value() ? std::to_string(time->count()) : value;
+  }
+  const bool counts_bytes = key.ends_with(".bytes") || key.ends_with(".bytes.per.second") ||
+                            key.ends_with(".throttled.rate") || key.ends_with("_byte_rate");
+  const auto bytes = counts_bytes ? parse_rate(value) : std::nullopt;
+  return bytes.has_value() ? std::to_string(*bytes) : value;
+}
+
+void remove_units(KeyValues& settings) {
+  for (auto& [key, value] : settings) value = without_unit(key, value);
 }
 
 std::optional<Problem> parse_throttle(const std::optional<std::string>& word,

@@ -39,6 +39,10 @@ std::optional<int64_t> parse_time(std::string_view text, int64_t now_ms);
 std::optional<Position> parse_position(std::string_view text, int64_t now_ms);
 // Bytes per second from "500000", "50MB", "1.5GiB/s" or "off" (0).
 std::optional<int64_t> parse_rate(std::string_view text);
+// The number for a value with a unit, such as 30d for retention.ms or 10GB for retention.bytes.
+// Any other value is returned as it is.
+std::string without_unit(std::string_view key, const std::string& value);
+void remove_units(KeyValues& settings);
 // "key=value"; nothing without a key.
 std::optional<std::pair<std::string, std::string>> key_value(const std::string& text);
 

@@ -22,7 +22,7 @@ std::optional<Problem> add_quota_limits(const KeyValues& limits, proto::EntityQu
   if (limits.empty()) return quota_misuse("give at least one KEY=NUMBER");
   for (const auto& [key, text] : limits) {
     double value = 0;
-    if (!absl::SimpleAtod(text, &value)) {
+    if (!absl::SimpleAtod(without_unit(key, text), &value)) {
       return quota_misuse(absl::StrCat(key, ": '", text, "' is not a number"));
     }
     proto::QuotaValue& quota = *change.add_values();

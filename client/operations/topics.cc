@@ -1,7 +1,12 @@
 #include "client/operations/topics.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+
+#include <algorithm>
+
+#include "kafka/errors.h"
 
 namespace barnabas::client {
 namespace {
@@ -29,6 +34,22 @@ proto::AdminRequest create_topics_request(const TopicCreateOptions& options) {
   return request;
 }
 
+// A broker's port opens a moment before the controller unfences it, and a script may have waited
+// only for the port.
+bool lacks_starting_broker(AdminClient& client, const proto::CreateTopicsAnswer& answer) {
+  const auto lacks_leader = [](const proto::CreatedTopic& topic) {
+    const auto error = static_cast<kafka::ErrorCode>(topic.error().code());
+    return (error == kafka::ErrorCode::kInvalidReplicationFactor ||
+            error == kafka::ErrorCode::kInvalidReplicaAssignment) &&
+           absl::StrContains(topic.error().message(), "fenced");
+  };
+  if (answer.topics().empty() || !std::ranges::all_of(answer.topics(), lacks_leader)) return false;
+  const auto cluster = client.describe_cluster("list the brokers");
+  return cluster.ok() && std::ranges::any_of(cluster.value().brokers(), [](const auto& broker) {
+           return broker.state() == "starting" || broker.state() == "running";
+         });
+}
+
 template <class Topic>
 std::optional<Problem> problem_with(const char* action, const Topic& topic) {
   if (topic.error().code() == 0) return std::nullopt;
@@ -44,10 +65,16 @@ std::string with_topics(const char* verb, const std::vector<std::string>& names)
 
 Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
                                                 const TopicCreateOptions& options) {
-  const auto answer =
-      client.call(create_topics_request(options), with_topics("create", options.names));
-  if (!answer.ok()) return answer.problem();
-  return answer.value().create_topics();
+  constexpr Milliseconds kStartingBrokerWait{3000};
+  constexpr Milliseconds kStartingBrokerPause{50};
+  const Milliseconds until = client.patience().now() + kStartingBrokerWait;
+  for (;; client.patience().wait(kStartingBrokerPause)) {
+    const auto answer =
+        client.call(create_topics_request(options), with_topics("create", options.names));
+    if (!answer.ok()) return answer.problem();
+    const proto::CreateTopicsAnswer& created = answer.value().create_topics();
+    if (client.patience().now() >= until || !lacks_starting_broker(client, created)) return created;
+  }
 }
 
 Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,

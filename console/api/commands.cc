@@ -111,6 +111,7 @@ CommandResponse config_set(Call& call, CommandOptions& given) {
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
   if (auto problem = client::parse_pairs("", changes, options.changes)) return *problem;
+  client::remove_units(options.changes);
   if (auto problem = client::check_config_changes(options)) return *problem;
   const auto changed =
       client::change_settings(call.controllers, &call.brokers, options.targets.front(), options);
@@ -128,6 +129,7 @@ CommandResponse topic_create(Call& call, CommandOptions& given) {
   const auto configs = given.list("--config");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   if (auto problem = client::parse_pairs("--config", configs, options.configs)) return *problem;
+  client::remove_units(options.configs);
   const auto created = client::create_topics(call.controllers, options);
   if (!created.ok()) return created.problem();
   return respond_with_topics(created.value(), effect_warnings(options.configs));

@@ -167,20 +167,21 @@ TEST_F(AlterPartitionTest, I30_ProducerIdsAreGivenOutInBlocksThatNeverOverlap) {
   proto::AllocateProducerIds command;
   command.set_correlation(3);
   command.set_epoch(cluster_.epoch(1).value());
-  int64_t expected = 0;
-  for (int i = 0; i < 3; ++i) {
-    const auto decided =
-        decide_producer_ids(cluster_.image(), BrokerId{1}, command, cluster_.limits);
+  const auto decide_with = [&](uint64_t seed) {
+    return decide_producer_ids(cluster_.image(), BrokerId{1}, command, cluster_.limits,
+                               *seeded_random(seed));
+  };
+  int64_t expected = decide_with(0).answer.first();
+  EXPECT_NE(decide_with(1).answer.first(), expected) << "two new clusters must differ";
+  for (uint64_t i = 0; i < 3; ++i) {
+    const auto decided = decide_with(i);
     EXPECT_EQ(decided.answer.first(), expected);
     EXPECT_EQ(decided.answer.count(), 1000);
     expected += 1000;
     cluster_.commit(decided.decision);
   }
   command.set_epoch(0);
-  EXPECT_EQ(decide_producer_ids(cluster_.image(), BrokerId{1}, command, cluster_.limits)
-                .answer.error()
-                .code(),
-            77);
+  EXPECT_EQ(decide_with(0).answer.error().code(), 77);
 }
 
 }  // namespace

@@ -5,10 +5,21 @@
 #include "common/probe.h"
 
 namespace barnabas::controller {
+namespace {
+
+// If two clusters gave out the same ids, a batch that reached the wrong one would be acknowledged
+// as a duplicate and dropped. The range ends below the ids of a recovery (recovery/restore.cc).
+int64_t first_producer_id(Random& random) {
+  constexpr int64_t kStep = 1'000'000;
+  constexpr uint64_t kStarts = 1'000'000'000;
+  return kStep * static_cast<int64_t>(1 + random.below(kStarts));
+}
+
+}  // namespace
 
 Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
     const metadata::Image& image, BrokerId broker, const proto::AllocateProducerIds& command,
-    const Limits& limits) {
+    const Limits& limits, Random& random) {
   Decided<proto::AllocateProducerIdsAnswer> out;
   out.answer.set_correlation(command.correlation());
   const metadata::BrokerImage* sender = image.broker(broker);
@@ -18,7 +29,8 @@ Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
         absl::StrCat("Broker epoch ", command.epoch(), " of broker ", broker.value(), " is over."));
     return out;
   }
-  const int64_t first = image.next_producer_id().value();
+  int64_t first = image.next_producer_id().value();
+  if (first == 0) first = first_producer_id(random);
   if (first > INT64_MAX - limits.producer_id_block) {
     set_error(out.answer.mutable_error(), ErrorCode::kUnknownServerError,
               "All producer ids have been given out.");

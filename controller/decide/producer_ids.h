@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "common/random.h"
 #include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
@@ -10,6 +11,6 @@ namespace barnabas::controller {
 
 Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
     const metadata::Image& image, BrokerId broker, const proto::AllocateProducerIds& command,
-    const Limits& limits);
+    const Limits& limits, Random& random);
 
 }  // namespace barnabas::controller

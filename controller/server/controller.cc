@@ -30,7 +30,8 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
             return found == options_.endpoints.end() ? std::string() : to_string(found->second);
           },
           AdminGuard(options_.authorizer, *options_.audit)),
-      sessions_(ledger_, feed_, brokers_, admin_, loop, options_.limits, options_.authorizer) {
+      sessions_(ledger_, feed_, brokers_, admin_, loop, random, options_.limits,
+                options_.authorizer) {
   admin_.state().conditions = options_.conditions;
 }
 

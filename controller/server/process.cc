@@ -271,9 +271,21 @@ absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
 }
 
 void ControllerProcess::serve_admin() {
-  AdminCall call = [this](const Caller& caller, const proto::AdminRequest& request,
+  AdminCall call = [this](const Caller& caller, proto::AdminRequest request,
                           Admin::Answered answered) {
-    controller_->call(request, std::move(answered), caller);
+    const std::string own = node_->status().cluster_id;
+    const std::string meant = std::exchange(*request.mutable_cluster_id(), "");
+    auto reply = [own, answered = std::move(answered)](proto::AdminAnswer answer) mutable {
+      answer.set_cluster_id(own);
+      answered(std::move(answer));
+    };
+    if (meant.empty() || own.empty() || meant == own) {
+      return controller_->call(std::move(request), std::move(reply), caller);
+    }
+    proto::AdminAnswer refusal;
+    refusal.mutable_error()->set_code(static_cast<int32_t>(ErrorCode::kInconsistentClusterId));
+    refusal.mutable_error()->set_message("This controller belongs to another cluster.");
+    reply(std::move(refusal));
   };
   const PlaintextLogins plaintext = !nodes_log_in()             ? PlaintextLogins::kIgnored
                                     : config_.authorizer.strict ? PlaintextLogins::kRequired

@@ -6,8 +6,10 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <system_error>
 #include <utility>
@@ -20,6 +22,7 @@
 #include "cli/commands/dev/dev_signals.h"
 #include "cli/commands/table.h"
 #include "cli/framework/command_line.h"
+#include "cli/framework/profiles.h"
 #include "cli/output/json_text.h"
 #include "common/clock.h"
 #include "common/escape.h"
@@ -76,11 +79,7 @@ class DevRun {
         std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - begun_).count();
     announce(took);
     if (!options_.command.has_value()) return;
-    std::vector<std::pair<std::string, std::string>> variables;
-    if (plan_.secure) variables = dev_client_variables(plan_);
-    variables.emplace_back("BARNABAS_BROKERS", plan_.bootstrap());
-    variables.emplace_back("BARNABAS_CONTROLLERS", plan_.controllers_list());
-    if (!registry_.empty()) variables.emplace_back("BARNABAS_REGISTRY", registry_);
+    std::vector<std::pair<std::string, std::string>> variables = client_variables();
     // An unpacked archive is not on PATH. Its directory comes last, so that it hides no program.
     std::error_code error;
     const std::filesystem::path self = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -96,6 +95,30 @@ class DevRun {
                           std::string(command_->status().message()),
                           "there is no /bin/sh, or no room for another process", "ulimit -u"});
     stop();
+  }
+
+  // They replace all that could point a command at another cluster. An empty one counts as unset.
+  std::vector<std::pair<std::string, std::string>> client_variables() const {
+    std::vector<std::pair<std::string, std::string>> variables = {
+        {"BARNABAS_CONTROLLERS", plan_.controllers_list()},
+        {"BARNABAS_BROKERS", plan_.bootstrap()},
+        {"BARNABAS_PROFILE", kNoProfile}};
+    if (plan_.secure) std::ranges::move(dev_client_variables(plan_), std::back_inserter(variables));
+    for (const auto& [name, value] :
+         {std::pair("BARNABAS_REGISTRY", registry_), std::pair("BARNABAS_CONFIG", std::string())}) {
+      const bool is_set =
+          std::ranges::count(variables, name, [](auto& one) { return one.first; }) > 0;
+      if (!is_set && (!value.empty() || environment_variable(name)))
+        variables.emplace_back(name, value);
+    }
+    return variables;
+  }
+
+  // The flags that make a command reach this cluster, whatever its environment and profile say.
+  std::string client_flags() const {
+    if (!plan_.secure)
+      return absl::StrCat(" -b localhost:", plan_.kafka_port, " --profile ", kNoProfile);
+    return " --command-config " + shell_quote(dev_client_variables(plan_).front().second);
   }
 
   void announce(int64_t took_ms) const {
@@ -132,7 +155,6 @@ class DevRun {
       }
       return;
     }
-    const bool usual = plan_.controller_port == kDevControllerPort && plan_.nodes <= 3;
     out << " ready in " << seconds << " s   cluster " << nodes_->cluster_id() << "   data "
         << shown_directory() << (plan_.had_data ? " (found, kept" : " (kept")
         << "; --fresh empties it)\n"
@@ -152,10 +174,15 @@ class DevRun {
         out << "          export " << name << '=' << shell_quote(path) << '\n';
       }
     }
-    if (!usual) out << " first:   export BARNABAS_CONTROLLERS=" << plan_.controllers_list() << '\n';
-    out << " try:     echo hi | barnabas produce demo      barnabas consume demo -o start -n 1     "
-           " "
-           "barnabas status\n"
+    const std::string flags = client_flags();
+    out << " try:     echo hi | barnabas produce demo" << flags << '\n'
+        << "          barnabas consume demo -o start -n 1" << flags << '\n'
+        << "          barnabas status" << flags << '\n'
+        << " or once: export";
+    for (const auto& [name, value] : client_variables()) {
+      if (name.starts_with("BARNABAS_")) out << ' ' << name << '=' << shell_quote(value);
+    }
+    out << '\n'
         << " not for production: " << (plan_.nodes == 1 ? "1 node" : "all nodes in one process")
         << ", acknowledged before it is on disk\n"
         << "^C stops " << (plan_.nodes == 1 ? "it" : "all nodes") << " cleanly" << std::endl;

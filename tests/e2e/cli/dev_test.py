@@ -1,5 +1,6 @@
 """`barnabas dev`: a cluster for a laptop, and for the length of a test suite."""
 
+import itertools
 import json
 import os
 import re
@@ -148,6 +149,26 @@ class DevVerb(unittest.TestCase):
         last = ran.stdout.strip().splitlines()[-1]
         self.assertEqual(len(last.split(",")), 3)
         self.assertEqual(ran.stderr, "")
+
+    def test_what_it_prints_and_runs_ignores_the_profile_and_the_environment(self):
+        elsewhere = f"127.0.0.1:{harness.free_ports(1)}"
+        self.environment.update(XDG_CONFIG_HOME=self.directory, BARNABAS_BROKERS=elsewhere,
+                                PATH=f"{harness.binaries()}:{os.environ['PATH']}")
+        added = self.ran("profile", "add", "production", "--use", "-b", elsewhere, "-X", "security.protocol=SSL")
+        self.assertEqual(added.returncode, 0, added.stderr)
+        ran = self.ran("dev", "--exec", "echo hello | barnabas produce demo --timeout 20s")
+        self.assertEqual(ran.returncode, 0, ran.stderr)
+        first = harness.free_ports(20)
+        dev = self.enterContext(subprocess.Popen(
+            [self.barnabas, "dev", "--kafka-port", str(first), "--controller-port", str(first + 10)],
+            cwd=self.directory, env=self.environment, stdout=subprocess.PIPE, text=True))
+        self.addCleanup(dev.terminate)
+        printed = "".join(itertools.takewhile(lambda line: "not for production" not in line, dev.stdout))
+        commands, export = printed.partition(" try:")[2].split(" or once:")
+        for script in commands, export + "barnabas consume demo -o start -n 1":
+            ran = subprocess.run(["sh", "-ec", script], env=self.environment, capture_output=True, text=True,
+                                 timeout=120, check=False)
+            self.assertEqual((ran.returncode, ran.stdout[:3]), (0, "hi\n"), ran.stderr)
 
     def test_the_cluster_of_a_command_serves_no_metrics(self):
         ran = self.ran("dev", "--dir", "data", "--exec", "ls data/broker-1 data/controller-1")

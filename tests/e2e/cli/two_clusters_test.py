@@ -1,0 +1,107 @@
+"""A command never acts on another cluster, although the second one here advertises the first one's address."""
+
+import json
+import os
+import subprocess
+import urllib.error
+import urllib.request
+
+import harness
+import wire
+from clicase import CliTest
+from harness import wait_until
+
+PRECONDITION = 8
+
+
+class TwoClusters(CliTest):
+    controllers, brokers = 1, 1
+    settings = {"offsets.topic.num.partitions": 1}
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.second = harness.Barnabas(1, 1, {**cls.settings,
+                                             "advertised.listeners": f"PLAINTEXT://{cls.cluster.bootstrap}"})
+        for node in cls.second.nodes:
+            cls.addClassCleanup(cls.second.kill, node)
+        cls.second.up()
+        for cluster in cls.cluster, cls.second:
+            cluster.create("orders", replicas=1)
+        cls.cluster.barnabas("produce", "orders", stdin="keep me\n")
+        cls.cluster.barnabas("group", "seek", "billing", "--topic", "orders", "--to", "end", "--execute")
+
+    def assert_first_is_untouched(self):
+        self.assertEqual(self.run_cli("consume", "orders", "-o", "start", "-e"), "keep me\n")
+        self.assertEqual(self.asked("group", "lag", "billing")["groups"][0]["lag"], 0)
+
+    def test_commands_refuse_the_other_broker(self):
+        for words in ("produce orders", "consume orders -o start -e", "topic trim orders --before end --yes",
+                      "group delete billing --yes", "group seek billing --topic orders --to start --execute",
+                      "bench produce orders --records 1"):
+            with self.subTest(words):
+                self.run_cli(*words.split(), "-b", self.second.bootstrap, stdin="stray\n", exit_code=PRECONDITION)
+                self.assertIn("another cluster", self.said)
+        self.assert_first_is_untouched()
+
+    def test_the_drop_in_tools_refuse_it(self):
+        offsets = os.path.join(self.second.directory, "offsets.json")
+        with open(offsets, "w", encoding="utf-8") as file:
+            json.dump({"partitions": [{"topic": "orders", "partition": 0, "offset": -1}]}, file)
+        for words in ("kafka-console-producer --topic orders", f"kafka-delete-records --offset-json-file {offsets}",
+                      "kafka-consumer-groups --delete --group billing",
+                      "kafka-console-consumer --topic orders --from-beginning --timeout-ms 3000"):
+            with self.subTest(words):
+                ran = subprocess.run(
+                    self.cluster.tool("barnabas", *words.split(), "--bootstrap-server", self.second.bootstrap),
+                    input="stray\n", capture_output=True, text=True, timeout=100, check=False)
+                self.assertIn("another cluster", ran.stdout + ran.stderr)
+                self.assertNotIn("keep me", ran.stdout)
+        self.assert_first_is_untouched()
+
+    def test_the_console_refuses_it(self):
+        port = harness.free_ports(1)
+        console = self.enterContext(subprocess.Popen(self.cluster.tool(
+            "barnabas", "console", "--listen", f"127.0.0.1:{port}", "-b", self.second.bootstrap),
+            stdout=subprocess.DEVNULL))
+        self.addCleanup(console.kill)
+
+        def groups():
+            request = urllib.request.Request(f"http://127.0.0.1:{port}/api/groups", b"{}",
+                                             {"Content-Type": "application/json"})
+            try:
+                with urllib.request.urlopen(request, timeout=30) as response:
+                    return response.read().decode()
+            except urllib.error.HTTPError as error:
+                return error.read().decode()
+            except urllib.error.URLError:
+                return None
+
+        page = wait_until("the console responds", groups)
+        self.assertIn("another cluster", page)
+        self.assertNotIn("billing", page)
+
+    def test_controllers_and_brokers_of_two_clusters_are_not_mixed(self):
+        mixed = "topic", "describe", "orders", "--controllers", self.second.controllers, "-b", self.cluster.bootstrap
+        self.assertIn("another cluster", self.run_cli(*mixed) + self.said)
+        self.assertEqual([log["end"] for log in self.asked(*mixed)["logs"]], [-1])
+
+    def test_new_clusters_give_out_other_producer_ids(self):
+        def producer_id(cluster):
+            with wire.Connection(cluster.node("broker", 1).port) as connection:
+                request = wire.header(22, 0) + b"\xff\xff" + bytes(4)  # InitProducerId without a transactional id
+                return int.from_bytes(connection.ask(request)[10:18])
+
+        self.assertGreater(abs(producer_id(self.cluster) - producer_id(self.second)), 100_000)
+
+    def test_a_warning_names_the_cluster_and_the_profile(self):
+        home = {"XDG_CONFIG_HOME": self.second.directory, "BARNABAS_CONTROLLERS": ""}
+        self.run_cli("profile", "add", "production", "--use", "-b", self.cluster.bootstrap, environment=home)
+        self.cluster.create("doomed", replicas=1)
+        self.run_cli("topic", "delete", "doomed", environment=home)
+        identity = self.cluster.asked("status")["cluster"]["cluster_id"]
+        self.assertIn(f"(cluster {identity}, profile production)", self.said)
+
+
+if __name__ == "__main__":
+    harness.main()
