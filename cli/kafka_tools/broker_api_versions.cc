@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cli/kafka_tools/api_versions_text.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "common/escape.h"
 #include "kafka/api_table.h"
@@ -42,31 +43,35 @@ std::vector<std::string> lines_of(const std::map<int16_t, client::Versions>& api
 
 }  // namespace
 
+absl::Status print_api_versions(WireCluster& cluster, std::ostream& out) {
+  absl::Status status;
+  for (const client::Node& node : cluster.pool().nodes()) {
+    out << node.endpoint << " (id: " << node.id
+        << " rack: " << escape_text(node.rack.value_or("null")) << " isFenced: false) -> ";
+    const auto connection = cluster.pool().broker(node.id);
+    if (!connection.ok()) {
+      out << "ERROR: " << connection.status().message() << '\n';
+      status.Update(connection.status());
+      continue;
+    }
+    out << '(';
+    const char* separator = "\n\t";
+    for (const std::string& line : lines_of((*connection)->apis())) {
+      out << separator << line;
+      separator = ",\n\t";
+    }
+    out << "\n)\n";
+  }
+  return status;
+}
+
 int broker_api_versions(const std::vector<std::string>& words, Streams streams) {
   Invocation call("Show the API versions that each broker supports.", with_common({}), streams);
   if (const auto code = call.read(words)) return *code;
   if (!call.has("bootstrap-server")) return call.missing("bootstrap-server");
   const auto cluster = find_cluster(call);
-  if (!cluster.ok()) return exit_code(cluster.status(), streams.err);
-  int exit = 0;
-  for (const client::Node& node : (*cluster)->pool().nodes()) {
-    streams.out << node.endpoint << " (id: " << node.id
-                << " rack: " << escape_text(node.rack.value_or("null")) << " isFenced: false) -> ";
-    const auto connection = (*cluster)->pool().broker(node.id);
-    if (!connection.ok()) {
-      streams.out << "ERROR: " << connection.status().message() << '\n';
-      exit = 1;
-      continue;
-    }
-    streams.out << '(';
-    const char* separator = "\n\t";
-    for (const std::string& line : lines_of((*connection)->apis())) {
-      streams.out << separator << line;
-      separator = ",\n\t";
-    }
-    streams.out << "\n)\n";
-  }
-  return exit;
+  return exit_code(cluster.ok() ? print_api_versions(**cluster, streams.out) : cluster.status(),
+                   streams.err);
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -4,16 +4,18 @@
 
 #include <algorithm>
 
+#include "cli/kafka_tools/api_versions_text.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "kafka/messages/describe_cluster.h"
 #include "kafka/messages/unregister_broker.h"
+#include "kafka/messages/unregister_controller.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
 constexpr char kClusterPurpose[] =
-    "Manage the cluster: cluster-id, list-endpoints [--include-fenced-brokers], or unregister --id "
-    "N.";
+    "Manage the cluster: cluster-id, list-endpoints [--include-fenced-brokers], api-versions, "
+    "unregister --id N, or unregister-controller --id N.";
 
 absl::StatusOr<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster& cluster,
                                                                      bool fenced) {
@@ -64,11 +66,23 @@ absl::Status unregister(WireCluster& cluster, int32_t id, Streams streams) {
   return absl::OkStatus();
 }
 
+absl::Status unregister_controller(WireCluster& cluster, int32_t id, Streams streams) {
+  kafka::UnregisterControllerRequest request;
+  request.controller_id = id;
+  ASSIGN_OR_RETURN(const auto answer,
+                   cluster.pool().ask<kafka::UnregisterControllerResponse>(request));
+  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
+  streams.out << "Controller " << id << " is no longer registered.\n";
+  return absl::OkStatus();
+}
+
 absl::Status run_cluster(const std::string& command, const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto id, arguments.narrow_or<int32_t>("id", -1));
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   if (command == "cluster-id") return print_id(*cluster, streams);
   if (command == "unregister") return unregister(*cluster, id, streams);
+  if (command == "unregister-controller") return unregister_controller(*cluster, id, streams);
+  if (command == "api-versions") return print_api_versions(*cluster, streams.out);
   return list_endpoints(*cluster, arguments.has("include-fenced-brokers"), streams);
 }
 
@@ -78,18 +92,20 @@ int cluster(const std::vector<std::string>& words, Streams streams) {
   const std::vector<Flag> flags = with_common({
       {"config", Takes::kValue, "", "command-config"},
       {"c", Takes::kValue, "", "command-config"},
-      {"id", Takes::kValue, "Broker ID (with unregister)"},
+      {"id", Takes::kValue, "Node ID (with unregister and unregister-controller)"},
       {"i", Takes::kValue, "", "id"},
       {"include-fenced-brokers", Takes::kNothing, "Include fenced brokers (with list-endpoints)"},
   });
   Invocation call(kClusterPurpose, flags, streams);
   if (const auto code = call.read(words, /*commands=*/1)) return *code;
   const std::string command = call.command();
-  if (command != "cluster-id" && command != "list-endpoints" && command != "unregister") {
+  const bool needs_id = command == "unregister" || command == "unregister-controller";
+  if (!needs_id && command != "cluster-id" && command != "list-endpoints" &&
+      command != "api-versions") {
     return call.misuse(absl::StrCat("invalid choice: '", command, "'"));
   }
   if (!call.has("bootstrap-server")) return call.misuse("Please specify --bootstrap-server.");
-  if (command == "unregister" && !call.has("id")) {
+  if (needs_id && !call.has("id")) {
     return call.misuse("argument --id/-i is required");
   }
   return exit_code(run_cluster(command, call, streams), streams.err);

@@ -147,8 +147,10 @@ void define_bench_produce(Command& command) {
     }
     if (!payloads) payloads = bench::random_payloads(static_cast<size_t>(producer.size));
     watch_interrupts();
+    const bool creates_topic = client::is_unknown_topic(producer.load.stream);
     bench::LoadProducer sender(producer.load);
     if (auto problem = sender.open()) return output.fail(*problem);
+    if (creates_topic) note_created_topic(output, producer.load.stream.topic);
     const auto outcome = sender.run(payloads, bench_progress(output, limits), interrupted);
     bench::Report report(producer.load.stream.topic, outcome.failed);
     return finish_bench(output, report.add("produce", outcome.totals), outcome.totals.all.records,

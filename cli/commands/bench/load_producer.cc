@@ -107,8 +107,9 @@ void LoadProducer::poll(Duration timeout) {
 
 void LoadProducer::send(std::string_view value, Stamp stamp) {
   static_assert(sizeof(uintptr_t) >= sizeof(uint64_t), "the stamp is the record's opaque pointer");
+  const std::string_view key = load_.keys ? load_.keys(stamp) : std::string_view();
   while (rd_kafka_produce(topic_, load_.stream.partition, RD_KAFKA_MSG_F_COPY,
-                          const_cast<char*>(value.data()), value.size(), nullptr, 0,
+                          const_cast<char*>(value.data()), value.size(), key.data(), key.size(),
                           reinterpret_cast<void*>(static_cast<uintptr_t>(stamp.pack()))) != 0) {
     const rd_kafka_resp_err_t error = rd_kafka_last_error();
     if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) return fail(error);

@@ -30,6 +30,8 @@ struct ProducerLoad {
   // a stall would show only in the few records that were in flight.
   bool latency_from_schedule = false;
 
+  Payloads keys;  // empty: the records have no keys
+
   std::optional<std::string> transactional_id;
   Duration transaction_duration = std::chrono::seconds(3);
 };

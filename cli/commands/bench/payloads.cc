@@ -19,9 +19,9 @@ constexpr size_t kLettersPerDraw = 12;  // 26^12 is below 2^64
 
 }  // namespace
 
-Payloads random_payloads(size_t size) {
+Payloads random_payloads(size_t size, uint64_t seed) {
   auto pool = std::make_shared<std::string>(kLetterPoolBytes + size, '\0');
-  const std::unique_ptr<Random> random = seeded_random(0);
+  const std::unique_ptr<Random> random = seeded_random(seed);
   uint64_t draw = 0;
   for (size_t i = 0; i < pool->size(); ++i, draw /= 26) {
     if (i % kLettersPerDraw == 0) draw = random->next();
@@ -34,17 +34,22 @@ Payloads random_payloads(size_t size) {
   };
 }
 
-Payloads counting_payloads() {
-  return [next = int64_t{0}, text = std::string()](Stamp) mutable {
-    text = std::to_string(next++);
+Payloads counting_payloads() { return numbered_payloads(INT64_MAX, std::nullopt); }
+
+Payloads numbered_payloads(int64_t range, std::optional<uint64_t> seed) {
+  CHECK_GT(range, 0);
+  const std::shared_ptr<Random> random = seed.has_value() ? seeded_random(*seed) : nullptr;
+  return [random, end = static_cast<uint64_t>(range), next = uint64_t{0},
+          text = std::string()](Stamp) mutable {
+    text = std::to_string(random != nullptr ? random->below(end) : next++ % end);
     return std::string_view(text);
   };
 }
 
-Payloads chosen_payloads(std::vector<std::string> values) {
+Payloads chosen_payloads(std::vector<std::string> values, uint64_t seed) {
   CHECK(!values.empty());
   return [all = std::make_shared<std::vector<std::string>>(std::move(values)),
-          random = std::shared_ptr<Random>(seeded_random(0))](Stamp) {
+          random = std::shared_ptr<Random>(seeded_random(seed))](Stamp) {
     return std::string_view((*all)[random->below(all->size())]);
   };
 }

@@ -5,6 +5,7 @@
 #include <absl/status/statusor.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,11 +20,13 @@ inline constexpr int32_t kMaxPayloadBytes = 32'000'000;
 using Payloads = std::function<std::string_view(Stamp)>;
 
 // Random capital letters, which compress as those of Kafka's tool do.
-Payloads random_payloads(size_t size);
+Payloads random_payloads(size_t size, uint64_t seed = 0);
 // "0", "1", "2", ...
 Payloads counting_payloads();
 // A random one of `values` each time. `values` must not be empty.
-Payloads chosen_payloads(std::vector<std::string> values);
+Payloads chosen_payloads(std::vector<std::string> values, uint64_t seed = 0);
+// Numbers below `range`, which is positive: in turn, or at random if there is a seed.
+Payloads numbered_payloads(int64_t range, std::optional<uint64_t> seed);
 
 // The pieces between matches of the regular expression `delimiter`; at least one. A delimiter at
 // the start or the end of the text does not make an empty piece.

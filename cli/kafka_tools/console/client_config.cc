@@ -37,7 +37,7 @@ constexpr PropertyRule kPropertyRules[] = {
      "metric.reporters security.providers ssl.keymanager.algorithm "
      "ssl.provider ssl.secure.random.implementation"},
     {kOfBoth, "bootstrap.servers client.id interceptor.classes"},
-    {kOfBoth, "enable.metrics.push", kBooleanChoices},
+    {kOfBoth, "enable.metrics.push metadata.cluster.check.enable", kBooleanChoices},
     {kOfBoth, "client.dns.lookup", "use_all_dns_ips, resolve_canonical_bootstrap_servers_only"},
     {kOfBoth, "metadata.recovery.strategy", "rebootstrap, none"},
     {kOfBoth, "metrics.recording.level", "info, debug, trace"},
@@ -46,6 +46,7 @@ constexpr PropertyRule kPropertyRules[] = {
      "socket.connection.setup.timeout.max.ms",
      nullptr, INT64_MIN, INT64_MAX},
     {kOfBoth,
+     "bootstrap.resolve.timeout.ms "
      "metadata.max.age.ms metadata.recovery.rebootstrap.trigger.ms metrics.sample.window.ms "
      "reconnect.backoff.ms reconnect.backoff.max.ms retry.backoff.ms retry.backoff.max.ms",
      nullptr, 0, INT64_MAX},
@@ -54,11 +55,12 @@ constexpr PropertyRule kPropertyRules[] = {
     {kOfBoth, "metrics.num.samples", nullptr, 1, INT32_MAX},
 
     {kOfProducer, "partitioner.class transactional.id"},
+    {kOfProducer, "buffer.memory.allocation.strategy", "full, incremental"},
     {kOfProducer, "acks", "all, -1, 0, 1"},
     {kOfProducer, "compression.type", "none, gzip, snappy, lz4, zstd"},
     {kOfProducer,
      "enable.idempotence partitioner.adaptive.partitioning.enable partitioner.ignore.keys "
-     "transaction.two.phase.commit.enable",
+     "partitioner.rack.aware transaction.two.phase.commit.enable",
      kBooleanChoices},
     {kOfProducer, "batch.size delivery.timeout.ms max.request.size retries transaction.timeout.ms",
      nullptr, 0, INT32_MAX},

@@ -41,6 +41,7 @@ struct ConsumerOptions {
   Time max_poll_interval{300'000};
   bool auto_commit = true;
   Time auto_commit_interval{5000};
+  Time close_timeout{30'000};  // for the last commit
 
   OffsetReset reset = OffsetReset::kLatest;
   Time reset_duration{0};

@@ -8,7 +8,6 @@ namespace {
 
 constexpr int16_t kCommitWithTopicNames = 9;
 constexpr int16_t kCommitWithTopicIds = 10;
-constexpr std::chrono::seconds kFinalCommitTimeout{30};
 constexpr std::chrono::seconds kLeaveTimeout{3};
 
 }  // namespace
@@ -94,7 +93,7 @@ void Membership::assign(const PartitionSet& partitions) {
 }
 
 void Membership::close() {
-  network.limit_waits(steady_now() + kFinalCommitTimeout, /*interruptible=*/false);
+  network.limit_waits(steady_now() + options.close_timeout, /*interruptible=*/false);
   if (!revoke(owned()).ok()) network.warn("the offsets were not committed in time");
   network.limit_waits(steady_now() + kLeaveTimeout, /*interruptible=*/false);
   if (!member_id_.empty()) leave().IgnoreError();  // the session timeout also removes the member

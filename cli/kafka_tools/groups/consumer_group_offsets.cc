@@ -201,6 +201,13 @@ absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
   return std::max<int64_t>(0, absl::ToUnixMillis(absl::Now()) - duration.count());
 }
 
+absl::StatusOr<Offsets> plan_offsets(WireCluster& cluster, const Arguments& arguments,
+                                     const Group& group, std::vector<TopicPartition> ids,
+                                     Streams streams) {
+  ASSIGN_OR_RETURN(auto inputs, reset_inputs(arguments));
+  return wanted_offsets(cluster, arguments, group, std::move(ids), inputs, streams);
+}
+
 absl::Status reset_offsets(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
   std::vector<TopicPartition> named;

@@ -64,6 +64,10 @@ struct ResetSteps {
 absl::Status reset_groups(WireCluster& cluster, const Arguments& arguments,
                           const std::vector<std::string>& names, const ResetSteps& steps,
                           Streams streams);
+// The offsets that --to-earliest or another target names for `ids`, or --from-file for its rows.
+absl::StatusOr<Offsets> plan_offsets(WireCluster& cluster, const Arguments& arguments,
+                                     const Group& group, std::vector<TopicPartition> ids,
+                                     Streams streams);
 // Each of `topics` is "topic" or "topic:0,1".
 absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
                                   const std::vector<std::string>& topics, Streams streams);

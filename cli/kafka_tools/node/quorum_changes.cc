@@ -79,6 +79,11 @@ absl::Status remove_controller(const Arguments& arguments, Streams streams) {
   RETURN_IF_ERROR(change_voters<kafka::RemoveRaftVoterResponse>(arguments, request));
   streams.out << (arguments.has("dry-run") ? "DRY RUN of removing" : "Removed")
               << " KRaft controller " << id << " with directory id " << *directory << '\n';
+  // A controller has no registration besides its place in the voter set.
+  if (arguments.has("unregister")) {
+    streams.out << (arguments.has("dry-run") ? "DRY RUN of unregistering" : "Unregistered")
+                << " KRaft controller " << id << '\n';
+  }
   return absl::OkStatus();
 }
 
@@ -94,6 +99,7 @@ int quorum_tool(const std::vector<std::string>& words, Streams streams) {
       {"i", Takes::kValue, "", "controller-id"},
       {"controller-directory-id", Takes::kValue, "Its directory ID (-d)"},
       {"d", Takes::kValue, "", "controller-directory-id"},
+      {"unregister", Takes::kNothing, "Also unregister it, which removal always does"},
       {"dry-run", Takes::kNothing, "Only show the change"},
   });
   Invocation call(kQuorumChangePurpose, flags, streams);

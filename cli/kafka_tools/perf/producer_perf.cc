@@ -36,6 +36,9 @@ std::vector<Flag> producer_perf_flags() {
       {"payload-delimiter", Takes::kValue,
        "Regular expression between the file's records (default: \\n)"},
       {"payload-monotonic", Takes::kNothing, "Produce the numbers 0, 1, 2, ..."},
+      {"key-distribution", Takes::kValue, "Keys: none (default), range (in turn) or random"},
+      {"record-key-range", Takes::kValue, "Keys are the numbers below this one"},
+      {"random-seed", Takes::kValue, "Seed of random keys and values (default: 0)"},
       {"warmup-records", Takes::kValue, "Also print a summary without this many first records"},
       {"transactional-id", Takes::kValue, "Produce in transactions, with this ID"},
       {"transaction-duration-ms", Takes::kValue,
@@ -92,6 +95,23 @@ absl::Status read_transaction_flags(const Arguments& arguments, JavaProperties& 
   return absl::OkStatus();
 }
 
+absl::StatusOr<bench::Payloads> producer_perf_keys(const Arguments& arguments) {
+  const std::string kind = arguments.value_or("key-distribution", "none");
+  if (kind != "none" && kind != "range" && kind != "random") {
+    return absl::InvalidArgumentError("--key-distribution must be none, range or random.");
+  }
+  if (arguments.has("record-key-range") == (kind == "none")) {
+    return absl::InvalidArgumentError(
+        "Give --record-key-range together with --key-distribution range or random.");
+  }
+  if (kind == "none") return bench::Payloads();
+  ASSIGN_OR_RETURN(const int64_t range,
+                   bounded_number(arguments, "record-key-range", 0, 1, INT32_MAX));
+  ASSIGN_OR_RETURN(const int64_t seed, arguments.number_or("random-seed", 0));
+  return bench::numbered_payloads(range,
+                                  kind == "random" ? std::optional<uint64_t>(seed) : std::nullopt);
+}
+
 absl::StatusOr<bench::ProducerLoad> producer_perf_load(const Arguments& arguments,
                                                        std::ostream& out, std::ostream& err) {
   bench::ProducerLoad load;
@@ -102,6 +122,7 @@ absl::StatusOr<bench::ProducerLoad> producer_perf_load(const Arguments& argument
         "The value for --warmup-records must be strictly fewer than the number of records in the "
         "test, --num-records.");
   }
+  ASSIGN_OR_RETURN(load.keys, producer_perf_keys(arguments));
   double rate = 0;
   if (!absl::SimpleAtod(arguments.value_or("throughput", ""), &rate) || std::isnan(rate) ||
       (rate >= 0 && rate < bench::kMinRate)) {
@@ -141,10 +162,11 @@ absl::StatusOr<std::vector<std::string>> read_payload_file(const std::string& pa
 absl::StatusOr<bench::Payloads> producer_perf_payloads(const Arguments& arguments,
                                                        std::ostream& out) {
   if (arguments.has("payload-monotonic")) return bench::counting_payloads();
+  ASSIGN_OR_RETURN(const int64_t seed, arguments.number_or("random-seed", 0));
   if (arguments.has("record-size")) {
     ASSIGN_OR_RETURN(const int64_t size,
                      bounded_number(arguments, "record-size", 0, 1, bench::kMaxPayloadBytes));
-    return bench::random_payloads(static_cast<size_t>(size));
+    return bench::random_payloads(static_cast<size_t>(size), static_cast<uint64_t>(seed));
   }
   const std::string path = arguments.value_or("payload-file", "");
   std::error_code ignored;
@@ -152,7 +174,7 @@ absl::StatusOr<bench::Payloads> producer_perf_payloads(const Arguments& argument
   ASSIGN_OR_RETURN(std::vector<std::string> values,
                    read_payload_file(path, arguments.value_or("payload-delimiter", "\\n")));
   out << "Number of records read: " << values.size() << '\n';
-  return bench::chosen_payloads(std::move(values));
+  return bench::chosen_payloads(std::move(values), static_cast<uint64_t>(seed));
 }
 
 std::string producer_interval_line(const bench::Measurement& sent) {

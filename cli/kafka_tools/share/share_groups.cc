@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "cli/kafka_tools/framework/offsets.h"
+#include "cli/kafka_tools/framework/offsets_csv.h"
 #include "cli/kafka_tools/groups/consumer_groups.h"
 #include "cli/kafka_tools/groups/group_tables.h"
 #include "cli/kafka_tools/share/share_group_actions.h"
@@ -43,6 +43,10 @@ std::vector<Flag> share_group_flags() {
       {"to-earliest", Takes::kNothing, "Reset to the earliest offset"},
       {"to-latest", Takes::kNothing, "Reset to the latest offset"},
       {"to-datetime", Takes::kValue, "Reset to the first record since YYYY-MM-DDTHH:mm:SS.sss"},
+      {"to-offset", Takes::kValue, "Reset to this offset"},
+      {"to-current", Takes::kNothing, "Reset to the current start offset"},
+      {"from-file", Takes::kValue, "Reset to the offsets of a CSV file"},
+      {"export", Takes::kNothing, "Print the new offsets as CSV"},
   });
 }
 
@@ -81,13 +85,14 @@ std::string share_groups_misuse(const Arguments& arguments) {
   if (arguments.count({"dry-run", "execute"}) != 1) {
     return "Option [reset-offsets] takes the option: [execute] or [dry-run]";
   }
-  if (arguments.count({"topic", "all-topics"}) != 1) {
+  if (!arguments.has("from-file") && arguments.count({"topic", "all-topics"}) != 1) {
     return "Option [reset-offsets] takes one of these options: [all-topics], [topic]";
   }
-  return arguments.count({"to-earliest", "to-latest", "to-datetime"}) == 1
+  return arguments.count({"to-earliest", "to-latest", "to-datetime", "to-offset", "to-current",
+                          "from-file"}) == 1
              ? ""
              : "Option [reset-offsets] takes exactly one of: --to-earliest, --to-latest, "
-               "--to-datetime";
+               "--to-datetime, --to-offset, --to-current, --from-file";
 }
 
 absl::Status list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
@@ -150,28 +155,26 @@ absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& argumen
   return failed ? said_already() : absl::OkStatus();
 }
 
-absl::StatusOr<std::map<TopicPartition, int64_t>> plan_share_reset(WireCluster& cluster,
-                                                                   const Arguments& arguments,
-                                                                   std::ostream& out) {
+absl::StatusOr<Offsets> plan_share_reset(WireCluster& cluster, const Arguments& arguments,
+                                         Streams streams) {
+  Group group;
+  group.name = arguments.value_or("group", "");
   ASSIGN_OR_RETURN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
-  if (arguments.has("all-topics")) {
-    const std::string group = arguments.value_or("group", "");
-    auto offsets = client::ShareAdmin(cluster).offsets({group});
+  if (arguments.count({"all-topics", "to-current"}) > 0) {
+    auto offsets = client::ShareAdmin(cluster).offsets({group.name});
     if (!offsets.ok()) return status_of(offsets.problem());
-    for (const auto& [id, partition] : offsets.value()[group]) ids.push_back(id);
+    for (const auto& [id, partition] : offsets.value()[group.name]) {
+      if (arguments.has("all-topics")) ids.push_back(id);
+      if (partition.start_offset >= 0) group.committed[id].offset = partition.start_offset;
+    }
   }
-  int64_t when = arguments.has("to-earliest") ? kEarliest : kLatest;
-  if (arguments.has("to-datetime")) {
-    ASSIGN_OR_RETURN(when, reset_time_of(arguments));
-  }
-  ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster, ids, kLatest));
-  ASSIGN_OR_RETURN(const auto found, list_offsets(cluster, ids, when));
-  std::map<TopicPartition, int64_t> plan;
-  for (const auto& [id, at] : found) {
-    plan[id] = at.offset >= 0 ? at.offset : ends.at(id).offset;
-    if (at.offset < 0) print_fallback_to_end(id, out);
-  }
-  return plan;
+  // With --export, stdout holds the CSV and nothing else.
+  const Streams remarks{streams.in, arguments.has("export") ? streams.err : streams.out,
+                        streams.err};
+  ASSIGN_OR_RETURN(Offsets plan, plan_offsets(cluster, arguments, group, std::move(ids), remarks));
+  if (!plan.empty() || !arguments.has("from-file")) return plan;
+  remarks.out << "\nError: No reset plan for group " << escape_text(group.name) << " found\n";
+  return said_already();
 }
 
 absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& arguments,
@@ -184,13 +187,20 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
     streams.err << "Share group '" << escape_text(group) << "' is not empty.\n";
     return said_already();
   }
-  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments, streams.out));
+  ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments, streams));
   if (arguments.has("execute") && !plan.empty()) {
     const auto errors = admin.reset(group, plan);
     if (!errors.ok()) return status_of(errors.problem());
     for (const auto& [id, error] : errors.value()) {
       RETURN_IF_ERROR(error_status(error.code, error.message));
     }
+  }
+  if (arguments.has("export")) {
+    for (const auto& [id, offset] : plan) {
+      streams.out << csv_name(id.topic) << ',' << id.partition << ',' << offset << '\n';
+    }
+    streams.out << '\n';
+    return absl::OkStatus();
   }
   std::vector<size_t> widths = {std::max<size_t>(15, escape_text(group).size()), 15, 10};
   for (const auto& [id, offset] : plan) widths[1] = std::max(widths[1], id.topic.size());
@@ -233,8 +243,8 @@ int share_groups(const std::vector<std::string>& words, Streams streams) {
   const absl::Status status = cluster.ok() ? action(**cluster, call, streams) : cluster.status();
   if (status.ok()) return 0;
   if (!status.message().empty()) {
-    streams.out << "\nError: Executing share group command failed due to " << status.message()
-                << '\n';
+    (call.has("export") ? streams.err : streams.out)
+        << "\nError: Executing share group command failed due to " << status.message() << '\n';
   }
   return 1;
 }

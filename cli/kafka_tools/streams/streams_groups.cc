@@ -30,6 +30,7 @@ std::vector<Flag> streams_group_flags() {
       {"members", Takes::kNothing, "Show members and their tasks (with --describe)"},
       {"offsets", Takes::kNothing, "Show the lag (with --describe; default)"},
       {"state", Takes::kMaybe, "Show group states; with --list, a value filters by state"},
+      {"topology", Takes::kNothing, "Fails: brokers store no topology descriptions"},
       {"verbose", Takes::kNothing, "Show more columns"},
       {"timeout", Takes::kValue, "Timeout in milliseconds (default: 30000)"},
       {"delete-internal-topic", Takes::kValues,
@@ -62,6 +63,7 @@ std::string misplaced_streams_flag(const Arguments& arguments) {
       {"state", {"list", "describe"}},
       {"members", {"describe"}},
       {"offsets", {"describe"}},
+      {"topology", {"describe"}},
       {"verbose", {"describe"}},
       {"input-topic", {"reset-offsets", "delete-offsets"}},
       {"all-input-topics", {"reset-offsets", "delete-offsets"}},
@@ -110,6 +112,11 @@ std::string streams_groups_misuse(const Arguments& arguments) {
 }
 
 absl::Status run_streams_action(WireCluster& cluster, const Arguments& arguments, Streams streams) {
+  if (arguments.has("topology")) {
+    return absl::UnimplementedError(
+        "brokers store no topology descriptions. `barnabas group describe GROUP` shows the "
+        "subtopologies and their topics");
+  }
   const std::vector<std::string> named = arguments.values("group");
   std::set<std::string> names(named.begin(), named.end());
   if (names.empty()) {

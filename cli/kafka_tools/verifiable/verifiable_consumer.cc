@@ -23,6 +23,7 @@ std::vector<Flag> verifiable_consumer_flags() {
       {"session-timeout", Takes::kValue,
        "Session timeout of the classic protocol, in milliseconds"},
       {"max-messages", Takes::kValue, "Exit after this many records (default: -1, no limit)"},
+      {"close-timeout", Takes::kValue, "Milliseconds for the last commit (default: 30000)"},
       {"reset-policy", Takes::kValue, "earliest (default), latest or none"},
       {"enable-autocommit", Takes::kNothing, "Commit at intervals, not after each poll"},
       {"verbose", Takes::kNothing, "Print each record"},
@@ -49,7 +50,11 @@ absl::StatusOr<ConsumerOptions> verifiable_options(const Arguments& arguments, s
   properties["auto.offset.reset"] = arguments.value_or("reset-policy", "earliest");
   properties.emplace("client.id", "consumer-" + properties["group.id"] + "-" +
                                       arguments.value_or("group-instance-id", "1"));
-  return consumer_options(arguments, properties, err);
+  ASSIGN_OR_RETURN(ConsumerOptions options, consumer_options(arguments, properties, err));
+  ASSIGN_OR_RETURN(const auto close_ms, arguments.narrow_or<int32_t>("close-timeout", 30'000));
+  if (close_ms < 0) return absl::InvalidArgumentError("--close-timeout cannot be negative");
+  options.close_timeout = std::chrono::milliseconds(close_ms);
+  return options;
 }
 
 Json partition_fields(const TopicPartition& one) {

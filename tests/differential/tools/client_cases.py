@@ -229,6 +229,10 @@ SHARE_CONSUMER = Suite("kafka-console-share-consumer", TOOLS + "consumer.Console
 LOAD = "--topic t --num-records 4 --throughput 1000 --reporting-interval 600000"
 PRODUCER_PERF = Suite("kafka-producer-perf-test", TOOLS + "ProducerPerformance", [
     Case(f"{LOAD} --payload-monotonic {QUICK}", effect=[contents("t")]),
+    Case(f"{LOAD} --payload-monotonic --key-distribution range --record-key-range 3", effect=[contents("t")]),
+    Case(f"{LOAD} --payload-monotonic --key-distribution random --record-key-range 1 --random-seed 7",
+         effect=[contents("t")]),
+    *failing(f"{LOAD} --record-size 9 --key-distribution range", f"{LOAD} --record-size 9 --record-key-range 3"),
     Case(f"{LOAD} --payload-file $DIR/payloads --payload-delimiter '(?<=b);+'", effect=[contents("t")]),
     *(Case(f"{LOAD} --record-size 9 {flags}", effect=[spread("t")]) for flags in (
         "--warmup-records 2", "--command-property batch.size=0 request.timeout.ms=1200000 reconnect.backoff.ms=900",
@@ -266,7 +270,8 @@ VERIFIABLE_CONSUMER = Suite("kafka-verifiable-consumer", TOOLS + "VerifiableCons
       for i, (flags, until) in enumerate([
           (f"--max-messages 3 --verbose --session-timeout 60000 --assignment-strategy {ASSIGNOR}StickyAssignor "
            f"--group-instance-id one {QUICK}", "shutdown_requested"),
-          ("--group-protocol consumer --group-remote-assignor range --max-messages 3", "shutdown_requested"),
+          ("--group-protocol consumer --group-remote-assignor range --max-messages 3 --close-timeout 9000",
+           "shutdown_requested"),
           ("--enable-autocommit --reset-policy earliest --consumer.config $DIR/client", "records_consumed")])),
     *failing("--topic t", "--topic t --group-id g --reset-policy some"),
 ], setup=[topic("t", records=3)], files=FILES)

@@ -38,7 +38,10 @@ def without_times(text):
 
 SUITES = [
     Suite("kafka-cluster", TOOLS + "ClusterTool", brokers=2, bare=True, fold=without_deprecations,
-          subcommands=["cluster-id", "list-endpoints", "unregister"], cases=[
+          subcommands=["cluster-id", "list-endpoints", "unregister", "unregister-controller", "api-versions"], cases=[
+        Case("api-versions -b $BROKER", fold=supported_apis),
+        *failing("unregister-controller -b $BROKER", "unregister-controller $ALICE --id 9"),
+        Case("unregister-controller -b $BROKER --id 9", fails=True, says="is not registered"),
         "cluster-id --bootstrap-server $BROKER", "cluster-id -b $BROKER", "cluster-id $ALICE",
         "cluster-id -b $SASL -c $DIR/alice.properties", "cluster-id -b $SASL --config $DIR/alice.properties",
         *(Case(f"cluster-id {flag} $CONTROLLER", apache_line="cluster-id -b $BROKER")
@@ -67,8 +70,8 @@ SUITES = [
           for view in ("--status", "--replication", "--replication --human-readable", "--re --hu")),
         Case("--bootstrap-controller $CONTROLLER describe --status", apache_line="describe --status",
              fold=without_numbers),
-        Case(f"remove-controller --controller-id 5 --controller-directory-id {SOME_ID} --dry-run",
-             fold=lambda text: text.replace("  ", " ")),
+        *(Case(f"remove-controller --controller-id 5 --controller-directory-id {SOME_ID} --dry-run {more}",
+               fold=lambda text: text.replace("  ", " ")) for more in ("", "--unregister")),
         Case("--command-config $DIR/server-1.properties add-controller --dry-run", fails=True,
              differs="`add-controller`"),
         Case(f"remove-controller -i 5 -d {SOME_ID}", fails=True, says="VoterNotFoundException"),

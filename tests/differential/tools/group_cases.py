@@ -87,7 +87,7 @@ SUITES = [
         Case("$ALICE --delete --group g", before=[allow("Delete", "--group g")]), "--delete --all-groups",
     ]),
     Suite("kafka-share-groups", TOOLS + "consumer.group.ShareGroupCommand", fold=without_member_ids,
-          effect=["kafka-share-groups --describe --all-groups"], setup=[
+          effect=["kafka-share-groups --describe --all-groups"], files={"plan": "t,0,1\nt,1,99\n"}, setup=[
         topic("t", 2, 5), topic("u", 1, 5), topic("idle"), share_group("g"), share_group("h"), share_member,
         commit("classic", "t", 1),
     ], cases=[
@@ -96,6 +96,8 @@ SUITES = [
           for view in ("", "--offsets", "--members", "--state") for verbose in ("", "--verbose")),
         f"{RESET} --topic t:1 --to-latest", f"{RESET} --all-topics --to-datetime 2023-11-15T00:00:00.000",
         f"{RESET} --topic u --to-datetime 2100-01-01T00:00:00.000",
+        f"{RESET} --topic t --to-offset 2", f"{RESET} --topic t:0 --to-offset 99", f"{RESET} --topic t --to-current",
+        f"{RESET} --from-file $DIR/plan", f"{RESET} --topic t:1 --to-earliest --export",
         "--reset-offsets --group g --topic t --to-earliest --dry-run", "--delete-offsets --group g --topic u",
         "--delete --group h", failure("--describe --group nothing"), failure("--delete --group classic"),
         failure("--delete --group live"), failure("--delete-offsets --group g --topic nothing"),

@@ -48,7 +48,7 @@ SUITES = [
         f"{RESET} --all-input-topics --to-earliest --execute --delete-internal-topic app-s-changelog",
         "--delete-offsets --group app --input-topic t:0",
         "--delete --group old --delete-all-internal-topics", "--delete --group spare",
-        *failing("", "--describe", "--list --state nonsense"),
+        *failing("--describe --group live --topology", "", "--describe", "--list --state nonsense"),
         Case("$ALICE --list"),
     ]),
 ]
