@@ -17,6 +17,27 @@ void Command::pairs(const char* names, const char* label,
   validate([label, &words, &target](const Input&) { return parse_pairs(label, words, target); });
 }
 
+void Command::configs(const char* names, const char* label,
+                      std::vector<std::pair<std::string, std::string>>& target, const char* help) {
+  pairs(names, label, target, help);
+  validate([&target](const Input&) -> std::optional<Problem> {
+    client::remove_units(target);
+    return std::nullopt;
+  });
+}
+
+void Command::duration(const char* flag, std::optional<Milliseconds>& target, const char* help) {
+  auto& word = store<std::optional<std::string>>();
+  option(flag, word, help);
+  validate([flag, &word, &target](const Input&) -> std::optional<Problem> {
+    if (!word.has_value()) return std::nullopt;
+    target = parse_duration(*word);
+    if (target.value_or(Milliseconds::zero()) > Milliseconds::zero()) return std::nullopt;
+    return usage_problem(flag + (" " + *word) + " is not a time", "a number with a unit is wanted",
+                         flag + std::string(" 30s"));
+  });
+}
+
 Option& topics_option(Command& command, std::vector<TopicChoice>& topics, const char* help) {
   auto& words = command.store<std::vector<std::string>>();
   command.validate([&](const Input&) { return client::parse_choices(words, topics); });

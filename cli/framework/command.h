@@ -119,6 +119,11 @@ class Command {
   // An option whose values are key=value. `label` names it in error messages.
   void pairs(const char* names, const char* label,
              std::vector<std::pair<std::string, std::string>>& target, const char* help);
+  // pairs() for configs, whose times and sizes may have units.
+  void configs(const char* names, const char* label,
+               std::vector<std::pair<std::string, std::string>>& target, const char* help);
+  // An option whose value is a time, such as 30s.
+  void duration(const char* flag, std::optional<Milliseconds>& target, const char* help);
   // Adds a step that checks or converts options after parsing. Steps run in order, before any
   // request is sent; the first problem ends the command.
   void validate(Validator step) { validators_.push_back(std::move(step)); }

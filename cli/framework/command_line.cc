@@ -1,5 +1,6 @@
 #include "cli/framework/command_line.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 
@@ -7,6 +8,7 @@
 #include <cstdlib>
 
 #include "cli/framework/grammar.h"
+#include "cli/framework/habits.h"
 #include "client/text/words.h"
 
 namespace barnabas::cli {
@@ -14,12 +16,20 @@ namespace {
 
 Problem unknown_word(const CLI::App* app, const std::string& word) {
   const bool is_flag = word[0] == '-';
+  const std::string path = path_of(app);
+  if (auto instead = instead_of(path, word)) {
+    return usage_problem(absl::StrCat(path, " has no flag ", word), "that is another tool's flag",
+                         *std::move(instead));
+  }
   std::vector<std::string> candidates;
   if (is_flag) {
     for (const CLI::App* at = app; at != nullptr; at = at->get_parent()) {
       for (const CLI::Option* option : at->get_options()) {
         for (const std::string& name : option->get_lnames()) candidates.push_back("--" + name);
-        for (const std::string& name : option->get_snames()) candidates.push_back("-" + name);
+        // Any letter is one edit from any other, so only its other case is suggested.
+        for (const std::string& name : option->get_snames()) {
+          if (absl::EqualsIgnoreCase("-" + name, word)) candidates.push_back("-" + name);
+        }
       }
     }
   } else {
@@ -28,7 +38,6 @@ Problem unknown_word(const CLI::App* app, const std::string& word) {
     }
   }
   const std::string meant = client::nearest(word, candidates);
-  const std::string path = path_of(app);
   return usage_problem(
       absl::StrCat(path, " has no ", is_flag ? "flag " : "verb ", word),
       client::cause_of_unknown(meant),
@@ -80,6 +89,12 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
     return parsed;
   } catch (const CLI::ParseError& error) {
     const auto [app, word] = grammar.first_unknown(words);
+    if (word == "help") {
+      std::vector<std::string> asked = words;
+      asked.erase(std::ranges::find(asked, word));
+      asked.emplace_back("--help");
+      return parse(table, asked, environment, now_ms);
+    }
     parsed.problem = !word.empty()
                          ? unknown_word(app, word)
                          : usage_problem(absl::StrReplaceAll(error.what(), {{"\x01", ""}}),

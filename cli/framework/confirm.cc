@@ -8,13 +8,20 @@
 #include "common/escape.h"
 
 namespace barnabas::cli {
+namespace {
+
+std::string in_cluster(const Output& output) {
+  return output.name_cluster ? " (" + output.name_cluster() + ")" : "";
+}
+
+}  // namespace
 
 std::optional<Problem> confirm(const Output& output, const std::string& action) {
   Problem refusal{client::ExitCode::kPrecondition, action, "not confirmed; nothing was changed",
                   "this cannot be undone, and stdin is not a terminal", "the same with --yes"};
   if (isatty(STDIN_FILENO) != 1) return refusal;
   output.out.flush();
-  output.err << "Type yes to " << action << ": " << std::flush;
+  output.err << "Type yes to " << action << in_cluster(output) << ": " << std::flush;
   std::string line;
   std::getline(std::cin, line);
   if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(line)) == "yes") return std::nullopt;
@@ -30,7 +37,7 @@ int run_destructive(const Output& output, const std::string& loss, absl::Functio
   const bool is_typed = foreground == getpid() && isatty(STDERR_FILENO) == 1;
   const bool asks = isatty(STDIN_FILENO) == 1 && (foreground <= 0 || is_typed);
   const std::string warning =
-      asks || !output.quiet ? "warning: this " + escape_text(loss) + '\n' : "";
+      asks || !output.quiet ? "warning: this " + escape_text(loss) + in_cluster(output) + '\n' : "";
   if (!asks && output.data()) {
     // Programs parse stderr after a failure.
     const int exit = run();

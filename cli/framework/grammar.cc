@@ -99,14 +99,15 @@ Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(l
   common.option("--controllers", raw_.controllers,
                 "Controllers as HOST:PORT,... (default: BARNABAS_CONTROLLERS, local ports "
                 "9640-9642, or through a broker)");
-  common.option("--bootstrap", raw_.bootstrap,
+  common.option("-b,--bootstrap,--bootstrap-server", raw_.bootstrap,
                 "Brokers as HOST:PORT,... (default: BARNABAS_BROKERS, ask the controllers, or "
                 "localhost:9092)");
   common.option("--command-config", raw_.command_config,
                 "File with client properties, for TLS and SASL (default: BARNABAS_CONFIG)");
   common
       .option("--profile", raw_.profile,
-              "Saved client properties (default: BARNABAS_PROFILE, or the current profile)")
+              "Saved client properties, or none (default: BARNABAS_PROFILE, or the current "
+              "profile)")
       .excludes("--command-config");
   common.option("-X", raw_.properties,
                 "Client property as key=value: client.id, a TLS or SASL setting, or any librdkafka "
@@ -204,6 +205,7 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   auto chosen =
       choose_client_properties(raw_.command_config, raw_.profile, reads_files ? environment : none);
   if (!chosen.ok()) return refusal(chosen.status());
+  common.origin = chosen->origin;
   ClientProperties& all = common.given_properties = std::move(chosen->properties);
   enum class Rank { kAbsent, kOtherFile, kVariable, kNamedFile, kFlag };
   const auto take_address = [&](const char* key, const char* variable, std::string& value) {

@@ -34,6 +34,7 @@ struct CommonOptions {
   std::chrono::milliseconds timeout{10'000};
   bool timeout_given = false;
   client::ConnectionSettings connection;  // without a bootstrap, the controllers are asked for one
+  std::string origin;  // of the client properties: "profile NAME", "settings FILE" or empty
   std::vector<std::pair<std::string, std::string>> properties;  // -X
   // For `profile add`: --command-config, then the addresses that were typed, then -X.
   std::vector<std::pair<std::string, std::string>> given_properties;

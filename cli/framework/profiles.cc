@@ -96,6 +96,9 @@ absl::StatusOr<ClientProperties> Profiles::read(const std::string& name) const {
 absl::Status Profiles::write(const std::string& name, const ClientProperties& properties) const {
   ASSIGN_OR_RETURN(const std::string path, path_of(name));
   std::error_code error;
+  if (name == kNoProfile && !std::filesystem::exists(path, error)) {
+    return absl::InvalidArgumentError("'none' stands for no profile: choose another name");
+  }
   std::filesystem::create_directories(directory_ + "/profiles", error);
   RETURN_IF_ERROR(file_status(directory_, error));
   std::string text;
@@ -133,8 +136,13 @@ absl::StatusOr<ChosenProperties> choose_client_properties(const std::string& com
       out.by_flag ? profile : environment("BARNABAS_PROFILE").value_or(profiles.current());
   if (!file.empty()) {
     ASSIGN_OR_RETURN(out.properties, read_client_properties(file));
+    out.origin = "settings " + file;
   } else if (!name.empty()) {
-    ASSIGN_OR_RETURN(out.properties, profiles.read(name));
+    absl::StatusOr<ClientProperties> read = profiles.read(name);
+    // An earlier release could save a profile of that name.
+    if (!read.ok() && name == kNoProfile) return out;
+    ASSIGN_OR_RETURN(out.properties, std::move(read));
+    out.origin = "profile " + name;
   }
   return out;
 }

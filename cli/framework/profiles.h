@@ -19,6 +19,9 @@ using ClientProperties = std::vector<std::pair<std::string, std::string>>;
 
 absl::StatusOr<ClientProperties> read_client_properties(const std::string& path);
 
+// As --profile or BARNABAS_PROFILE, it selects no profile.
+inline constexpr char kNoProfile[] = "none";
+
 class Profiles {
  public:
   explicit Profiles(const Environment& environment);
@@ -40,7 +43,8 @@ class Profiles {
 
 struct ChosenProperties {
   ClientProperties properties;
-  bool by_flag = false;  // its addresses then override the environment's
+  std::string origin = {};  // "profile NAME" or "settings FILE"; empty: there are none
+  bool by_flag = false;     // its addresses then override the environment's
 };
 
 // From the first of --command-config, --profile, BARNABAS_CONFIG, BARNABAS_PROFILE and the current

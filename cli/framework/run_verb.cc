@@ -12,6 +12,7 @@
 #include "client/find_brokers.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "client/text/words.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 
@@ -42,9 +43,26 @@ std::optional<Problem> check_properties(const CommandLine& line) {
   return std::nullopt;
 }
 
+std::string name_cluster(const CommonOptions& common, AdminClient& client) {
+  const client::ClusterPin& cluster = *common.connection.cluster;
+  std::string id = cluster.id();
+  if (id.empty()) {
+    // Any response identifies the cluster, and this request needs no ACL.
+    proto::AdminRequest request;
+    request.mutable_describe_configs();
+    static_cast<void>(client.call(std::move(request), "identify the cluster", kGlance));
+    id = cluster.id();
+  }
+  const client::ConnectionSettings& at = common.connection;
+  const std::string address = at.bootstrap.empty() ? at.controllers.front() : at.bootstrap;
+  return escape_text(absl::StrCat("cluster ", id.empty() ? "at " + address : id,
+                                  common.origin.empty() ? "" : ", ", common.origin));
+}
+
 int run_once(const CommandLine& line, AdminClient& client, const Patience& patience, Output output,
              int64_t now_ms) {
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
+  output.name_cluster = [&] { return name_cluster(line.common, client); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
   const auto connect = [&] {
     return client::WireCluster(line.common.connection, broker_timeouts(line),

@@ -32,6 +32,8 @@ struct Output {
   bool headers = true;  // titles above tables
   // The topic that was probably meant by a name that no topic has; "": none. May be absent.
   std::function<std::string(const std::string& name)> nearest_topic = {};
+  // "cluster ID, profile NAME", for prompts and warnings. May be absent.
+  std::function<std::string()> name_cluster = {};
 
   // For programs: JSON, or what is made from it.
   bool data() const { return format != Format::kTable && format != Format::kWide; }

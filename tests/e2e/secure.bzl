@@ -18,6 +18,7 @@ SECURE_CORE = [
 NOT_SECURED = [
     # They set up their own security.
     "e2e/cli/one_address_test.py",
+    "e2e/clients/round_trip_test.py",
     "e2e/clients/streams_groups_test.py",
     "e2e/clients/telemetry_test.py",
     "e2e/console/console_pages_test.py",
@@ -44,6 +45,7 @@ NOT_SECURED = [
     "e2e/cli/doctor_test.py",
     "e2e/cli/schema_commands_test.py",
     "e2e/cli/schema_records_test.py",
+    "e2e/cli/two_clusters_test.py",
     "e2e/clients/advertised_test.py",
     "e2e/faults/crowded_test.py",
     "e2e/faults/slow_clients_test.py",

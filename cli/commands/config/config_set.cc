@@ -91,8 +91,8 @@ int topic_alter(AdminClient& client, const Output& output, const TopicAlterOptio
 void define_topic_alter(Command& command) {
   auto& options = command.store<TopicAlterOptions>();
   command.option("topics", options.names, "Topic names").required();
-  command.pairs("-c,--config", "--config", options.configs,
-                "Topic config as key=value; repeatable");
+  command.configs("-c,--config", "--config", options.configs,
+                  "Topic config as key=value, such as retention.ms=30d; repeatable");
   command.option("--unset", options.unset, "Reset this config to its default; repeatable");
   command.option("--validate-only", options.validate_only,
                  "Validate the request without applying it");
@@ -113,7 +113,8 @@ void define_config_set(Command& command) {
   auto& options = command.store<ConfigOptions>();
   target_options(command, options, 1, 1);
   logger_option(command, options);
-  command.pairs("changes", "", options.changes, "New values as key=value");
+  command.configs("changes", "", options.changes,
+                  "New values as key=value. Times and sizes may have units: 30d, 10GB");
   command.option("--unset", options.unset, "Reset this config to its default; repeatable");
   command.option("--validate-only", options.validate_only,
                  "Validate the request without applying it");

@@ -244,11 +244,23 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
   };
   // Whoever reads our output may be gone, or its disk full.
   while (!interrupted() && output.out.good() && (options.count < 0 || printed < options.count)) {
+    if (options.duration.has_value() && SteadyClock::now() - start >= *options.duration) break;
     rd_kafka_message_t* message = reader.next(100);
+    const auto silence = message == nullptr || message->err != RD_KAFKA_RESP_ERR_NO_ERROR
+                             ? SteadyClock::now() - heard
+                             : SteadyClock::duration::zero();
+    if (message == nullptr && options.idle.has_value() && silence > *options.idle) break;
     // Who waits for the end must hear of it at some time.
-    if (options.exit_at_end && SteadyClock::now() - heard > timeout) {
+    if (options.exit_at_end ? SteadyClock::now() - heard > timeout
+                            : options.times_out && silence > timeout) {
       if (message != nullptr) rd_kafka_message_destroy(message);
       if (const auto batch = reader.examine_stalled()) return unreadable_problem(*batch, tried);
+      if (!options.exit_at_end && ended() == partitions) {
+        return Problem{ExitCode::kTimedOut, tried,
+                       absl::StrCat(printed, " of ", options.count, " records came in time"),
+                       "no more records were produced",
+                       "--for 30s or --idle 5s ends without an error; -e ends at the topic's end"};
+      }
       return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, options.stream);
     }
     if (message == nullptr) {
@@ -287,6 +299,10 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
     if (options.exit_at_end && ended() == partitions) break;
   }
   output.out.flush();
+  // A time limit that ends before any partition has responded is not an empty result.
+  if (at_end.empty() && !interrupted() && options.count != 0 && output.out.good()) {
+    return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, options.stream);
+  }
   if (printed == 0 && !interrupted() && options.count != 0) {
     output.note(reader.why_nothing(ended(), timeout));
   } else if (options.exit_at_end && ended() == partitions && !output.quiet) {
@@ -340,6 +356,8 @@ void define_consume(Command& command) {
   command.option("-n,--count", options.count, "Exit after this many records")
       .range<int64_t>(0, INT64_MAX);
   command.option("-e,--exit-at-end", options.exit_at_end, "Exit at the current end of the topic");
+  command.duration("--for", options.duration, "Exit after this time, such as 30s");
+  command.duration("--idle", options.idle, "Exit once no record has come for this time");
   command
       .option("--isolation", options.isolation,
               "read_committed (default) skips aborted records and waits for open transactions")
@@ -351,6 +369,7 @@ void define_consume(Command& command) {
   decode_options(command, decoding);
   command.validate([&](const Input& input) -> std::optional<Problem> {
     if (auto problem = parse_place("-o", from, input.now_ms, false, options.from)) return problem;
+    options.times_out = input.common.timeout_given && options.count >= 0;
     const std::string mistake = check_layout(options.layout);
     if (mistake.empty()) return std::nullopt;
     return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),

@@ -32,6 +32,7 @@ struct DeliveryCounts {
   uint64_t acked = 0;
   uint64_t failed = 0;
   uint64_t bytes = 0;
+  bool creates_topic = false;
   rd_kafka_resp_err_t first_error = RD_KAFKA_RESP_ERR_NO_ERROR;
 };
 
@@ -165,6 +166,7 @@ std::string summary(const DeliveryCounts& tally, double seconds, const Output& o
     Json json{{"topic", topic},       {"sent", tally.sent},
               {"acked", tally.acked}, {"failed", tally.failed},
               {"bytes", tally.bytes}, {"seconds", client::verbatim_json(absl::StrCat(seconds))}};
+    if (tally.creates_topic) json["created_topic"] = true;
     if (!outcome.empty()) json["transaction"] = outcome;
     return json_text(json);
   }
@@ -261,6 +263,7 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   }
   if (!options.codec.empty()) properties.emplace_back("compression.codec", options.codec);
   DeliveryCounts tally;
+  tally.creates_topic = client::is_unknown_topic(options.stream);
   auto opened =
       client::open_kafka(RD_KAFKA_PRODUCER, options.stream, properties, &tally, on_delivery);
   if (!opened.ok()) return output.fail(opened.problem());
@@ -268,6 +271,7 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   const auto partitions =
       partitions_of(handle, options.stream, std::min(timeout, kFirstAnswer), tried, interrupted);
   if (!partitions.ok()) return output.fail(partitions.problem());
+  if (tally.creates_topic) note_created_topic(output, options.stream.topic);
   std::optional<ProducerTransaction> transaction;
   if (options.transactional_id.has_value()) {
     transaction.emplace(handle, options.stream, *options.transactional_id, timeout);

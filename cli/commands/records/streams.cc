@@ -1,5 +1,7 @@
 #include "cli/commands/records/streams.h"
 
+#include <absl/strings/str_cat.h>
+
 #include "client/find_brokers.h"
 
 namespace barnabas::cli {
@@ -14,6 +16,13 @@ void stream_options(Command& command, client::StreamOptions& stream) {
     stream.properties = input.common.properties;
     return std::nullopt;
   });
+}
+
+void note_created_topic(const Output& output, const std::string& topic) {
+  if (output.data() || output.quiet) return;
+  output.note(absl::StrCat("created topic ", topic, ", which did not exist (",
+                           output.name_cluster ? output.name_cluster() + "; " : "",
+                           "auto.create.topics.enable)"));
 }
 
 std::optional<Problem> find_bootstrap(AdminClient& client, client::StreamOptions& stream) {

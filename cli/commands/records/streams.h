@@ -28,6 +28,9 @@ struct ConsumeOptions {
   Position from;
   int64_t count = -1;  // -1: no limit
   bool exit_at_end = false;
+  std::optional<Milliseconds> duration;  // --for
+  std::optional<Milliseconds> idle;
+  bool times_out = false;  // --timeout limits the wait for each record
   std::string isolation = "read_committed";
   std::string layout = "%v\\n";
 };
@@ -42,6 +45,8 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
 
 // Declares the topic and --partition, and copies the connection settings and -X into `stream`.
 void stream_options(Command& command, client::StreamOptions& stream);
+// After a producer has made the brokers create its topic.
+void note_created_topic(const Output& output, const std::string& topic);
 // Asks the controllers for bootstrap addresses if none was given: librdkafka needs them to start.
 std::optional<Problem> find_bootstrap(AdminClient& client, client::StreamOptions& stream);
 

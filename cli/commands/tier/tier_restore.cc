@@ -204,8 +204,8 @@ void define_tier_restore(Command& command) {
       .option("-r,--replicas,--replication-factor", options.replication_factor,
               "Replicas of each partition (default: as stored)")
       .range(1, int32_t{INT16_MAX});
-  command.pairs("-c,--config", "--config", options.configs,
-                "Topic config as key=value, in place of the stored one; repeatable");
+  command.configs("-c,--config", "--config", options.configs,
+                  "Topic config as key=value, in place of the stored one; repeatable");
   command.option("--dry-run", options.dry_run, "Show the plan, and change nothing");
   run_with_store(command, [&](const Context& context, tier::Store& store) {
     return tier_restore(context, store, options);

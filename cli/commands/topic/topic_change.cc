@@ -90,8 +90,8 @@ void define_topic_create(Command& command) {
       .option("-r,--replicas,--replication-factor", options.replicas,
               "Replication factor (default: the cluster's)")
       .range(1, INT32_MAX);
-  command.pairs("-c,--config", "--config", options.configs,
-                "Topic config as key=value; repeatable");
+  command.configs("-c,--config", "--config", options.configs,
+                  "Topic config as key=value, such as retention.ms=30d; repeatable");
   command.option("--assign", assign,
                  "Replicas of one partition, such as 0=1,2,3; repeat for each partition");
   command.option("--if-not-exists", options.if_not_exists, "Succeed if the topic already exists");

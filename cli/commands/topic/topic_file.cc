@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "cli/output/json_text.h"
+#include "client/operations/arguments.h"
 #include "client/text/words.h"
 #include "common/config/java_text.h"
 #include "common/utf8.h"
@@ -244,7 +245,7 @@ class TopicFileReader {
       } else if (!is_utf8(key) || !is_utf8(value)) {
         fail(field.key.Mark(), quoted_word(key) + " is not UTF-8; save the file as UTF-8");
       }
-      topic.configs[key] = std::move(value);
+      topic.configs[key] = client::without_unit(key, value);
     }
   }
 
