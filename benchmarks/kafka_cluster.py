@@ -13,7 +13,7 @@ from bench import ClusterError
 from apache_kafka import Server, write_properties  # bench puts it on the path
 
 START_SECONDS_MAX = 180
-VERSION = "4.3.1"
+VERSION = "4.4.0"
 JARS = os.path.expanduser(f"~/.cache/barnabas-kafka/{VERSION}")
 POM = """<project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>

@@ -14,7 +14,7 @@ ROOT = HERE.parent.parent
 CACHES = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 CACHE = CACHES / "barnabas-conformance"
 KAFKA_JARS = Path(os.environ.get("BARNABAS_KAFKA") or CACHES / "barnabas-kafka")
-KAFKA_VERSION = "4.3.1"
+KAFKA_VERSION = "4.4.0"
 SYSTEMS = ("kafka", "barnabas")
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 

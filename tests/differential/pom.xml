@@ -4,27 +4,28 @@
   <artifactId>apache-kafka</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <!-- The Apache Kafka server, its tools, Streams, Connect and MirrorMaker with their dependencies, and a logging backend. -->
+  <!-- The Apache Kafka server, its tools, Streams, Connect and MirrorMaker with their dependencies, and a logging backend.
+       The file connectors and MirrorMaker are those of the previous release, and run on this one's runtime. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka_2.13</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-tools</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>4.3.1</version>
+      <version>4.4.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

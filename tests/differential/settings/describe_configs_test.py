@@ -19,7 +19,7 @@ CHANGES = [*((NODE, rate, "5000") for rate in RATES), (CLUSTER, RATES[0], "7000"
            (EVENTS, "leader.replication.throttled.replicas", "0:1"),
            (READERS, "consumer.session.timeout.ms", "50000"), (READERS, "share.auto.offset.reset", "earliest")]
 OWN_DEFAULTS = {
-    "broker.session.timeout.ms", "controller.quorum.election.timeout.ms", "group.coordinator.rebalance.protocols",
+    "broker.session.timeout.ms", "controller.quorum.election.timeout.ms",
     "inter.broker.listener.name", "listener.security.protocol.map", "listeners", "log.dir", "num.network.threads",
     "queued.max.request.bytes", "remote.log.manager.copier.thread.pool.size", "remote.log.reader.threads",
     "sasl.enabled.mechanisms", "sasl.mechanism.controller.protocol",
