@@ -33,9 +33,9 @@ def number_of(expression: str) -> int:
 
 def shown(expression: str, unit: str) -> str:
     if unit == "t":
-        duration = re.fullmatch(r"std::chrono::(seconds|minutes)\((\d+)\)", expression)
-        return f"{duration[2]} {'s' if duration[1] == 'seconds' else 'min'}" if duration \
-            else f"{number_of(expression)} s"
+        duration = re.fullmatch(r"std::chrono::(milliseconds|seconds|minutes)\((\d+)\)", expression)
+        symbols = {"milliseconds": "ms", "seconds": "s", "minutes": "min"}
+        return f"{duration[2]} {symbols[duration[1]]}" if duration else f"{number_of(expression)} s"
     number = number_of(expression)
     if unit != "B":
         return f"{number:,}"
