@@ -1,5 +1,6 @@
 #include "client/kafka_client.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
@@ -54,6 +55,14 @@ std::optional<Problem> check_admission(const ConnectionSettings& settings,
     }
   }
   return problem;
+}
+
+bool skips_certificate_checks(const Properties& typed) {
+  return std::ranges::any_of(typed, [](const auto& property) {
+    bool on = true;
+    return property.first == "enable.ssl.certificate.verification" &&
+           absl::SimpleAtob(property.second, &on) && !on;
+  });
 }
 
 bool overrides_tls(const Properties& typed) {
@@ -112,10 +121,10 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
                      "https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md"};
     }
   }
-  // Our own connections cannot follow librdkafka's TLS properties.
-  if (auto problem = overrides_tls(stream.properties)
-                         ? std::nullopt
-                         : check_cluster_of_brokers(stream.connection, conf)) {
+  if (uses_tls(stream.connection.protocol) && skips_certificate_checks(stream.properties)) {
+    skip_certificate_checks(stream.connection.tls).IgnoreError();  // the context has loaded above
+  }
+  if (auto problem = check_cluster_of_brokers(stream.connection, conf)) {
     rd_kafka_conf_destroy(conf);
     return *std::move(problem);
   }
@@ -233,10 +242,11 @@ bool is_unknown_topic(const StreamOptions& stream) {
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics->emplace_back().name = stream.topic;
-  for (const std::string& address : split_addresses(stream.connection.bootstrap)) {
+  const ConnectionSettings settings = for_checks(stream.connection);
+  for (const std::string& address : split_addresses(settings.bootstrap)) {
     const auto endpoint = parse_endpoint(address);
-    const auto link = endpoint.ok() ? Connection::open(stream.connection, *endpoint, deadline)
-                                    : endpoint.status();
+    const auto link =
+        endpoint.ok() ? Connection::open(settings, *endpoint, deadline) : endpoint.status();
     if (!link.ok()) continue;
     const auto response = (*link)->call<kafka::MetadataResponse>(request, deadline);
     return response.ok() && !response->body.topics.empty() &&

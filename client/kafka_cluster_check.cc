@@ -105,7 +105,7 @@ int connect_if_same_cluster(int socket, const sockaddr* to, int size, const char
 std::optional<Problem> check_cluster_of_brokers(const ConnectionSettings& settings,
                                                 rd_kafka_conf_t* conf) {
   Probes& probes = Probes::of_process();
-  probes.reset(settings);
+  probes.reset(for_checks(settings));
   rd_kafka_conf_set_connect_cb(conf, connect_if_same_cluster);
   std::vector<std::string> addresses = split_addresses(settings.bootstrap);
   for (int round = 0; round < 2; ++round) {

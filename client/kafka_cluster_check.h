@@ -11,6 +11,12 @@
 
 namespace barnabas::client {
 
+// For our own connections beside librdkafka's, which `client list` should not show as the user's.
+inline ConnectionSettings for_checks(ConnectionSettings settings) {
+  settings.client_id = "barnabas-check";
+  return settings;
+}
+
 // Adds the check to `conf`, and runs it on the brokers that respond at once. Fails if one of them
 // belongs to another cluster. All handles of a process use the settings of the last call.
 std::optional<Problem> check_cluster_of_brokers(const ConnectionSettings& settings,

@@ -177,7 +177,7 @@ TEST_F(WireClusterTest, WhatIsKnownIsNotAskedAgain) {
     EXPECT_TRUE(brokers.offsets({{{"board", 0}, kAtEnd}}).ok());
     EXPECT_TRUE(brokers.describe_groups({"readers"}).ok());
   }
-  EXPECT_EQ(one.asked(kafka::MetadataRequest::kApiKey), 1);
+  EXPECT_EQ(one.asked(kafka::MetadataRequest::kApiKey), 2);  // one is for the cluster id
   EXPECT_EQ(one.asked(kafka::FindCoordinatorRequest::kApiKey), 1);
 }
 

@@ -304,6 +304,9 @@ absl::Status check_group_config(std::string_view key, std::string_view value) {
     if (std::ranges::adjacent_find(parts) != parts.end()) {
       return bad_value(*found, value, "a name is listed twice");
     }
+    if (!parts.empty() && std::cmp_not_equal(parts.size(), std::ranges::count(value, ',') + 1)) {
+      return bad_value(*found, value, "a name is empty");
+    }
   }
   if (key == "share.auto.offset.reset" && !parse_share_offset_reset(value).has_value()) {
     return bad_value(*found, value, "earliest, latest or by_duration:PnDTnHnMn.nS is expected");

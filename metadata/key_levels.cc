@@ -37,6 +37,11 @@ Level level_of_key(std::string_view key) {
 
 }  // namespace
 
+bool is_described(const Image& image, std::string_view key) {
+  return is_finalized(image, Level::kKafka44Settings) ||
+         level_of_key(key) != Level::kKafka44Settings;
+}
+
 absl::Status check_key_level(const Image& image, std::string_view key) {
   if (const Level level = level_of_key(key);
       level != Level::kInitial && !is_finalized(image, level)) {

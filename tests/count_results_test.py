@@ -116,6 +116,10 @@ class CountResults(unittest.TestCase):
     def test_nothing_at_all_is_no_success(self):
         self.assertEqual(self.counted()[:2], ("0 passed, 1 failed", 1))
 
+    def test_a_filter_that_matches_no_case_is_no_success(self):
+        self.ran("//a:one_test", "PASSED", "<!-- no case -->")
+        self.assertEqual(self.counted()[:2], ("0 passed, 1 failed", 1))
+
     def test_a_run_that_skips_every_case_fails_even_beside_a_step_that_passed(self):
         self.ran("//a:one_test", "PASSED", SKIPPED)
         last, code, said = self.counted(0, "lint", 0)

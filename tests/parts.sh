@@ -7,8 +7,8 @@ ci_parts=(lint asan-core)
 # `secure` and `asan` include these.
 core_parts=(secure-core asan-core)
 all_parts=(
-  quick lint clients browser chaos deploy long asan tsan slow secure fuzz s3 examples package systems kubernetes
-  conformance
+  quick lint injected clients browser chaos deploy long asan tsan slow secure fuzz s3 examples package systems
+  kubernetes conformance
 )
 
 # The parsers, storage, Raft and the partition. Tests that take minutes under ASan are left to the part `asan`.
@@ -118,14 +118,14 @@ run_part() {
       if has_tag lint; then need_packages lint; fi
       run_crowded -- "${targets[@]}"
       ;;
-    quick) run_crowded --test_tag_filters=-full,-lint,-clients,-browser,-chaos,-deploy,-secure //... ;;
+    quick) run_crowded --test_tag_filters=-full,-lint,-injected,-clients,-browser,-chaos,-deploy,-secure //... ;;
     lint)
       need_packages lint
       step "C++ lint" lint_cc
       step "JavaScript lint" tools/lint/javascript_test.sh
       run --test_tag_filters=lint //...
       ;;
-    clients | chaos) run_crowded "--test_tag_filters=$1,-full" //... ;;
+    injected | clients | chaos) run_crowded "--test_tag_filters=$1,-full" //... ;;
     browser)
       need_packages browser
       run --test_tag_filters=browser,-full //...

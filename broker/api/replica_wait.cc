@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/api/access_of.h"
 #include "common/probe.h"
 
 namespace barnabas::api {
@@ -20,6 +21,36 @@ void await_current_image(Services& services, Executor& loop, Duration limit, Tas
   services.metrics.held_for_metadata.add(1);
   services.session.when_current(std::min(limit, kMaxMetadataWait),
                                 posted_to(loop, std::move(then)));
+}
+
+bool holds_for_topics(Services& services, Request& request, Responder& responder,
+                      std::span<const NamedTopic> topics, Handler handler) {
+  if (request.has_awaited_image) return false;
+  bool lacks_one = false;
+  services.session.with_image([&](const metadata::Image& image) {
+    lacks_one = std::ranges::any_of(topics, [&](const NamedTopic& asked) {
+      const auto* known =
+          asked.id.is_none() ? image.topic_by_name(asked.name) : image.topic(asked.id);
+      if (known != nullptr && std::cmp_less(asked.highest_partition, known->partitions.size())) {
+        return false;
+      }
+      // A delay would tell a client without permission whether the topic exists.
+      return !asked.id.is_none() ||
+             access_of(services, *request.connection, "")
+                 .allows(acl::Operation::kDescribe, acl::Resource::kTopic, asked.name);
+    });
+  });
+  if (!lacks_one) return false;
+  request.has_awaited_image = true;
+  Executor& loop = *request.connection->loop;
+  Task resume = responder.pause();
+  await_current_image(services, loop, kMaxMetadataWait,
+                      [&services, handler, resume = std::move(resume), request = std::move(request),
+                       responder = std::move(responder)]() mutable {
+                        resume();  // reads nothing before this task ends
+                        handler(services, std::move(request), std::move(responder));
+                      });
+  return true;
 }
 
 void ReplicaWait::note(const Services& services, const ReplicaLookup& at, bool is_ahead) {

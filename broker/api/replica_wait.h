@@ -12,8 +12,11 @@
 #pragma once
 
 #include <chrono>
+#include <span>
+#include <string_view>
 
 #include "broker/api/replicas.h"
+#include "broker/api/table.h"
 
 namespace barnabas::api {
 
@@ -24,6 +27,17 @@ inline constexpr Duration kMaxReplicaWait = std::chrono::seconds(10);
 
 // Runs `then` on `loop`, once the image is current or `limit` has passed.
 void await_current_image(Services& services, Executor& loop, Duration limit, Task then);
+
+struct NamedTopic {
+  std::string_view name;
+  Uuid id = {};  // if set, the name is ignored
+  int32_t highest_partition = 0;
+};
+
+// For requests that need no replica. If the image lacks one of `topics`, this takes the request,
+// gives it to `handler` again once the image is current, and returns true.
+bool holds_for_topics(Services& services, Request& request, Responder& responder,
+                      std::span<const NamedTopic> topics, Handler handler);
 
 class ReplicaWait {
  public:

@@ -95,7 +95,8 @@ struct Request {
   std::string_view body;
   std::shared_ptr<const ConnectionFacts> connection;
   Instant received{};
-  size_t max_entries = SIZE_MAX;  // for decode()
+  size_t max_entries = SIZE_MAX;   // for decode()
+  bool has_awaited_image = false;  // replica_wait.h
 };
 
 // How many bytes of records a response may hold now.

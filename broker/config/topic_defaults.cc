@@ -4,6 +4,7 @@
 
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "metadata/key_levels.h"
 
 namespace barnabas::broker {
 
@@ -26,6 +27,8 @@ std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image&
     std::erase_if(values,
                   [](const auto& line) { return line.first.starts_with("group.streams."); });
   }
+  std::erase_if(values,
+                [&](const auto& line) { return !metadata::is_described(image, line.first); });
   for (const auto& [key, value] : values) {
     if (!finalized && (!metadata::is_shared_key(key) || stored.contains(key))) continue;
     proto::ConfigChange& change = *resource.add_changes();

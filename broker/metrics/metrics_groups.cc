@@ -98,33 +98,43 @@ void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& fact
 
 const UnreadSearch& GroupCollector::find_unread(const group::OffsetFacts& committed,
                                                 const PartitionFacts& partition,
-                                                const partition::Partitions& replicas, int& reads) {
+                                                const partition::Partitions& replicas,
+                                                Effort& effort) {
   Next& next = next_[{committed.group, committed.topic, committed.partition}];
   next.seen = true;
   UnreadSearch& search = next.search;
   const Offset end = partition.view.high_watermark;
-  if (search.first > end) search = {};  // the log was truncated
+  // The topic was recreated, or the log was truncated.
+  if (std::exchange(next.topic, partition.id.topic) != partition.id.topic || search.first > end) {
+    search = {};
+  }
   // If retention has deleted the committed offset, the next record is at the log start offset.
   search.move_to(std::max(Offset{committed.offset}, partition.view.earliest()));
-  if (search.first >= end || search.timestamp_ms >= 0 || ++reads > kMaxReads) return search;
+  if (search.is_over(end) || ++effort.reads > kMaxReads) return search;
   const auto replica = replicas.find(partition.id);
   if (replica == nullptr) return search;
-  if (search.first < partition.view.log_start ||
-      search.first >= partition.view.last_stable_offset) {
-    // The record is tiered, or belongs to or follows an open transaction.
-    search.timestamp_ms = replica->timestamp_near(search.first).value_or(-1);
-    return search;
+  for (size_t bytes = kUnreadSearchBytes;; bytes = kUnreadSkipStep) {
+    const Offset from = search.first;
+    const bool is_unstable = from >= partition.view.last_stable_offset;
+    if (is_unstable || from < partition.view.log_start) {  // or tiered
+      search.timestamp_ms = replica->timestamp_near(from).value_or(-1);
+      search.may_abort = is_unstable;
+      return search;
+    }
+    partition::FetchArgs args;
+    args.offset = from;
+    args.max_bytes = bytes;
+    args.at_least_one = args.read_committed = args.any_replica = true;
+    const partition::FetchAnswer answer = replica->fetch(args);
+    std::vector<std::pair<ProducerId, Offset>> aborted;
+    aborted.reserve(answer.aborted.size());
+    for (const auto& one : answer.aborted) aborted.emplace_back(one.producer, one.first);
+    search.read(answer.records.view(), std::move(aborted));
+    effort.bytes += answer.records.view().size();
+    if (search.is_over(end) || search.first == from || effort.bytes >= kMaxUnreadSkipBytes) {
+      return search;
+    }
   }
-  partition::FetchArgs args;
-  args.offset = search.first;
-  args.max_bytes = kUnreadSearchBytes;
-  args.at_least_one = args.read_committed = args.any_replica = true;
-  const partition::FetchAnswer answer = replica->fetch(args);
-  std::vector<std::pair<ProducerId, Offset>> aborted;
-  aborted.reserve(answer.aborted.size());
-  for (const auto& one : answer.aborted) aborted.emplace_back(one.producer, one.first);
-  search.read(answer.records.view(), std::move(aborted));
-  return search;
 }
 
 void GroupCollector::collect(const group::CoordinatorFacts& groups,
@@ -152,7 +162,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     }
   }
 
-  int reads = 0;
+  Effort effort;
   std::map<std::pair<std::string, std::string>, Lag> of_topic;
   for (const group::OffsetFacts& committed : groups.offsets) {
     const auto group = of_group.find(committed.group);
@@ -186,7 +196,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
     Offset first = std::max(Offset{committed.offset}, start);
     std::optional<int64_t> milliseconds;
     if (is_here) {
-      const UnreadSearch& search = find_unread(committed, *here->second, replicas, reads);
+      const UnreadSearch& search = find_unread(committed, *here->second, replicas, effort);
       first = search.first;
       if (search.timestamp_ms >= 0) {
         milliseconds = std::max<int64_t>(now.time_since_epoch().count() - search.timestamp_ms, 0);

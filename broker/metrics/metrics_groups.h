@@ -47,12 +47,18 @@ class GroupCollector {
   // Caches the first unconsumed record until the group's offset passes it.
   struct Next {
     UnreadSearch search;
+    Uuid topic;
     bool seen = false;
+  };
+  // Of one scrape.
+  struct Effort {
+    int reads = 0;
+    size_t bytes = 0;
   };
 
   const UnreadSearch& find_unread(const group::OffsetFacts& committed,
                                   const PartitionFacts& partition,
-                                  const partition::Partitions& replicas, int& reads);
+                                  const partition::Partitions& replicas, Effort& effort);
 
   std::map<Place, Next> next_;
 };

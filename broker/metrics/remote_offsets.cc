@@ -38,6 +38,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     Place place;
     std::string group;
     UnreadSearch search;
+    size_t bytes = kUnreadSearchBytes;
     bool skips_aborted = true;  // false once that has returned nothing, as in an open transaction
   };
 
@@ -84,7 +85,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     auto& line = topic.partitions.emplace_back();
     line.partition = unread.place.second;
     line.fetch_offset = unread.search.first.value();
-    line.partition_max_bytes = unread.skips_aborted ? kUnreadSearchBytes : 1;
+    line.partition_max_bytes = unread.skips_aborted ? static_cast<int32_t>(unread.bytes) : 1;
     request.isolation_level = unread.skips_aborted ? 1 : 0;
     call<kafka::FetchResponse>(request, kFetchVersion);
   }
@@ -123,9 +124,9 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
       for (const auto& [group, offset] : groups) {
         const Offset first = std::max(offset, range.log_start);
         if (offset < Offset{0} || first >= range.high_watermark) continue;
-        const UnreadSearch& search = range.waiting[group] = owner_.known(place, group, first);
-        if (search.timestamp_ms < 0 && search.first < range.high_watermark &&
-            unread_.size() < kMaxReads) {
+        UnreadSearch& search = range.waiting[group] = owner_.known(place, group, first);
+        if (search.first > range.high_watermark) search = {first, first};  // a truncated log
+        if (!search.is_over(range.high_watermark) && unread_.size() < kMaxReads) {
           unread_.push_back({place, group, search});
         }
       }
@@ -149,8 +150,16 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
             aborted.emplace_back(ProducerId{one.producer_id}, Offset{one.first_offset});
           }
         }
+        const Offset from = unread.search.first;
         unread.search.read(line.records->view(), std::move(aborted));
+        unread.search.may_abort = !unread.skips_aborted;
         Range& range = ranges_[unread.place];
+        bytes_read_ += line.records->view().size();
+        if (unread.skips_aborted && !unread.search.is_over(range.high_watermark) &&
+            unread.search.first > from && bytes_read_ < kMaxUnreadSkipBytes) {
+          unread.bytes = kUnreadSkipStep;
+          unread_.push_back(unread);
+        }
         range.waiting[unread.group] = unread.search;
         owner_.told(leader_, {{unread.place, range}});
       }
@@ -164,6 +173,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
   Ranges ranges_;
   std::vector<Unread> unread_;
   int answers_ = 0;
+  size_t bytes_read_ = 0;
   peer::KafkaClient client_;
 };
 

@@ -8,6 +8,8 @@ namespace barnabas::broker {
 
 void UnreadSearch::read(std::string_view batches,
                         std::vector<std::pair<ProducerId, Offset>> aborted) {
+  timestamp_ms = -1;
+  may_abort = false;
   kafka::BatchStream stream(batches);
   while (const auto batch = stream.next()) {
     const auto has_begun = [&](const std::pair<ProducerId, Offset>& transaction) {

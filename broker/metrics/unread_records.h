@@ -14,14 +14,20 @@
 
 namespace barnabas::broker {
 
-// One read covers this many bytes, or one batch. The next scrape continues after them.
+// The first read of a search covers this many bytes, or one batch.
 inline constexpr size_t kUnreadSearchBytes = size_t{16} << 10;
+// After markers and aborted records the search goes on in larger reads, up to this many bytes for
+// all groups of a scrape and one leader. The next scrape continues there.
+inline constexpr size_t kMaxUnreadSkipBytes = size_t{64} << 20;
+inline constexpr size_t kUnreadSkipStep = size_t{1} << 20;
 
 struct UnreadSearch {
   Offset from = kNoOffset;    // the committed offset, or the log start offset if that is higher
   Offset first = kNoOffset;   // there is no record from `from` up to here
   int64_t timestamp_ms = -1;  // of the record at `first`; -1: it has not been found yet
+  bool may_abort = false;     // that record is at or beyond the last stable offset
 
+  bool is_over(Offset end) const { return first >= end || (timestamp_ms >= 0 && !may_abort); }
   // Starts again, unless `offset` lies in the range that has been searched.
   void move_to(Offset offset) {
     if (offset < from || offset > first) *this = {offset, offset};

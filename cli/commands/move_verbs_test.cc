@@ -35,7 +35,7 @@ TEST(MoveRates, HaveDecimalAndBinaryUnits) {
   EXPECT_EQ(client::parse_rate("50m"), 50'000'000);
   EXPECT_EQ(client::parse_rate("1.5KiB/s"), 1536);
   EXPECT_EQ(client::parse_rate("off"), 0);
-  for (const char* bad : {"", "MB", "-1", "0.1", "5iB", "5TB", "nan", "inf", "1e30", "5 Mbit"}) {
+  for (const char* bad : {"", "MB", "-1", "0.1", "5iB", "5PB", "nan", "inf", "1e30", "5 Mbit"}) {
     EXPECT_EQ(client::parse_rate(bad), std::nullopt) << bad;
   }
 }

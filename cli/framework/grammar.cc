@@ -230,6 +230,7 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
     if (key == "client.id") common.connection.client_id = value;
   }
   if (!connects) return std::nullopt;
+  common.controllers_name_the_cluster = brokers != Rank::kAbsent && controllers > brokers;
   ClientProperties others = all;
   if (const absl::Status status = client::take_security_settings(others, common.connection);
       !status.ok()) {

@@ -34,6 +34,8 @@ struct CommonOptions {
   std::chrono::milliseconds timeout{10'000};
   bool timeout_given = false;
   client::ConnectionSettings connection;  // without a bootstrap, the controllers are asked for one
+  // The controllers' address comes from a more direct source than the brokers'.
+  bool controllers_name_the_cluster = false;
   std::string origin;  // of the client properties: "profile NAME", "settings FILE" or empty
   std::vector<std::pair<std::string, std::string>> properties;  // -X
   // For `profile add`: --command-config, then the addresses that were typed, then -X.

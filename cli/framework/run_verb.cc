@@ -43,16 +43,20 @@ std::optional<Problem> check_properties(const CommandLine& line) {
   return std::nullopt;
 }
 
+// Any response of a controller pins the cluster, and this request needs no ACL.
+std::optional<Problem> identify_cluster(const CommonOptions& common, AdminClient& client,
+                                        Milliseconds limit) {
+  if (!common.connection.cluster->id().empty()) return std::nullopt;
+  proto::AdminRequest request;
+  request.mutable_describe_configs();
+  const auto answer = client.call(std::move(request), "identify the cluster", limit);
+  if (answer.ok() || !common.connection.cluster->id().empty()) return std::nullopt;
+  return answer.problem();
+}
+
 std::string name_cluster(const CommonOptions& common, AdminClient& client) {
-  const client::ClusterPin& cluster = *common.connection.cluster;
-  std::string id = cluster.id();
-  if (id.empty()) {
-    // Any response identifies the cluster, and this request needs no ACL.
-    proto::AdminRequest request;
-    request.mutable_describe_configs();
-    static_cast<void>(client.call(std::move(request), "identify the cluster", kGlance));
-    id = cluster.id();
-  }
+  static_cast<void>(identify_cluster(common, client, kGlance));
+  const std::string id = common.connection.cluster->id();
   const client::ConnectionSettings& at = common.connection;
   const std::string address = at.bootstrap.empty() ? at.controllers.front() : at.bootstrap;
   return escape_text(absl::StrCat("cluster ", id.empty() ? "at " + address : id,
@@ -64,6 +68,13 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
   output.name_cluster = [&] { return name_cluster(line.common, client); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
+  if (line.common.controllers_name_the_cluster) {
+    // Commands that destroy nothing still work through the brokers while the quorum is down.
+    const bool destroys = static_cast<bool>(line.command->loss);
+    const auto problem =
+        identify_cluster(line.common, client, destroys ? line.common.timeout : kGlance);
+    if (problem.has_value() && destroys) return output.fail(*problem);
+  }
   const auto connect = [&] {
     return client::WireCluster(line.common.connection, broker_timeouts(line),
                                [&client] { return find_brokers(client); });

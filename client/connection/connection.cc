@@ -30,6 +30,13 @@ absl::Status late(const Endpoint& peer, const char* what) {
 absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSettings& settings,
                                                              const Endpoint& to,
                                                              Deadline deadline) {
+  ASSIGN_OR_RETURN(auto connection, open_unchecked(settings, to, deadline));
+  RETURN_IF_ERROR(connection->check_cluster(deadline));
+  return connection;
+}
+
+absl::StatusOr<std::unique_ptr<Connection>> Connection::open_unchecked(
+    const ConnectionSettings& settings, const Endpoint& to, Deadline deadline) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
@@ -51,7 +58,6 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
     // Version 3 is the newest that every broker of the last years answers.
     if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
     RETURN_IF_ERROR(connection->log_in(deadline));
-    RETURN_IF_ERROR(connection->check_cluster(deadline));
     return connection;
   }
   return why;
@@ -61,8 +67,11 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open(const ConnectionSet
 absl::Status Connection::check_cluster(Deadline deadline) {
   constexpr Versions kWithClusterId{2, kafka::MetadataRequest::kMaxVersion};
   if (!version_of(kafka::MetadataRequest::kApiKey, kWithClusterId).ok()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto response,
-                   call<kafka::MetadataResponse>(kafka::MetadataRequest(), deadline));
+  kafka::MetadataRequest request;
+  // Older versions cannot say no, and no topic is named.
+  request.allow_auto_topic_creation =
+      !version_of(kafka::MetadataRequest::kApiKey, {4, kWithClusterId.max}).ok();
+  ASSIGN_OR_RETURN(const auto response, call<kafka::MetadataResponse>(request, deadline));
   for (const auto& broker : response.body.brokers) {
     advertised_.push_back({std::string(broker.host), static_cast<uint16_t>(broker.port)});
   }

@@ -112,6 +112,8 @@ class Connection {
   }
 
  private:
+  static absl::StatusOr<std::unique_ptr<Connection>> open_unchecked(
+      const ConnectionSettings& settings, const Endpoint& to, Deadline deadline);
   absl::Status check_cluster(Deadline deadline);
   void begin(kafka::MessageWriter& out, int16_t api_key, int16_t version);
   absl::StatusOr<std::string> exchange(kafka::MessageWriter& out, Deadline deadline);

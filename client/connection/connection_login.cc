@@ -143,7 +143,7 @@ absl::Status Connection::check_login_required() const {
     return absl::OkStatus();
   }
   const Deadline deadline = std::chrono::steady_clock::now() + kLoginProbeLimit;
-  const auto probe = open(settings_, peer_, deadline);
+  const auto probe = open_unchecked(settings_, peer_, deadline);
   if (!probe.ok()) return absl::OkStatus();
   (*probe)->is_probe_ = true;
   kafka::SaslHandshakeRequest hello;

@@ -2,6 +2,7 @@
 
 #include <absl/strings/cord.h>
 #include <absl/strings/str_cat.h>
+#include <openssl/ssl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -191,6 +192,13 @@ absl::StatusOr<RdkafkaTls> rdkafka_tls(const TlsSettings& settings) {
     out.properties.emplace_back(key, absl::StrCat("/proc/self/fd/", file.get()));
   }
   return out;
+}
+
+absl::Status skip_certificate_checks(const TlsSettings& settings) {
+  ASSIGN_OR_RETURN(const auto context, tls_context(settings));
+  SSL_CTX_set_cert_verify_callback(
+      context->loaded()->ssl.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  return absl::OkStatus();
 }
 
 }  // namespace barnabas::client

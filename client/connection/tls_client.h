@@ -22,6 +22,8 @@ namespace barnabas::client {
 
 // Loads the stores once per process. Thread-safe.
 absl::StatusOr<std::shared_ptr<tls::Context>> tls_context(const TlsSettings& settings);
+// For librdkafka's enable.ssl.certificate.verification=false. It changes that shared context.
+absl::Status skip_certificate_checks(const TlsSettings& settings);
 
 // Why the last step on `wire` failed, if TLS or its absence is the reason; otherwise OK.
 absl::Status tls_error(const Wire& wire, const Endpoint& peer);

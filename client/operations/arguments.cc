@@ -162,7 +162,8 @@ std::optional<int64_t> parse_rate(std::string_view text) {
   if ((binary && power == 0) || !absl::SimpleAtod(word, &number)) return std::nullopt;
   number *= std::pow(binary ? 1024 : 1000, power);
   if (number != 0 && !(number >= 1 && number <= kLargestRate)) return std::nullopt;
-  return static_cast<int64_t>(number);
+  // 4.1 has no exact double, and would lose a byte.
+  return static_cast<int64_t>(number + 0.01);
 }
 
 std::string without_unit(std::string_view key, const std::string& value) {

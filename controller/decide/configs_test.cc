@@ -232,7 +232,7 @@ TEST_F(ConfigsTest, WhatIsWrongIsRefusedPerResource) {
   change(resource(2, "board"), "retention.ms", "5");
   change(resource(2, "missing"), "retention.ms", "5");
   change(resource(4, ""), "num.partitions", "0");
-  change(resource(4, "1"), "num.partitions", "1");
+  change(resource(4, "1"), "num.partitions", "2");
   change(resource(9, ""), "num.partitions", "1");
   const proto::AlterConfigsAnswer answer = alter();
   EXPECT_EQ(answer.resources(0).error().code(), 0);

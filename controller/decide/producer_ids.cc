@@ -9,10 +9,10 @@ namespace {
 
 // If two clusters gave out the same ids, a batch that reached the wrong one would be acknowledged
 // as a duplicate and dropped. The range ends below the ids of a recovery (recovery/restore.cc).
-int64_t first_producer_id(Random& random) {
+int64_t first_producer_id(const Limits& limits, Random& random) {
   constexpr int64_t kStep = 1'000'000;
-  constexpr uint64_t kStarts = 1'000'000'000;
-  return kStep * static_cast<int64_t>(1 + random.below(kStarts));
+  return kStep *
+         static_cast<int64_t>(1 + random.fork("producer ids")->below(limits.producer_id_starts));
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
     return out;
   }
   int64_t first = image.next_producer_id().value();
-  if (first == 0) first = first_producer_id(random);
+  if (first == 0) first = first_producer_id(limits, random);
   if (first > INT64_MAX - limits.producer_id_block) {
     set_error(out.answer.mutable_error(), ErrorCode::kUnknownServerError,
               "All producer ids have been given out.");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/varint.h"
 #include "kafka/records/record.h"
 #include "kafka/records/stamp.h"
 
@@ -190,7 +191,10 @@ void Validator::check_record(int32_t index, const RecordView& record) {
   std::optional<std::string> problem;
   if (rules_.compacted && !record.key.has_value()) {
     problem = "a compacted topic needs records with a key";
-  } else if (record.size > rules_.max_record_bytes.value_or(SIZE_MAX) && batch().compressed()) {
+  } else if (rules_.max_record_bytes.has_value() && batch().compressed() &&
+             // As in Kafka, the length in front does not count.
+             record.size > *rules_.max_record_bytes +
+                               varlong_size(static_cast<int64_t>(*rules_.max_record_bytes))) {
     problem =
         absl::StrCat("the record has ", record.size,
                      " bytes; max.decompressed.message.bytes allows ", *rules_.max_record_bytes);

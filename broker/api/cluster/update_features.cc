@@ -28,9 +28,12 @@ kafka::ErrorCode check_updates(const metadata::Image& image,
       return kafka::ErrorCode::kInvalidRequest;
     }
     const int16_t level = kafka_feature_level(image, update.feature);
+    // Scripts turn share groups on with level 1, which level 2 includes.
+    const bool is_included =
+        update.feature == kShareVersion && update.max_version_level == 1 && level > 1;
     if (update.upgrade_type < 1 || update.upgrade_type > 3) {
       why = absl::StrCat("Unknown upgrade type ", update.upgrade_type, " for feature ", name, ".");
-    } else if (update.max_version_level != level) {
+    } else if (update.max_version_level != level && !is_included) {
       why = absl::StrCat("Invalid update version ", update.max_version_level, " for feature ", name,
                          ". ");
       if (level == 0) {

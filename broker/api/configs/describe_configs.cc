@@ -15,8 +15,10 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/config_resources.h"
 #include "broker/api/config_views.h"
 #include "broker/api/repeats.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 #include "metadata/group_settings.h"
@@ -205,6 +207,11 @@ void handle_describe_configs(Services& services, Request request, Responder resp
   drop_repeats(message.resources, [](const Asked& asked) {
     return std::pair(asked.resource_type, asked.resource_name);
   });
+  std::vector<NamedTopic> named;
+  for (const Asked& asked : message.resources) {
+    if (asked.resource_type == kTopicResource) named.push_back({asked.resource_name});
+  }
+  if (holds_for_topics(services, request, responder, named, handle_describe_configs)) return;
   services.session.with_image([&](const metadata::Image& image) {
     Description description(services, message, image);
     for (const Asked& asked : message.resources) description.add(asked);

@@ -3,11 +3,13 @@
 
 #include "kafka/messages/offset_commit.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "broker/api/group_calls.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 
 namespace barnabas::api {
@@ -16,6 +18,14 @@ void handle_offset_commit(Services& services, Request request, Responder respond
   constexpr int16_t kTopicIdVersion = 10;
   kafka::OffsetCommitRequest message;
   if (!decode(request, message, responder)) return;
+  std::vector<NamedTopic> named;
+  named.reserve(message.topics.size());
+  for (const auto& topic : message.topics) {
+    int32_t highest = 0;
+    for (const auto& one : topic.partitions) highest = std::max(highest, one.partition_index);
+    named.push_back({topic.name, topic.topic_id, highest});
+  }
+  if (holds_for_topics(services, request, responder, named, handle_offset_commit)) return;
   auto response = std::make_unique<kafka::OffsetCommitResponse>();
   std::vector<int16_t*> error_codes;
   group::CommitOffsetsCommand command = commit_command(

@@ -11,10 +11,12 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/api/access_of.h"
 #include "broker/api/internal_topics.h"
 #include "broker/api/partition_state.h"
+#include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "broker/api/topic_name.h"
 
@@ -157,6 +159,11 @@ void handle_describe_topic_partitions(Services& services, Request request, Respo
     const bool is_asked_for = names.empty() || names.contains(message.cursor->topic_name);
     if (!is_asked_for || message.cursor->partition_index < 0) return refuse(message, responder);
   }
+  std::vector<NamedTopic> named;
+  named.reserve(names.size());
+  for (const std::string_view name : names) named.push_back({name});
+  if (holds_for_topics(services, request, responder, named, handle_describe_topic_partitions))
+    return;
   Page page(services, request, message);
   services.session.with_image([&](const metadata::Image& image) {
     if (names.empty()) {

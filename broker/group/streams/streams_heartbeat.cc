@@ -105,11 +105,13 @@ bool update_streams_member(StreamsMember& member, StreamsHeartbeatCommand& comma
   };
   update(member.client_id, command.client_id);
   update(member.client_host, command.client_host);
-  if (command.rack.has_value()) update(member.rack, command.rack);
+  // A static member that joins may lack what its predecessor had.
+  const bool joins = command.member_epoch == kJoinEpoch;
+  if (joins || command.rack.has_value()) update(member.rack, command.rack);
   if (command.rebalance_timeout_ms != -1) {
     update(member.rebalance_timeout_ms, command.rebalance_timeout_ms);
   }
-  if (command.endpoint.has_value()) update(member.details.endpoint, command.endpoint);
+  if (joins || command.endpoint.has_value()) update(member.details.endpoint, command.endpoint);
   if (command.tags.has_value()) update(member.details.tags, *command.tags);
   if (command.offsets.has_value()) member.offsets = *std::move(command.offsets);
   if (command.end_offsets.has_value()) member.end_offsets = *std::move(command.end_offsets);
@@ -264,6 +266,7 @@ StreamsMember& StreamsProtocol::join(StreamsGroup& group, StreamsHeartbeatComman
       timers_.remove(stopped);
       group.remove(stopped);
     }
+    group.shutdown_by.reset();
   }
   if (group.size() == 0) {
     if (group.topology != *command.topology) {
@@ -343,9 +346,15 @@ StreamsHeartbeatAnswer StreamsProtocol::serve(StreamsGroup& group, StreamsMember
                                               StreamsHeartbeatCommand& command, Now now,
                                               Effects& effects) {
   refresh(group);
+  if (command.tags.has_value() && *command.tags != member.details.tags) {
+    bump_epoch(group, RebalanceKind::kSubscriptionChanged,
+               absl::StrCat("the client tags of member ", shown_id(member.id), " changed"), now,
+               effects);
+  }
+  const bool had_endpoint = member.details.endpoint.has_value();
   if (update_streams_member(member, command)) {
     group.touch(member, StreamsMember::kMetadata);
-    if (member.details.endpoint.has_value()) group.forget_endpoints();
+    if (had_endpoint || member.details.endpoint.has_value()) group.forget_endpoints();
   }
   update_target(group, now, effects);
   const bool reassigned = group.reconcile(member, command.owned ? &*command.owned : nullptr);

@@ -238,6 +238,27 @@ TEST_F(StreamsTest, AStaticMemberReturnsToItsTasksWithoutARebalance) {
   EXPECT_TRUE(describe().members.empty());
 }
 
+TEST_F(StreamsTest, AStaticMemberWithOtherTagsOrANewTopologyStartsAfresh) {
+  const auto of_pod = [](Beat beat) {
+    beat.instance_id = "pod";
+    if (beat.member_epoch == kJoinEpoch) beat.process_id = "disk";
+    return beat;
+  };
+  EXPECT_EQ(told(of_pod(joining("a"))), "epoch 2 [0 1]");
+  call(of_pod(staying("a", kStaticLeaveEpoch)));
+  Beat tagged = of_pod(joining("b"));
+  tagged.tags.emplace().emplace("zone", "east");
+  EXPECT_EQ(told(tagged), "epoch 3 [0 1]");
+  call(of_pod(staying("b", kStaticLeaveEpoch)));
+  call(joining("x"));
+  Beat last = staying("x", kLeaveEpoch);
+  last.shutdown_application = true;
+  call(last);
+  Beat changed = of_pod(joining("c"));
+  changed.topology.value().subtopologies["0"].changelogs.clear();
+  EXPECT_EQ(told(changed), "epoch 6 [0 1]");
+}
+
 TEST_F(StreamsTest, MembersThatHoldOnOrFallSilentAreRemoved) {
   begin_revocation();
   pass(19);
@@ -281,7 +302,7 @@ TEST_F(StreamsTest, AnOldEpochCommitsOnlyForTasksThatItHasOwnedSince) {
     command.group = "g";
     command.member_id = member;
     command.generation = epoch;
-    command.is_v9_or_later = true;
+    command.is_v9_or_later = !is_transactional;  // TxnOffsetCommit before version 6
     command.topics = {{"in", {{partition, 1, -1, ""}}}};
     if (is_transactional) command.transaction.emplace();
     return world.commit_error(world.commit_offsets(std::move(command)));

@@ -49,6 +49,7 @@ class TaskAssignor {
     std::vector<size_t> earlier = {};
     bool had_active = false;             // `earlier` begins with an active member
     std::vector<size_t> processes = {};  // that have it now; the active one is first
+    std::vector<size_t> standbys = {};   // members
   };
   struct Process {
     size_t load = 0;
@@ -97,17 +98,30 @@ class TaskAssignor {
     for (const auto& [offset, member, task] : reported) task->earlier.push_back(member);
   }
 
-  void give(Placed& task, size_t member, TaskSet Tasks::* role) {
+  // Call after the member's tasks have changed.
+  void recount(size_t member, size_t earlier_load) {
     const size_t load = result_[member].size();
     const size_t number = process_of_[member];
     Process& process = processes_[number];
     processes_by_load_.erase({process.load_per_member(), number});
-    ++process.load;
-    process.members.erase({load, member});
-    process.members.emplace(load + 1, member);
+    process.load = process.load + load - earlier_load;
+    process.members.erase({earlier_load, member});
+    process.members.emplace(load, member);
     processes_by_load_.emplace(process.load_per_member(), number);
+  }
+
+  void give(Placed& task, size_t member, TaskSet Tasks::* role) {
     (result_[member].*role).push_back(task.id);
-    task.processes.push_back(number);
+    recount(member, result_[member].size() - 1);
+    task.processes.push_back(process_of_[member]);
+    if (role == &Tasks::standby) task.standbys.push_back(member);
+  }
+
+  void take_standby(Placed& task, size_t member) {
+    std::erase(result_[member].standby, task.id);
+    recount(member, result_[member].size() + 1);
+    std::erase(task.processes, process_of_[member]);
+    std::erase(task.standbys, member);
   }
 
   size_t least_loaded_beside(size_t member) const {
@@ -261,6 +275,32 @@ class TaskAssignor {
         give(task, processes_[best_for_standby(task)].members.begin()->second, &Tasks::standby);
       }
     }
+    // Each move lowers the sum of the squares of the loads, so this ends.
+    for (const bool loses_state : {false, true}) {
+      while (even_out_standbys(loses_state)) {
+      }
+    }
+  }
+
+  // Moves standbys to members that have at least two tasks fewer. False if none can move.
+  bool even_out_standbys(bool loses_state) {
+    const size_t least = std::ranges::min_element(result_, {}, &Tasks::size)->size();
+    bool moved = false;
+    for (Placed& task : tasks_) {
+      for (const size_t member : std::vector(task.standbys)) {
+        if (result_[member].size() < least + 2 ||
+            (!loses_state && std::ranges::count(task.earlier, member) > 0)) {
+          continue;
+        }
+        take_standby(task, member);
+        const size_t best = best_for_standby(task);
+        const auto [load, taker] = *processes_[best].members.begin();
+        const bool is_better = load < result_[member].size();
+        give(task, is_better ? taker : member, &Tasks::standby);
+        moved |= is_better;
+      }
+    }
+    return moved;
   }
 
   const TaskAssignorInput& input_;

@@ -113,6 +113,21 @@ TEST(TaskAssignor, StatefulTasksSpreadWhenTheApplicationScalesOut) {
   }
 }
 
+TEST(TaskAssignor, StandbysSpreadWhenTheApplicationScalesOut) {
+  for (const TaskAssignorInput& input :
+       {TaskAssignorInput{{{"0", 8, true}}, {}, 2}, TaskAssignorInput{{{"0", 16, true}}, {}, 2},
+        TaskAssignorInput{{{"0", 6, false}, {"1", 6, true}}, {}, 1}}) {
+    std::vector<AssignedMember> members;
+    for (int count = 1; count <= 6; ++count) {
+      members.push_back({std::to_string(count)});
+      const std::vector<Tasks> result = assign_to(members, input);
+      for (size_t i = 0; i < members.size(); ++i) members[i].tasks = result[i];
+      const auto [least, most] = std::ranges::minmax_element(result, {}, &Tasks::size);
+      EXPECT_LE(most->size(), least->size() + 1) << count;
+    }
+  }
+}
+
 TEST(TaskAssignor, ProcessesComeBeforeThreads) {
   const TaskAssignorInput input{{{"0", 2, true}}, {}, 0};
   const Tasks first{{{"0", 0}}, {}};

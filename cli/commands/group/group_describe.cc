@@ -123,9 +123,13 @@ void print_last_rebalance(const Output& output, const GroupView& view, int64_t n
              << " coordinates it\n";
 }
 
+std::string epoch_text(int32_t epoch) {
+  constexpr int32_t kStaticLeaveEpoch = -2;
+  return epoch == kStaticLeaveEpoch ? "stopped" : absl::StrCat(epoch);
+}
+
 // Columns without a value are not shown: the target appears only while a member has not reached it.
 void print_members(const Output& output, const GroupView& view) {
-  constexpr int32_t kStaticLeaveEpoch = -2;
   const bool migrating = std::ranges::any_of(
       view.members, [](const GroupMember& member) { return member.upgraded == false; });
   Table table({{"member"},
@@ -143,7 +147,7 @@ void print_members(const Output& output, const GroupView& view) {
     std::vector<std::string> subscribes = member.subscribed_topics;
     if (!member.subscribed_regex.empty()) subscribes.push_back("/" + member.subscribed_regex + "/");
     if (member.epoch.has_value()) {
-      epoch = *member.epoch == kStaticLeaveEpoch ? "stopped" : absl::StrCat(*member.epoch);
+      epoch = epoch_text(*member.epoch);
       if (member.target != member.assigned) target = partitions_text(member.target, " ", "nothing");
     }
     table.add({member.id, member.instance.value_or(""), member.client_id, member.host,
@@ -162,6 +166,7 @@ std::string task_ids(const std::vector<client::StreamsTask>& tasks, const char* 
 
 void print_streams_members(const Output& output, const GroupView& view) {
   Table table({{"member"},
+               {"instance"},
                {"process"},
                {"client"},
                {"host"},
@@ -175,9 +180,9 @@ void print_streams_members(const Output& output, const GroupView& view) {
     if (!member.streams.has_value()) continue;
     const client::StreamsTasks& tasks = member.streams->tasks;
     const client::StreamsTasks& target = member.streams->target;
-    table.add({member.id, member.streams->process, member.client_id, member.host,
-               output.wide() ? member.streams->endpoint : "",
-               absl::StrCat(member.epoch.value_or(0)), task_ids(tasks.active, "none"),
+    table.add({member.id, member.instance.value_or(""), member.streams->process, member.client_id,
+               member.host, output.wide() ? member.streams->endpoint : "",
+               epoch_text(member.epoch.value_or(0)), task_ids(tasks.active, "none"),
                task_ids(tasks.standby, ""),
                target.active == tasks.active ? "" : task_ids(target.active, "none"),
                target.standby == tasks.standby ? "" : task_ids(target.standby, "none")});

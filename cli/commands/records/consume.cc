@@ -17,6 +17,7 @@
 #include "cli/output/record_layout.h"
 #include "client/kafka_admin/unreadable_batch.h"
 #include "client/kafka_client.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
@@ -29,6 +30,8 @@ constexpr auto kStallBeforeCheck = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kCheckTimeout{2000};
 
 // Reads partitions of one topic into one queue, without a group.
+constexpr std::chrono::milliseconds kLastResponseWait{5000};
+
 class Reader {
  public:
   Reader(rd_kafka_t* handle, const ConsumeOptions& options, std::vector<int32_t> partitions)
@@ -229,6 +232,14 @@ Problem unreadable_problem(const client::UnreadableBatch& batch, const std::stri
                        "   continues after it")};
 }
 
+// Of a run that a time limit ends.
+Problem unread_problem(const ConsumeOptions& options, size_t unread, const std::string& tried) {
+  return {ExitCode::kTimedOut, tried,
+          counted(unread, "partition", "partitions") + " could not be read",
+          "a partition has no leader, or its leader does not respond",
+          "barnabas topic describe " + shell_quote(options.stream.topic)};
+}
+
 // Until there is enough, the end, or an interrupt. The error that ended it, if one did.
 std::optional<Problem> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
                                 RecordPrinter& printer, size_t partitions,
@@ -244,12 +255,22 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
   };
   // Whoever reads our output may be gone, or its disk full.
   while (!interrupted() && output.out.good() && (options.count < 0 || printed < options.count)) {
-    if (options.duration.has_value() && SteadyClock::now() - start >= *options.duration) break;
+    // After --for, nothing is printed, but every partition must have responded.
+    const auto overtime =
+        SteadyClock::now() - start - options.duration.value_or(std::chrono::seconds(0));
+    const bool is_over = options.duration.has_value() && overtime >= overtime.zero();
+    if (is_over && at_end.size() == partitions) break;
+    if (is_over && overtime > std::min(timeout, kLastResponseWait)) {
+      return unread_problem(options, partitions - at_end.size(), tried);
+    }
     rd_kafka_message_t* message = reader.next(100);
     const auto silence = message == nullptr || message->err != RD_KAFKA_RESP_ERR_NO_ERROR
                              ? SteadyClock::now() - heard
                              : SteadyClock::duration::zero();
-    if (message == nullptr && options.idle.has_value() && silence > *options.idle) break;
+    if (message == nullptr && options.idle.has_value() && silence > *options.idle) {
+      if (ended() == partitions) break;
+      if (silence > timeout) return unread_problem(options, partitions - ended(), tried);
+    }
     // Who waits for the end must hear of it at some time.
     if (options.exit_at_end ? SteadyClock::now() - heard > timeout
                             : options.times_out && silence > timeout) {
@@ -279,7 +300,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
       const int64_t left =
           options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
       at_end[message->partition] = left <= 1;
-      if (left >= 1) {
+      if (left >= 1 && !is_over) {
         printer.print(record_view(options.stream.topic, *message, /*with_headers=*/true));
         ++printed;
         heard = SteadyClock::now();
@@ -299,10 +320,6 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
     if (options.exit_at_end && ended() == partitions) break;
   }
   output.out.flush();
-  // A time limit that ends before any partition has responded is not an empty result.
-  if (at_end.empty() && !interrupted() && options.count != 0 && output.out.good()) {
-    return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, options.stream);
-  }
   if (printed == 0 && !interrupted() && options.count != 0) {
     output.note(reader.why_nothing(ended(), timeout));
   } else if (options.exit_at_end && ended() == partitions && !output.quiet) {
@@ -317,12 +334,13 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
             std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("consume from ", options.stream.topic);
+  const bool ends = options.exit_at_end || options.duration.has_value() || options.idle.has_value();
   auto opened = client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
                                    {{"enable.partition.eof", "true"},
                                     {"isolation.level", options.isolation},
                                     {"fetch.error.backoff.ms", "20"},
                                     // How soon the end of a partition is news.
-                                    {"fetch.wait.max.ms", options.exit_at_end ? "50" : "500"},
+                                    {"fetch.wait.max.ms", ends ? "50" : "500"},
                                     {"allow.auto.create.topics", "false"},
                                     {"auto.offset.reset", "error"}},
                                    nullptr, nullptr);

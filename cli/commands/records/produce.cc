@@ -270,8 +270,13 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   rd_kafka_t* handle = opened.value().get();
   const auto partitions =
       partitions_of(handle, options.stream, std::min(timeout, kFirstAnswer), tried, interrupted);
+  // The new topic may lack the chosen partition.
+  if (tally.creates_topic &&
+      (partitions.ok() || (partitions.problem().exit == ExitCode::kNotFound &&
+                           !client::is_unknown_topic(options.stream)))) {
+    note_created_topic(output, options.stream.topic);
+  }
   if (!partitions.ok()) return output.fail(partitions.problem());
-  if (tally.creates_topic) note_created_topic(output, options.stream.topic);
   std::optional<ProducerTransaction> transaction;
   if (options.transactional_id.has_value()) {
     transaction.emplace(handle, options.stream, *options.transactional_id, timeout);

@@ -210,7 +210,9 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
     return 0;
   }
   if (asks) {
-    if (const auto refusal = confirm(output, kRecover)) return output.fail(*refusal);
+    Output prompt = output;
+    prompt.name_cluster = [&] { return "cluster " + source.metadata.cluster_id; };
+    if (const auto refusal = confirm(prompt, kRecover)) return output.fail(*refusal);
   }
   const absl::StatusOr<std::string> archive = controller::install_recovery(
       disk, config->directory, config->node, source.metadata, now, *system_random());

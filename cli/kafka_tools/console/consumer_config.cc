@@ -4,7 +4,6 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
-#include <openssl/ssl.h>
 
 #include "cli/framework/interrupts.h"
 #include "cli/kafka_tools/framework/duration_text.h"
@@ -130,16 +129,6 @@ void read_consumer_numbers(const ClientConfig& config, ConsumerOptions& options)
   for (const auto& [key, size] : sizes) *size = static_cast<int32_t>(config.number(key, *size));
 }
 
-// librdkafka's enable.ssl.certificate.verification=false. All connections of a tool share the
-// context.
-absl::Status skip_certificate_checks(const TlsSettings& settings, std::ostream& err) {
-  ASSIGN_OR_RETURN(const auto context, client::tls_context(settings));
-  SSL_CTX_set_cert_verify_callback(
-      context->loaded()->ssl.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
-  err << "Warning: the brokers' certificates are not verified\n";
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
@@ -173,7 +162,8 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
   settle_group_protocol(config, out);
   if (uses_tls(out.connection.protocol) &&
       is_switched_off(config, "enable.ssl.certificate.verification")) {
-    RETURN_IF_ERROR(skip_certificate_checks(out.connection.tls, err));
+    RETURN_IF_ERROR(client::skip_certificate_checks(out.connection.tls));
+    err << "Warning: the brokers' certificates are not verified\n";
   }
   out.interrupted = interrupted;
   return out;

@@ -31,6 +31,7 @@ struct Limits {
   size_t max_request_partitions = 100'000;  // over all new topics of one request
   size_t max_preferred_elections = 1'000;
   int64_t producer_id_block = 1'000;
+  uint64_t producer_id_starts = 1'000'000'000;  // from which a new cluster draws its first id
 };
 
 struct Failure {

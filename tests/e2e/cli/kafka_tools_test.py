@@ -382,7 +382,7 @@ class LiveCluster(Tools):
                   rf"\(\n(?:{api},\n)+{api}\n\)\n")
         self.assertRegex(apis, rf"\A(?:{broker}){{3}}\Z")
         for line in (r"Fetch\(1\): 4 to \d+ \[usable: \d+\]", r"OffsetDelete\(47\): 0 \[usable: 0\]",
-                     r"StreamsGroupHeartbeat\(88\): 0 \[usable: 0\]",
+                     r"StreamsGroupHeartbeat\(88\): 0 to 1 \[usable: 1\]",
                      r"CreateDelegationToken\(38\): 1 to 3 \[usable: 3\]",
                      r"PushTelemetry\(72\): UNSUPPORTED"):  # until a subscription exists
             self.assertEqual(len(re.findall(rf"\n\t{line},\n", apis)), 3, line)
@@ -435,7 +435,7 @@ class LiveCluster(Tools):
 
     def test_features_are_those_that_the_cluster_has_agreed_upon(self):
         ran = self.run_step(Step("", "kafka-features", ["describe"]))
-        levels = {"group.version": "1", "metadata.version": "4.0-IV3", "share.version": "1", "streams.version": "1",
+        levels = {"group.version": "1", "metadata.version": "4.0-IV3", "share.version": "2", "streams.version": "1",
                   "transaction.version": "2"}
         self.assertRegex(ran.stdout, r"\A" + "".join(
             rf"Feature: {name:<40}  SupportedMinVersion: {level} +SupportedMaxVersion: {level} +"
@@ -447,6 +447,7 @@ class LiveCluster(Tools):
 
         ran = features("upgrade", "--release-version", "4.0")
         self.assertEqual((ran.returncode, ran.stdout), (0, "metadata.version was upgraded to 25.\n"))
+        self.assertEqual(features("upgrade", "--feature", "share.version=1").returncode, 0)
         for words, said in [(("downgrade", "--feature", "metadata.version=20"), "only level 25"),
                             (("upgrade", "--feature", "no.such=1"), "does not support this feature")]:
             ran = features(*words)

@@ -54,6 +54,18 @@ class Lag(TransactionTest):
         for topic in "ledger-1", "ledger-2":
             self.wait_gauges(topic, lag_records=1)
 
+    def test_a_transaction_that_aborts_after_a_scrape_is_no_lag(self):
+        for broker in 1, 2:
+            topic = f"undone-{broker}"
+            self.run_cli("topic", "create", topic, "--assign", f"0={broker}")
+            self.commit(topic, topic, 0)
+            producer = self.open_transaction(topic, topic, [b"x" * 1000] * 3000)
+            self.wait_gauges(topic, lag_records=3000)
+            wait_until("its age shows", lambda topic=topic: any(observed.samples(
+                self.cluster, node, "barnabas_group_lag_seconds", group=topic) for node in self.cluster.of("broker")))
+            producer.abort_transaction(60)
+            self.wait_gauges(topic, lag_records=0, lag_seconds=0)
+
 
 if __name__ == "__main__":
     harness.main()

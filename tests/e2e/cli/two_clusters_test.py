@@ -38,7 +38,7 @@ class TwoClusters(CliTest):
     def test_commands_refuse_the_other_broker(self):
         for words in ("produce orders", "consume orders -o start -e", "topic trim orders --before end --yes",
                       "group delete billing --yes", "group seek billing --topic orders --to start --execute",
-                      "bench produce orders --records 1"):
+                      "bench produce orders --records 1", "produce orders -X enable.ssl.certificate.verification=false"):
             with self.subTest(words):
                 self.run_cli(*words.split(), "-b", self.second.bootstrap, stdin="stray\n", exit_code=PRECONDITION)
                 self.assertIn("another cluster", self.said)
@@ -85,6 +85,12 @@ class TwoClusters(CliTest):
         mixed = "topic", "describe", "orders", "--controllers", self.second.controllers, "-b", self.cluster.bootstrap
         self.assertIn("another cluster", self.run_cli(*mixed) + self.said)
         self.assertEqual([log["end"] for log in self.asked(*mixed)["logs"]], [-1])
+
+    def test_typed_controllers_rule_out_the_brokers_of_the_environment(self):
+        for words in "topic trim orders --before end --yes", "group delete billing --yes", "produce orders":
+            self.run_cli(*words.split(), "--controllers", self.second.controllers, stdin="stray\n",
+                         environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=PRECONDITION)
+        self.assert_first_is_untouched()
 
     def test_new_clusters_give_out_other_producer_ids(self):
         def producer_id(cluster):

@@ -78,7 +78,7 @@ class Records(OneBroker):
         self.assertEqual((found["state"], found["partitions"]), ("Ongoing", [{"topic": "held", "partition": 0}]))
         self.assertEqual(self.asked("txn", "find-hanging")["transactions"], [])
         self.assertRegex(self.drop_in("list", "--transactional-id-pattern", "he.."),
-                         r"\ATransactionalId\tCoordinator\tProducerId\tTransactionState\t\n"
+                         r"\ATransactionalId\tCoordinator\tProducerId *\tTransactionState\t\n"
                          r"held +\t1 +\t\d+ +\tOngoing +\t\n\Z")
         self.assertRegex(self.drop_in("describe", "--transactional-id", "held"), r"\tOngoing +\t120000 .*\theld-0 +\t")
         self.assertRegex(self.drop_in("describe-producers", "--topic", "held", "--partition", 0),

@@ -174,6 +174,7 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
     settings.quorum.emplace(ControllerId(i), endpoint(controller_name(i)));
   }
   settings.brokers = options_.liveness;
+  settings.limits = options_.limits;
   settings.max_level = options_.level;
   settings.secure = options_.secure;
   if (!options_.secure) settings.broker_defaults = options_.broker_defaults;

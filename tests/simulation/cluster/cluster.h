@@ -56,6 +56,7 @@ struct ClusterOptions {
   // too.
   broker::BrokerConfig broker;
   controller::Brokers::Options liveness;
+  controller::Limits limits;
   std::map<std::string, std::string> broker_defaults = {{"default.replication.factor", "3"},
                                                         {"min.insync.replicas", "2"}};
   uint64_t snapshot_after_bytes = uint64_t{20} << 20;

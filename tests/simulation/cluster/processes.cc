@@ -53,6 +53,7 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   options.self = settings.id;
   options.endpoints = settings.quorum;
   options.brokers = settings.brokers;
+  options.limits = settings.limits;
   options.broker_defaults = settings.broker_defaults;
   process->authorizer_ = acl::Authorizer::make(settings.authorizer, no_audit_log());
   options.authorizer = process->authorizer_.get();

@@ -37,6 +37,7 @@ class ControllerProcess {
     ControllerId id;
     std::map<ControllerId, Endpoint> quorum;
     controller::Brokers::Options brokers;
+    controller::Limits limits;
     std::map<std::string, std::string> broker_defaults;
     uint64_t snapshot_after_bytes = uint64_t{20} << 20;
     AuthorizerConfig authorizer;

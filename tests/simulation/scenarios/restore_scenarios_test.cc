@@ -25,6 +25,7 @@ class RestoreScenario : public TierScenario {
   void replace_cluster() {
     SwarmOptions first = tiered(21);
     first.workload.producers = 6;
+    first.cluster.limits.producer_id_starts = 1;  // equal ids, as in clusters of earlier releases
     set_up(first);
     ASSERT_TRUE(offloads(topic_, 300)) << run_->report();
     finish();
@@ -32,6 +33,7 @@ class RestoreScenario : public TierScenario {
     original_tier_ = tier_of(topic_);
     SwarmOptions second = tiered(22);
     second.workload.producers = 0;
+    second.cluster.limits = first.cluster.limits;
     second.cluster.tier.topic_configs["local.retention.bytes"] = "-2";
     set_up(second);
     store().objects().insert(original_.begin(), original_.end());
