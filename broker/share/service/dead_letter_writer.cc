@@ -42,7 +42,7 @@ struct Attempt {
 // Then makes the attempt again, without another creation.
 void create_dead_letter_topic(const std::shared_ptr<Links>& links, DeadLetterJob job,
                               absl::AnyInvocable<void(DeadLetterOutcome)> done) {
-  constexpr Duration kCreationLimit = std::chrono::seconds(10);
+  static constexpr Duration kCreationLimit = std::chrono::seconds(10);
   proto::AdminRequest request;
   proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
   topic.set_name(job.topic);
@@ -51,6 +51,9 @@ void create_dead_letter_topic(const std::shared_ptr<Links>& links, DeadLetterJob
   proto::ConfigEntry& opt_in = *topic.add_configs();
   opt_in.set_key(metadata::kDeadLetterEnableKey);
   opt_in.set_value("true");
+  proto::ConfigEntry& times = *topic.add_configs();  // as in Kafka
+  times.set_key("message.timestamp.type");
+  times.set_value("CreateTime");
   job.creates_topic = false;
   auto resume = [weak = std::weak_ptr(links), job = std::move(job),
                  done = std::move(done)](std::string error) mutable {

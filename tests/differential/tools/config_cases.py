@@ -24,7 +24,8 @@ ENTITY_TYPES = [f"--describe --entity-type {name}" for name in (
 BOB = "--allow-principal User:bob"
 
 SUITES = [
-    Suite("kafka-configs", "kafka.admin.ConfigCommand", setup=[topic("t"), topic("u"), commit("g", "t", 0)],
+    Suite("kafka-configs", "org.apache.kafka.tools.ConfigCommand",
+          setup=[topic("t"), topic("u"), commit("g", "t", 0)],
           fold=sorted_quotas, effect=[f"kafka-configs {line}" for line in ENTITY_TYPES],
           files={"configs": "# note\nsegment.ms : 700000\ncleanup.policy=compact,\\\n  delete\n"}, cases=[
         *altered("--topic t", "retention.ms=5000,cleanup.policy=[compact,delete]"),

@@ -38,7 +38,8 @@ class TwoClusters(CliTest):
     def test_commands_refuse_the_other_broker(self):
         for words in ("produce orders", "consume orders -o start -e", "topic trim orders --before end --yes",
                       "group delete billing --yes", "group seek billing --topic orders --to start --execute",
-                      "bench produce orders --records 1", "produce orders -X enable.ssl.certificate.verification=false"):
+                      "bench produce orders --records 1",
+                      "produce orders -X enable.ssl.certificate.verification=false"):
             with self.subTest(words):
                 self.run_cli(*words.split(), "-b", self.second.bootstrap, stdin="stray\n", exit_code=PRECONDITION)
                 self.assertIn("another cluster", self.said)

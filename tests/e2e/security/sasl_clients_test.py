@@ -38,7 +38,7 @@ class OtherClients(LoginTest):
     def test_apache_kafka_configs_manages_a_user(self):
         words = ["--bootstrap-server", self.cluster.bootstrap, "--entity-type", "users", "--entity-name", "bob",
                  "--command-config", self.cluster.security.client_files()["COMMAND_CONFIG"]]
-        configs = [*JAVA, "-cp", f"{KAFKA}/*", "kafka.admin.ConfigCommand", *words]
+        configs = [*JAVA, "-cp", f"{KAFKA}/*", "org.apache.kafka.tools.ConfigCommand", *words]
         self.output(*configs, "--alter", "--add-config", "SCRAM-SHA-512=[iterations=8192,password=from-java]")
         self.run_cli("group", "list", "--command-config",
                      self.java_settings("bob", "SCRAM-SHA-512", "bob", "from-java"))

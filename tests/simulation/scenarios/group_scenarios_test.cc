@@ -42,8 +42,8 @@ class GroupScenario : public ::testing::Test {
 
 // Whoever leads a partition of the offsets topic coordinates groups: each of them dies again and
 // again, while members come and go.
-void kill_coordinators_during_rebalances(uint32_t consumer_percent) {
-  SwarmOptions options = with_groups(41);
+void kill_coordinators_during_rebalances(uint32_t consumer_percent, uint64_t seed = 41) {
+  SwarmOptions options = with_groups(seed);
   use_consumer_protocol(consumer_percent, options.workload.groups, options.cluster.broker);
   options.workload.groups.life_max = seconds(2);
   simulation::Run run(std::move(options));
@@ -78,7 +78,7 @@ TEST_F(GroupScenario, F50_CoordinatorsDieInTheMiddleOfRebalances) {
 }
 
 TEST_F(GroupScenario, F50_CoordinatorsDieWhileAGroupUsesTheConsumerProtocol) {
-  kill_coordinators_during_rebalances(100);
+  kill_coordinators_during_rebalances(100, /*seed=*/42);
 }
 
 TEST_F(GroupScenario, F50_CoordinatorsDieWhileAGroupMigrates) {
