@@ -17,7 +17,6 @@ TEST(GroupSettings, DefaultsMatchTheKeyTable) {
   EXPECT_EQ(share_group_settings({}, {}), ShareGroupSettings());
   EXPECT_EQ(streams_group_settings({}, {}), StreamsGroupSettings());
   for (const ConfigKey& key : group_keys()) {
-    if (key.name == "streams.assignor.name") continue;  // has no default, as in Kafka
     EXPECT_TRUE(check_group_config(key.name, key.default_value).ok()) << key.name;
   }
 }

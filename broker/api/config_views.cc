@@ -267,10 +267,7 @@ std::vector<ConfigView> group_configs(const Image& image, std::string_view group
     if (!metadata::is_described(image, key.name)) continue;
     ConfigView& view = out.emplace_back(key);
     add_if_set(own, key.name, ConfigSource::kGroup, view);
-    // An enumeration without a default has no value.
-    if (!key.default_value.empty() || key.allowed.empty()) {
-      defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
-    }
+    defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
     settle(view);
   }
   return out;

@@ -61,6 +61,11 @@ constexpr IgnoredKey kIgnoredKeys[] = {
     {"sasl.kerberos.ticket.renew.", kNodesLogInOtherwise},
     {"sasl.login.", kNodesLogInOtherwise},
     {"sasl.mechanism.", kNodesLogInOtherwise},
+    {"sasl.oauthbearer.allow.unverified.audience",
+     "has no effect: a token's audience is always compared with "
+     "sasl.oauthbearer.expected.audience"},
+    {"sasl.oauthbearer.allow.unverified.issuer",
+     "has no effect: a token's issuer is checked whenever sasl.oauthbearer.expected.issuer is set"},
     {"sasl.oauthbearer.assertion.", kNodesLogInOtherwise},
     {"sasl.oauthbearer.client.", kNodesLogInOtherwise},
     {"sasl.oauthbearer.header.urlencode", kNodesLogInOtherwise},
@@ -250,6 +255,11 @@ class ServerReader {
     out.clock_skew = std::chrono::seconds(
         reader_.number(key(kClockSkewKey), out.clock_skew / std::chrono::seconds(1), 0, 86'400));
     if (out.jwks_url.empty()) return out;
+    if (const std::string any_issuer = key("sasl.oauthbearer.allow.unverified.issuer");
+        out.issuer.empty() && reader_.has(any_issuer) &&
+        !absl::EqualsIgnoreCase(reader_.text(any_issuer, ""), "true")) {
+      fail(any_issuer, "needs sasl.oauthbearer.expected.issuer");
+    }
     if (const absl::Status status = check_url(out.jwks_url); !status.ok()) {
       fail(key(kJwksUrlKey), std::string(status.message()));
     } else if (is_unencrypted_remote_url(out.jwks_url) &&

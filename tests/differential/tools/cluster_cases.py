@@ -33,6 +33,8 @@ def open_transaction(name, partition):
 
 
 def without_times(text):
+    """Also without each cluster's own first producer id, which sets the width of its column."""
+    text = re.sub(r"ProducerId *", "ProducerId", re.sub(r"\b\d{2,}00000(\d) *(?=\t)", r"PRODUCER\1", text))
     return unordered(re.sub(r"\b\d{13}\b", "TIME", re.sub(r"(600000 *\t\d{13} *\t)\d+ *", r"\1DURATION", text)))
 
 
