@@ -68,15 +68,15 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
   output.name_cluster = [&] { return name_cluster(line.common, client); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
-  if (line.common.controllers_name_the_cluster) {
-    // Commands that destroy nothing still work through the brokers while the quorum is down.
-    const bool destroys = static_cast<bool>(line.command->loss);
-    const auto problem =
-        identify_cluster(line.common, client, destroys ? line.common.timeout : kGlance);
-    if (problem.has_value() && destroys) return output.fail(*problem);
+  client::ConnectionSettings connection = line.common.connection;
+  // Brokers that cannot be compared with the controllers may be another cluster's. Only produce and
+  // consume, which have their own connections, still use them while the quorum is down.
+  if (line.common.controllers_name_the_cluster &&
+      identify_cluster(line.common, client, kGlance).has_value()) {
+    connection.bootstrap.clear();
   }
   const auto connect = [&] {
-    return client::WireCluster(line.common.connection, broker_timeouts(line),
+    return client::WireCluster(connection, broker_timeouts(line),
                                [&client] { return find_brokers(client); });
   };
   std::string loss;

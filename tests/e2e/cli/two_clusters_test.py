@@ -11,7 +11,7 @@ import wire
 from clicase import CliTest
 from harness import wait_until
 
-PRECONDITION = 8
+UNREACHABLE, PRECONDITION = 6, 8
 
 
 class TwoClusters(CliTest):
@@ -91,6 +91,9 @@ class TwoClusters(CliTest):
         for words in "topic trim orders --before end --yes", "group delete billing --yes", "produce orders":
             self.run_cli(*words.split(), "--controllers", self.second.controllers, stdin="stray\n",
                          environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=PRECONDITION)
+        for words in "topic trim orders --before end --yes", "group seek billing --topic orders --to start --execute":
+            self.run_cli(*words.split(), "--controllers", f"127.0.0.1:{harness.free_ports(1)}", "--timeout", "2s",
+                         environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=UNREACHABLE)
         self.assert_first_is_untouched()
 
     def test_new_clusters_give_out_other_producer_ids(self):
