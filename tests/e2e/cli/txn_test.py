@@ -79,10 +79,10 @@ class Records(OneBroker):
         self.assertEqual(self.asked("txn", "find-hanging")["transactions"], [])
         self.assertRegex(self.drop_in("list", "--transactional-id-pattern", "he.."),
                          r"\ATransactionalId\tCoordinator\tProducerId *\tTransactionState\t\n"
-                         r"held +\t1 +\t\d+ +\tOngoing +\t\n\Z")
+                         r"held +\t1 +\t\d+ *\tOngoing +\t\n\Z")
         self.assertRegex(self.drop_in("describe", "--transactional-id", "held"), r"\tOngoing +\t120000 .*\theld-0 +\t")
         self.assertRegex(self.drop_in("describe-producers", "--topic", "held", "--partition", 0),
-                         rf"\n{found['producer_id']} +\t0 +\t-1 +\t0 +\t\d+\t0 +\t\n")
+                         rf"\n{found['producer_id']} *\t0 +\t-1 +\t0 +\t\d+\t0 +\t\n")
         self.problem("txn", "abort", "--topic", "held:0", "--start-offset", 0, exit_code=8)
 
         self.assertTrue(self.asked("txn", "abort", "held")["aborted"])
