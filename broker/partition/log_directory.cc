@@ -185,9 +185,10 @@ absl::Status LogDirectory::failed() const {
   RETURN_IF_ERROR(failed_);
   if (vanished_) return absl::InternalError(kVanished);
   if (watch_.stalled() <= options_.flush_lag_max) return absl::OkStatus();
+  // The cause comes first, because `status` cuts a long text and a path can be long.
   return absl::UnavailableError(
-      absl::StrCat("no sync in ", path(), " has returned for ", in_milliseconds(watch_.stalled()),
-                   " ms (flush.lag.max.ms): the disk hangs",
+      absl::StrCat("the disk hangs: no sync has returned for ", in_milliseconds(watch_.stalled()),
+                   " ms (flush.lag.max.ms) in ", path(),
                    options_.one_of_several ? ""
                                            : "; what this broker led goes to other replicas; look "
                                              "at the disk (dmesg) and start the broker again"));

@@ -348,7 +348,7 @@ TEST_F(BrokerTest, S20_AFlushThatHangsEndsTheBroker) {
   produce(*client);
   EXPECT_FALSE(ended_.has_value());
   ASSERT_TRUE(until([&] { return ended_.has_value(); }, seconds(15)));
-  EXPECT_NE(ended_->message().find("the disk hangs"), absl::string_view::npos) << *ended_;
+  EXPECT_LT(ended_->message().find("the disk hangs"), ended_->message().find('/')) << *ended_;
 }
 
 TEST_F(BrokerTest, S20_AProcessThatStoodStillDoesNotBlameItsDisk) {
