@@ -47,7 +47,9 @@ std::vector<ConfigKey> make_broker_keys() {
   }
   keys.insert(keys.end(), group_broker_key_table().begin(), group_broker_key_table().end());
   for (const ConfigKey& key : group_keys()) {
-    if (key.broker_key.empty()) continue;
+    // A broker key whose type differs from the group key's has a row of its own.
+    const bool has_row = std::ranges::count(keys, key.broker_key, &ConfigKey::name) > 0;
+    if (key.broker_key.empty() || has_row) continue;
     keys.push_back(key);
     keys.back().name = key.broker_key;
     keys.back().broker_key = {};

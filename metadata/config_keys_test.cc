@@ -10,14 +10,13 @@
 namespace barnabas::metadata {
 namespace {
 
-TEST(ConfigKeys, AreSortedAndTheirDefaultsPassTheirOwnCheck) {
+TEST(ConfigKeys, AreSortedAndUniqueAndTheirDefaultsPassTheirOwnCheck) {
   for (const auto keys : {topic_keys(), group_keys(), broker_keys(), static_broker_keys()}) {
     for (const ConfigKey& key : keys) {
       EXPECT_FALSE(key.documentation.empty()) << key.name;
       EXPECT_EQ(key.documentation.back(), '.') << key.name;
     }
-    EXPECT_TRUE(std::is_sorted(keys.begin(), keys.end(),
-                               [](const auto& a, const auto& b) { return a.name < b.name; }));
+    EXPECT_EQ(std::ranges::adjacent_find(keys, std::greater_equal(), &ConfigKey::name), keys.end());
   }
   for (const ConfigKey& key : topic_keys()) {
     EXPECT_TRUE(check_topic_config(key.name, key.default_value).ok()) << key.name;
