@@ -136,7 +136,7 @@ run_part() {
       ;;
     secure-core) run_crowded --test_tag_filters=secure,-full //tests/... ;;
     secure)
-      run --test_tag_filters=secure //tests/...
+      run_crowded --test_tag_filters=secure //tests/...
       # tests/harness/secure_examples.py. The migration's clients also talk to a plaintext Apache Kafka.
       BARNABAS_SECURE=1 PYTHONPATH=$PWD/tests/harness:$PWD/tests/harness/secure_site \
         run_examples "secured example" examples/{activity,aggregation,avro,board,outbox,queue,retries}/run.sh
@@ -147,7 +147,7 @@ run_part() {
     long) run_long ;;
     slow)
       need_packages browser
-      run --test_env=BARNABAS_SLOW_SYNC_MS=5 --test_tag_filters=-full //tests/e2e/...
+      run_crowded --test_env=BARNABAS_SLOW_SYNC_MS=5 --test_tag_filters=-full //tests/e2e/...
       ;;
     fuzz) step fuzzers tests/fuzz/run.sh ;;
     s3)
