@@ -17,7 +17,7 @@ import harness
 from harness import wait_until
 from pages import read, typed
 
-TYPED = ["docs/guide/grow-and-shrink.md",
+TYPED = ["docs/guide/grow-and-shrink.md", "docs/guide/topics.md",
          "docs/guide/authentication.md",
          "docs/guide/acls.md", "docs/guide/quotas.md", "docs/guide/client-activity.md",
          "docs/guide/transactions.md", "docs/guide/queues.md", "docs/guide/tiered-storage.md",
@@ -239,6 +239,14 @@ class Quotas(Page):
 
     def test_page(self):
         self.type_page("docs/guide/quotas.md")
+
+
+class Topics(Page):
+    controllers = 1
+
+    def test_page(self):
+        printed = self.type_page("docs/guide/topics.md")
+        self.assertRegex(printed["barnabas config diff --topic orders"], r"(?s) 50000000000 .* 2592000000 ")
 
 
 class Transactions(Page):
