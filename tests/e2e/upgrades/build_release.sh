@@ -1,6 +1,6 @@
 #!/bin/bash
 # Builds a release from this repository's history, once, and prints the directory of its binaries.
-# They are not optimized, because the tests need only their formats and protocols.
+# The first run takes about ten minutes on two cores.
 #   build_release.sh [COMMIT]   the first release by default
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
@@ -14,8 +14,7 @@ if [[ ! -d $bin ]]; then
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
   cd "$source"
-  "$bazel" build --config=opt --disk_cache= --copt={-O0,-g0,-U_FORTIFY_SOURCE} '--per_file_copt=.*@-O0' \
-    //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
+  "$bazel" build --config=opt //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
   mkdir -p "$bin.new"
   cp -f bazel-bin/broker/barnabas-broker bazel-bin/controller/barnabas-controller bazel-bin/cli/barnabas "$bin.new"
   "$bazel" clean --expunge >&2
