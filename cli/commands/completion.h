@@ -14,8 +14,8 @@
 
 namespace barnabas::cli {
 
-// With the start of the process it is 150 ms.
-inline constexpr std::chrono::milliseconds kCompletionTime{120};
+// How long live names may take. A TLS handshake and a login at a distant cluster must fit.
+inline constexpr std::chrono::milliseconds kCompletionTime{1000};
 
 struct CompletionRequest {
   std::string shell;  // empty if the script does not say

@@ -343,7 +343,6 @@ class Shape(CliTest):
     def complete(self, *words, **options):
         return self.run_cli("__complete", *words, **options).split()
 
-    @harness.plaintext_only("completion gives up after 120 ms, which a login can exceed")
     def test_completion_knows_verbs_flags_and_live_names(self):
         self.assertIn("describe", self.complete("topic", ""))
         self.assertEqual(self.complete("topic", "des"), ["describe"])

@@ -86,7 +86,6 @@ class UserText(CliTest):
         with open(f"{directory}/typed") as typed:
             return [line.split("\0")[:-1] for line in typed][1:]
 
-    @harness.plaintext_only("completion gives up after 120 ms, which a login can exceed")
     def test_completion_inserts_a_name_as_one_literal_word(self):
         cases = [(name[:2], name) for name in PRINTABLE] + [
             ("'aa", PRINTABLE[0]), ('"bb', PRINTABLE[1]), ("cc\\ i", PRINTABLE[2]), ("ee=f:", PRINTABLE[4])]
