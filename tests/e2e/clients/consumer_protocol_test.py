@@ -87,6 +87,7 @@ class Clients(ConsumerProtocolTest):
         self.migrate("confluent", ("--assignor", "cooperative"), NEW)
 
     def test_a_static_member_restarts_in_the_same_epoch(self):
+        self.cluster.barnabas("config", "set", "--group", self.group, "consumer.session.timeout.ms=60000")
         first, other = (self.join("confluent", *NEW, "--instance", name) for name in ("one", "two"))
         self.wait_stable("consumer", [first, other])
         epoch, owned = self.described()["generation"], first.owned

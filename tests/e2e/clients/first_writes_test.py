@@ -19,8 +19,8 @@ class FirstWrites(harness.ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        with mock.patch.dict(os.environ, slow_disk.environment(sync_ms=5)):
-            super().setUpClass()
+        cls.enterClassContext(mock.patch.dict(os.environ, slow_disk.environment(sync_ms=5)))
+        super().setUpClass()
 
     def setUp(self):
         self.config = {"bootstrap.servers": self.cluster.bootstrap}
