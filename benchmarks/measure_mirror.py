@@ -96,8 +96,8 @@ class Mirror(Bench):  # type: ignore[misc]
         with ExitStack() as self.cleanup:
             super().run_sections(names)
 
-    def java(self, name: str, cleanup: ExitStack) -> Any:
-        server = Server(["java", *JVM, "-cp", f"{JARS}/*"], Path(self.args.dir, f"{name}.out"),
+    def java(self, name: str, cleanup: ExitStack, jars: Path = JARS) -> Any:
+        server = Server(["java", *JVM, "-cp", f"{jars}/*"], Path(self.args.dir, f"{name}.out"),
                         lambda reason: ClusterError(f"start {name}", reason))
         cleanup.callback(server.kill)
         return server
@@ -126,7 +126,7 @@ class Mirror(Bench):  # type: ignore[misc]
             if with_connect:
                 self.connect_url = f"http://127.0.0.1:{self.args.kafka_port + 11}"
                 converter = "org.apache.kafka.connect.converters.ByteArrayConverter"
-                self.connect = self.java("connect", cleanup)
+                self.connect = self.java("connect", cleanup, JARS / "connect")
                 self.connect.start(write_properties(Path(self.args.dir, "connect.properties"), {
                     "bootstrap.servers": self.cluster.bootstrap, "listeners": self.connect_url,
                     "plugin.discovery": "service_load",

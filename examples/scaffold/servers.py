@@ -108,15 +108,16 @@ class ApacheKafka(Cluster):
         print(f"Apache Kafka runs at {self.bootstrap}")
 
 
-def java_command(example: Example) -> list[str]:
+def java_command(example: Example, jars: str = "*") -> list[str]:
     return ["java", *QUICK_START, "-XX:-UsePerfData", "-Xmx512m", f"-Djava.io.tmpdir={example.directory}",
-            "-cp", f"{os.environ['BARNABAS_KAFKA']}/*"]
+            "-cp", f"{os.environ['BARNABAS_KAFKA']}/{jars}"]
 
 
 def java(example: Example, main: Word, *arguments: Word) -> Process:
     """Starts a class or a source file with Apache Kafka's jars."""
+    jars = "connect/*" if str(main).startswith("org.apache.kafka.connect.") else "*"
     return example.start(str(main).removesuffix(".java").replace("/", ".").split(".")[-1],
-                         *java_command(example), main, *arguments)
+                         *java_command(example, jars), main, *arguments)
 
 
 def connect_worker(example: Example, port: int, *properties: Path) -> Process:

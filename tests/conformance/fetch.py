@@ -73,13 +73,15 @@ def go_module(module, version, checksum, folder):
     return found["Dir"]
 
 
-def java_classes(name, sources):
+def java_classes(name, sources, subfolder=""):
     """The class path of Apache Kafka's jars and the compiled sources."""
+    jars = KAFKA_JARS / subfolder
+
     def make(folder):
         run(ROOT / "tests/differential/fetch_kafka.sh", KAFKA_JARS)
-        run("javac", *(f"-J{option}" for option in JAVA[1:3]), "-proc:none", "-cp", f"{KAFKA_JARS}/*", "-d", folder,
+        run("javac", *(f"-J{option}" for option in JAVA[1:3]), "-proc:none", "-cp", f"{jars}/*", "-d", folder,
             *sources)
 
-    inputs = [KAFKA_JARS, (ROOT / "tests/differential/jars.sha256").read_text(),
+    inputs = [jars, (ROOT / "tests/differential" / subfolder / "jars.sha256").read_text(),
               *(source.read_text() for source in sources)]
-    return f"{cached(name, inputs, make)}:{KAFKA_JARS}/*"
+    return f"{cached(name, inputs, make)}:{jars}/*"

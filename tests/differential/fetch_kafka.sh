@@ -1,15 +1,23 @@
 #!/bin/bash
-# Fetches Apache Kafka's jars (server, tools, Streams, Connect, MirrorMaker) from Maven Central and checks their hashes.
+# Fetches Apache Kafka's jars from Maven Central and checks their hashes: the server, the tools and
+# Streams into DIR, and Connect and MirrorMaker into DIR/connect.
 #
 #   tests/differential/fetch_kafka.sh DIR
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-mkdir -p "$1"
-cd "$1"
-if sha256sum --status -c "$here/jars.sha256" 2>/dev/null; then exit 0; fi
-echo "fetch_kafka.sh: fetching Apache Kafka into $PWD"
-rm -f ./*.jar
-timeout 300 mvn -q -B -f "$here/pom.xml" \
-  org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
-  -DincludeScope=runtime -DoutputDirectory="$PWD"
-sha256sum --quiet -c "$here/jars.sha256"
+
+# fetch DEFINITION TARGET: DEFINITION is a directory with pom.xml and jars.sha256.
+fetch() (
+  mkdir -p "$2"
+  cd "$2"
+  if sha256sum --status -c "$1/jars.sha256" 2>/dev/null; then exit 0; fi
+  echo "fetch_kafka.sh: fetching Apache Kafka into $PWD"
+  rm -f ./*.jar
+  timeout 300 mvn -q -B -f "$1/pom.xml" \
+    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+    -DincludeScope=runtime -DoutputDirectory="$PWD"
+  sha256sum --quiet -c "$1/jars.sha256"
+)
+
+fetch "$here" "$1"
+fetch "$here/connect" "$1/connect"

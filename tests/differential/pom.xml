@@ -4,8 +4,7 @@
   <artifactId>apache-kafka</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <!-- The Apache Kafka server, its tools, Streams, Connect and MirrorMaker with their dependencies, and a logging backend.
-       The file connectors and MirrorMaker are those of the previous release, and run on this one's runtime. -->
+  <!-- The Apache Kafka server, its tools and Streams with their dependencies, and a logging backend. -->
   <dependencies>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -21,21 +20,6 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams</artifactId>
       <version>4.4.0</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-runtime</artifactId>
-      <version>4.4.0</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-file</artifactId>
-      <version>4.3.1</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-mirror</artifactId>
-      <version>4.3.1</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

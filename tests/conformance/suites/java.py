@@ -8,9 +8,7 @@ import layouts
 import outputs
 from model import HERE, KAFKA_VERSION, Job, Suite
 
-
-def class_path():
-    return fetch.java_classes("java", sorted((HERE / "scenarios/java").glob("*.java")))
+SOURCES = HERE / "scenarios/java"
 
 
 class JavaSuite(Suite):
@@ -21,15 +19,26 @@ class JavaSuite(Suite):
     def __init__(self, name, client, classes, tests="our scenarios"):
         self.name, self.client, self.classes, self.tests = name, client, classes, tests
 
+    def class_path(self):
+        return fetch.java_classes("java", sorted(set(SOURCES.glob("*.java")) - {SOURCES / "Connect.java"}))
+
     def prepare(self):
-        class_path()
+        self.class_path()
 
     def jobs(self):
         environment = {"BOOTSTRAP": self.layout.bootstrap, "SASL_BOOTSTRAP": self.layout.sasl_bootstrap,
                        "SCRAM_512_USER": ":".join(layouts.SCRAM_512_USER), "PLAIN_USER": ":".join(layouts.PLAIN_USER)}
-        command = [*fetch.JAVA, "-Xmx1g", "-Djava.io.tmpdir=.", "-cp", class_path(),
+        command = [*fetch.JAVA, "-Xmx1g", "-Djava.io.tmpdir=.", "-cp", self.class_path(),
                    "Scenarios", ",".join(self.classes)]
         return [Job("scenarios", lambda only: command + only, outputs.go_test, environment, seconds=600)]
+
+
+class ConnectSuite(JavaSuite):
+    version = "4.3.1"  # tests/differential/connect/pom.xml
+
+    def class_path(self):
+        return fetch.java_classes("connect", [SOURCES / f"{name}.java" for name in ("Connect", "Fixture", "Scenarios")],
+                                  "connect")
 
 
 SUITES = [
@@ -38,5 +47,5 @@ SUITES = [
     JavaSuite("java-share", "Java client", ["Shares"], "our scenarios, of share consumers"),
     JavaSuite("java-tools", "Apache Kafka's tools", ["Tools"]),
     JavaSuite("streams", "Kafka Streams", ["Streams"]),
-    JavaSuite("connect", "Kafka Connect", ["Connect"]),
+    ConnectSuite("connect", "Kafka Connect", ["Connect"]),
 ]

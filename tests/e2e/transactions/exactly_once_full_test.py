@@ -21,10 +21,10 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 needs_kafka = unittest.skipUnless(JARS, "tests/run.sh --full=long fetches Apache Kafka and sets BARNABAS_KAFKA")
 
 
-def java(main, classes=""):
+def java(main, classes="", jars=JARS):
     return ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m",
             f"-Djava.io.tmpdir={harness.temporary()}", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-            "-cp", f"{JARS}/*:{classes}".rstrip(":"), main]
+            "-cp", f"{jars}/*:{classes}".rstrip(":"), main]
 
 
 def compiled(main):
@@ -122,7 +122,7 @@ class Connect(pipeline.PipelineTest):
         path = os.path.join(directory, "worker.properties")
         with open(path, "w", encoding="utf-8") as file:
             file.writelines(f"{key}={value}\n" for key, value in settings.items())
-        return self.start([*java("org.apache.kafka.connect.cli.ConnectDistributed"), path])
+        return self.start([*java("org.apache.kafka.connect.cli.ConnectDistributed", jars=f"{JARS}/connect"), path])
 
     def test_a_file_source_writes_each_line_once_through_kills(self):
         self.create_topics([], ["lines"])
