@@ -87,6 +87,13 @@ def without_run_details(text):
     return re.sub(r'(?i)(Timestamp(?:Ms)?"|Hash"|topicId"|memberId"):[^,}]+', r"\1:X", text)
 
 
+def as_stored(text):
+    """Also without the cluster's producer id, and with each transaction state as its number."""
+    for number, name in enumerate(("Empty", "Ongoing", "PrepareCommit", "PrepareAbort")):
+        text = text.replace(f'"transactionStatus":"{name}"', f'"transactionStatus":{number}')
+    return re.sub(r'"producerId":\d+', '"producerId":X', without_run_details(text))
+
+
 def events(text):
     varying = ("timestamp", "avg_throughput", "message")
     return "".join(json.dumps({key: "X" if key in varying else value for key, value in json.loads(line).items()},
@@ -134,7 +141,7 @@ CONSUMER = Suite("kafka-console-consumer", TOOLS + "consumer.ConsoleConsumer", [
               f"'key.deserializer.windowed.inner.deserializer.class={SERDE}Serdes$BytesSerde'")
       for kind in ("Time", "Session")),
     *(Case(f"--topic {name} --partition 0 --from-beginning --max-messages {count} {FORMATTER}{kind}MessageFormatter",
-           fold=without_run_details, says='"key"') for name, kind, count in (
+           fold=as_stored, says='"key"') for name, kind, count in (
         ("__consumer_offsets", "Offsets", 1), ("__transaction_state", "TransactionLog", 3),
         ("__consumer_offsets", "ShareGroup", 8), ("__share_group_state", "group.share.ShareGroupState", 1))),
     f"{FIRST} --property print.key=true --consumer-property client.id=a --consumer.config $DIR/client",
