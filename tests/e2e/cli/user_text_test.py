@@ -72,7 +72,8 @@ class UserText(CliTest):
         process = subprocess.Popen(
             ["setsid", "--ctty", *command], stdin=theirs, stdout=theirs, stderr=theirs, cwd=directory,
             env={"PATH": f"{directory}:{os.environ['PATH']}", "HOME": directory, "TERM": "xterm",
-                 "LANG": "C.UTF-8", "BARNABAS_BROKERS": self.cluster.bootstrap})
+                 "LANG": "C.UTF-8", "BARNABAS_BROKERS": self.cluster.bootstrap,
+                 **{key: value for key, value in os.environ.items() if key == "BARNABAS_CONFIG"}})
         os.close(theirs)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
