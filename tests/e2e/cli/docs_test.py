@@ -166,8 +166,8 @@ class Claims(harness.ClusterTest):
     controllers, brokers = 1, 1
 
     def test_the_apis_are_those_that_a_broker_offers(self):
-        text = read("docs/guide/coming-from-kafka.md").split("## The APIs", 1)[1].split("\n## ", 1)[0]
-        claimed = {int(number) for number in re.findall(r"[A-Z][A-Za-z]+ (\d+)\b", text)}
+        text = read("docs/reference/differences.md").split("## The APIs", 1)[1].split("\n## ", 1)[0]
+        claimed = {int(number) for number in re.findall(r"[A-Z][A-Za-z]+ \((\d+)\)", text)}
         with wire.Connection(self.cluster.node("broker", 1).port) as connection:
             connection.send(wire.header(18, 0))
             answer = connection.answer()
