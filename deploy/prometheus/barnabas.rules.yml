@@ -1,5 +1,6 @@
 # Alerts for a Barnabas cluster. All names are of the small set (/metrics). Each says what is wrong,
-# what it means, and what to look at.
+# what it means, and what to look at. A runbook's path is relative to the repository, or to
+# /usr/share/doc/barnabas/ where the package is installed.
 groups:
   - name: barnabas
     rules:
@@ -8,6 +9,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#partitions-are-under-replicated
           summary: "{{ $value }} partitions have fewer replicas in sync than they should"
           description: >-
             One more failure may make them refuse writes. Usual cause: a broker is down or its disk
@@ -18,6 +20,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-partition-has-no-leader
           summary: "{{ $value }} partitions have no leader"
           description: >-
             They can neither be written nor read. Usual cause: all brokers that hold acknowledged
@@ -28,6 +31,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#partitions-wait-after-a-crash-of-all-brokers
           summary: "{{ $value }} partitions wait for a second replica before electing a leader"
           description: >-
             Their replicas restarted uncleanly, and no timer ends the wait. barnabas status names the
@@ -38,6 +42,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#writes-fail
           summary: "{{ $value }} partitions refuse writes with acks=all"
           description: >-
             Fewer replicas are in sync than min.insync.replicas. Bring the missing brokers back.
@@ -49,6 +54,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#no-controller-is-active
           summary: "{{ $value }} controllers are active, it should be one"
           description: >-
             Without an active controller no leader is elected and nothing can be changed; what is
@@ -60,6 +66,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-controller-is-lost
           summary: "a controller does not follow the quorum"
           description: >-
             One more failure may leave the cluster without a controller. See barnabas quorum status
@@ -71,6 +78,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-disk-is-full
           summary: "{{ $labels.instance }} refuses records, or is about to: its disk is full"
           description: >-
             Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
@@ -82,6 +90,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-disk-is-slow
           summary: "a sync on {{ $labels.instance }} takes up to {{ $value }} s"
           description: >-
             acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
@@ -92,6 +101,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#records-or-files-are-damaged
           summary: "{{ $labels.instance }} has {{ $value }} damaged offset ranges that are not repaired"
           description: >-
             barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
@@ -104,6 +114,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#records-or-files-are-damaged
           summary: "{{ $labels.instance }} has found damaged files within a day"
           description: >-
             The broker has replaced them, and its log names them. After a power cut, a damaged journal
@@ -120,6 +131,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-disk-is-full
           summary: "the disk {{ with $labels.path }}{{ . }} {{ end }}of {{ $labels.instance }} is full in less than four hours"
           description: >-
             At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
@@ -132,6 +144,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#consumer-lag-grows
           summary: "group {{ $labels.group }} falls behind: {{ $value }} records"
           description: >-
             It consumes more slowly than is produced, or not at all. barnabas group describe shows
@@ -146,6 +159,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#consumer-lag-grows
           summary: "group {{ $labels.group }} commits nothing in partitions with {{ $value }} records"
           description: >-
             Its lag omits them. A member may be stuck before its first commit there. barnabas group
@@ -156,6 +170,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-group-keeps-rebalancing
           summary: "group {{ $labels.group }} has been rebalancing for 10 minutes"
           description: >-
             Some of its partitions may have no consumer. barnabas doctor names a member that holds it up,
@@ -166,6 +181,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-group-keeps-rebalancing
           summary: "{{ $labels.instance }} removed a consumer that kept its revoked partitions"
           description: >-
             The consumer did not respond within its max.poll.interval.ms. The broker's log names the group
@@ -176,6 +192,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
           summary: "a transaction on {{ $labels.instance }} holds {{ $value }} offsets back from read_committed consumers"
           description: >-
             barnabas doctor names the transaction, and kafka_cluster_partition_laststableoffsetlag at
@@ -186,6 +203,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
           summary: "a transaction in a partition of {{ $labels.instance }} has been open for more than 15 minutes"
           description: >-
             That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
@@ -196,6 +214,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
           summary: "{{ $labels.instance }} cannot write the markers of a decided transaction"
           description: >-
             One of its partitions has no leader or too few in-sync replicas. Its producer and
@@ -206,6 +225,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} keeps refusing transactional ids or partitions"
           description: >-
             Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
@@ -216,6 +236,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
           summary: "share group {{ $labels.group }} cannot write to its dead letter topic"
           description: >-
             Its failed records are kept, and new deliveries stop at
@@ -226,6 +247,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
           summary: "{{ $labels.instance }} cannot store the acknowledgements of share consumers"
           description: >-
             A partition of __share_group_state has no leader or too few in-sync replicas, so
@@ -236,6 +258,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} keeps refusing share consumers"
           description: >-
             Raise group.share.max.share.sessions or share.fetch.max.share.partitions.
@@ -245,6 +268,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} keeps closing connections at {{ $labels.limit }}"
           description: >-
             The broker's log names the addresses. Fix those clients, or raise the setting.
@@ -254,6 +278,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} has too many clients to count each one"
           description: An application may leak clients. barnabas client list shows their users and addresses.
 
@@ -265,6 +290,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} keeps losing client metrics"
           description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
 
@@ -273,6 +299,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
           summary: "{{ $labels.instance }} keeps throttling clients at {{ $labels.quota }}"
           description: >-
             The broker's log names the clients. barnabas quota list shows the limits.
@@ -282,6 +309,7 @@ groups:
         for: 7d
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-backup-or-an-upgrade-is-overdue
           summary: "{{ $labels.instance }} runs a release whose upgrade is not finalized"
           description: >-
             The new release's features stay off until barnabas upgrade finalize. See barnabas
@@ -292,6 +320,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#no-controller-is-active
           summary: "a disaster recovery is not finished, and brokers accept no clients"
           description: Start every broker, then run barnabas quorum resume.
 
@@ -300,6 +329,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-broker-has-kept-records
           summary: "{{ $labels.instance }} keeps {{ $value }} logs from before a recovery or an election"
           description: Read its *-kept directories with barnabas log dump, then delete them.
 
@@ -308,6 +338,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#uploads-or-a-mirror-fall-behind
           summary: "{{ $labels.instance }} uploads tiered segments more slowly than they are written"
           description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
 
@@ -316,6 +347,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#uploads-or-a-mirror-fall-behind
           summary: "mirror {{ $labels.mirror }} is more than five minutes behind its source"
           description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
 
@@ -324,6 +356,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-backup-or-an-upgrade-is-overdue
           summary: "the last metadata backup is more than two days old"
           description: Check the job that runs barnabas quorum backup.
 
@@ -332,6 +365,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-certificate-needs-attention
           summary: "{{ $labels.instance }}: a certificate of {{ $labels.listener }} expires within 30 days"
           description: >-
             Renew it (barnabas tls init DIR --renew) and replace the file; the node reloads it. For a
@@ -342,6 +376,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-certificate-needs-attention
           summary: "{{ $labels.instance }} cannot load the new certificates of {{ $labels.listener }}"
           description: >-
             The node still uses the old certificates, and may not start again. Its log names the file.
@@ -351,6 +386,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
           summary: "{{ $labels.instance }} keeps denying requests that need ClusterAction"
           description: Its audit log names the principal. If that is a broker, run barnabas doctor.
 
@@ -359,6 +395,7 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
           summary: "{{ $labels.instance }} allows every request, while other nodes enforce ACLs"
           description: Set authorizer.class.name and super.users on it, and restart it.
 
@@ -367,6 +404,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
           summary: "{{ $labels.instance }} cannot write its audit log, and loses events"
           description: Its log names the file and the error.
 
@@ -378,6 +416,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
+          runbook: docs/guide/runbooks.md#a-node-reports-a-condition
           summary: "{{ $labels.instance }} reports {{ $labels.condition }}"
           description: barnabas status names the cause and the fix.
 
@@ -386,6 +425,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-node-reports-a-condition
           summary: "{{ $labels.instance }} reports {{ $labels.condition }}"
           description: barnabas status names the cause and the fix.
 
@@ -394,6 +434,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
           summary: "logins keep failing at {{ $labels.instance }}"
           description: A client has a wrong password or protocol, or is guessing. The audit log names the user and the address.
 
@@ -402,6 +443,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
           summary: "{{ $labels.instance }} cannot read its JWKS"
           description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.
 
@@ -410,6 +452,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#moves-do-not-finish
           summary: "a partition move or a decommission cannot proceed"
           description: barnabas partition moves names the stopped broker or the full disk.
 
@@ -420,6 +463,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#moves-do-not-finish
           summary: "partition moves make no progress"
           description: The throttle must exceed the rate of the producers. Raise it with --throttle.
 
@@ -428,5 +472,6 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
+          runbook: docs/guide/runbooks.md#a-node-reports-a-condition
           summary: "requests to the schema registry keep failing at {{ $labels.instance }}"
           description: Clients cannot register or look up new schemas. Check the leader and the ISR of _schemas with barnabas status.

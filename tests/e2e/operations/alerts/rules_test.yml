@@ -21,6 +21,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#partitions-are-under-replicated
               summary: 3 partitions have fewer replicas in sync than they should
               description: >-
                 One more failure may make them refuse writes. Usual cause: a broker is down or its disk
@@ -31,6 +32,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#writes-fail
               summary: 1 partitions refuse writes with acks=all
               description: >-
                 Fewer replicas are in sync than min.insync.replicas. Bring the missing brokers back.
@@ -39,6 +41,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-partition-has-no-leader
               summary: 2 partitions have no leader
               description: >-
                 They can neither be written nor read. Usual cause: all brokers that hold acknowledged
@@ -56,6 +59,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#partitions-wait-after-a-crash-of-all-brokers
               summary: 4 partitions wait for a second replica before electing a leader
               description: >-
                 Their replicas restarted uncleanly, and no timer ends the wait. barnabas status names the
@@ -80,6 +84,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#no-controller-is-active
               summary: 0 controllers are active, it should be one
               description: >-
                 Without an active controller no leader is elected and nothing can be changed; what is
@@ -90,6 +95,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#no-controller-is-active
               summary: 2 controllers are active, it should be one
               description: >-
                 Without an active controller no leader is elected and nothing can be changed; what is
@@ -101,6 +107,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-controller-is-lost
               summary: a controller does not follow the quorum
               description: >-
                 One more failure may leave the cluster without a controller. See barnabas quorum status
@@ -118,6 +125,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#no-controller-is-active
               summary: 0 controllers are active, it should be one
               description: >-
                 Without an active controller no leader is elected and nothing can be changed; what is
@@ -146,6 +154,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: fills }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-disk-is-full
               summary: the disk of fills is full in less than four hours
               description: >-
                 At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
@@ -180,12 +189,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: two, path: /b }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-disk-is-full
               summary: the disk /b of two is full in less than four hours
               description: >-
                 At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
                 topic grows: kafka_log_log_size at /metrics/full.
           - exp_labels: { severity: warning, instance: one, path: /a }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-disk-is-full
               summary: the disk /a of one is full in less than four hours
               description: >-
                 At log.dirs.free.min.bytes produce is refused. Lower retention, add a disk, or see which
@@ -209,6 +220,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: full }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-disk-is-full
               summary: "full refuses records, or is about to: its disk is full"
               description: >-
                 Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
@@ -229,6 +241,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: slow }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-disk-is-slow
               summary: "a sync on slow takes up to 0.6 s"
               description: >-
                 acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
@@ -248,6 +261,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: lost }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#records-or-files-are-damaged
               summary: lost has 2 damaged offset ranges that are not repaired
               description: >-
                 barnabas status and barnabas_damaged_offsets name the partitions and offsets. Start any
@@ -270,6 +284,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: started }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#records-or-files-are-damaged
               summary: started has found damaged files within a day
               description: &damaged_files >-
                 The broker has replaced them, and its log names them. After a power cut, a damaged journal
@@ -279,6 +294,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: scrubbed }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#records-or-files-are-damaged
               summary: scrubbed has found damaged files within a day
               description: *damaged_files
       - { eval_time: 51h, alertname: FilesDamaged, exp_alerts: [] }
@@ -299,6 +315,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, group: slow }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#consumer-lag-grows
               summary: "group slow falls behind: 20000 records"
               description: >-
                 It consumes more slowly than is produced, or not at all. barnabas group describe shows
@@ -324,6 +341,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, group: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#consumer-lag-grows
               summary: "group stuck commits nothing in partitions with 20000 records"
               description: >-
                 Its lag omits them. A member may be stuck before its first commit there. barnabas group
@@ -350,6 +368,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, group: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-group-keeps-rebalancing
               summary: "group stuck has been rebalancing for 10 minutes"
               description: >-
                 Some of its partitions may have no consumer. barnabas doctor names a member that holds it up,
@@ -359,6 +378,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: one, reason: revocation_timed_out }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-group-keeps-rebalancing
               summary: "one removed a consumer that kept its revoked partitions"
               description: >-
                 The consumer did not respond within its max.poll.interval.ms. The broker's log names the group
@@ -378,6 +398,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: busy, limit: max.connections.per.ip }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "busy keeps closing connections at max.connections.per.ip"
               description: >-
                 The broker's log names the addresses. Fix those clients, or raise the setting.
@@ -396,6 +417,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: busy, quota: producer_byte_rate }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "busy keeps throttling clients at producer_byte_rate"
               description: >-
                 The broker's log names the clients. barnabas quota list shows the limits.
@@ -418,6 +440,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: forgotten }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-backup-or-an-upgrade-is-overdue
               summary: "forgotten runs a release whose upgrade is not finalized"
               description: >-
                 The new release's features stay off until barnabas upgrade finalize. See barnabas
@@ -438,6 +461,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#no-controller-is-active
               summary: "a disaster recovery is not finished, and brokers accept no clients"
               description: Start every broker, then run barnabas quorum resume.
       - { eval_time: 12m, alertname: RecoveryPending, exp_alerts: [] }
@@ -446,6 +470,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: late }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-broker-has-kept-records
               summary: "late keeps 2 logs from before a recovery or an election"
               description: Read its *-kept directories with barnabas log dump, then delete them.
 
@@ -462,6 +487,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: slow }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#uploads-or-a-mirror-fall-behind
               summary: "slow uploads tiered segments more slowly than they are written"
               description: Run barnabas tier status. Look for an open transaction, or raise remote.log.manager.copier.thread.pool.size.
 
@@ -489,6 +515,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, mirror: lost }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#uploads-or-a-mirror-fall-behind
               summary: "mirror lost is more than five minutes behind its source"
               description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
 
@@ -506,6 +533,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-backup-or-an-upgrade-is-overdue
               summary: "the last metadata backup is more than two days old"
               description: Check the job that runs barnabas quorum backup.
 
@@ -528,6 +556,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: soon, listener: SSL }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-certificate-needs-attention
               summary: "soon: a certificate of SSL expires within 30 days"
               description: >-
                 Renew it (barnabas tls init DIR --renew) and replace the file; the node reloads it. For a
@@ -537,6 +566,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: soon, listener: SSL }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-certificate-needs-attention
               summary: "soon cannot load the new certificates of SSL"
               description: >-
                 The node still uses the old certificates, and may not start again. Its log names the file.
@@ -559,6 +589,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
               summary: "a transaction on stuck holds 7 offsets back from read_committed consumers"
               description: >-
                 barnabas doctor names the transaction, and kafka_cluster_partition_laststableoffsetlag at
@@ -569,6 +600,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
               summary: "a transaction in a partition of stuck has been open for more than 15 minutes"
               description: >-
                 That exceeds the default transaction.max.timeout.ms, so a timeout may never end it. Run
@@ -596,6 +628,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, group: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
               summary: "share group stuck cannot write to its dead letter topic"
               description: >-
                 Its failed records are kept, and new deliveries stop at
@@ -606,6 +639,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
               summary: "stuck cannot store the acknowledgements of share consumers"
               description: >-
                 A partition of __share_group_state has no leader or too few in-sync replicas, so
@@ -616,6 +650,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "stuck keeps refusing share consumers"
               description: >-
                 Raise group.share.max.share.sessions or share.fetch.max.share.partitions.
@@ -638,6 +673,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-transaction-blocks-consumers
               summary: "stuck cannot write the markers of a decided transaction"
               description: >-
                 One of its partitions has no leader or too few in-sync replicas. Its producer and
@@ -648,6 +684,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: stuck }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "stuck keeps refusing transactional ids or partitions"
               description: >-
                 Producers get POLICY_VIOLATION. Make them reuse their ids, or raise
@@ -672,6 +709,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: strict }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
               summary: "strict keeps denying requests that need ClusterAction"
               description: Its audit log names the principal. If that is a broker, run barnabas doctor.
       - { eval_time: 30m, alertname: AuthorizerMissing, exp_alerts: [] }
@@ -680,6 +718,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: open }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
               summary: "open allows every request, while other nodes enforce ACLs"
               description: Set authorizer.class.name and super.users on it, and restart it.
       - eval_time: 15m
@@ -687,6 +726,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: strict }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
               summary: "strict cannot write its audit log, and loses events"
               description: Its log names the file and the error.
       - { eval_time: 40m, alertname: AuditLogFailing, exp_alerts: [] }
@@ -708,6 +748,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
               summary: "logins keep failing at bad"
               description: A client has a wrong password or protocol, or is guessing. The audit log names the user and the address.
       - { eval_time: 3m, alertname: JwksUnavailable, exp_alerts: [] }
@@ -716,6 +757,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#logins-or-requests-are-denied
               summary: "bad cannot read its JWKS"
               description: Tokens signed with a new key cannot log in. The log of the node says why the read fails.
 
@@ -736,6 +778,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#moves-do-not-finish
               summary: "partition moves make no progress"
               description: The throttle must exceed the rate of the producers. Raise it with --throttle.
       - { eval_time: 100m, alertname: MovesStalled, exp_alerts: [] }
@@ -744,6 +787,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#moves-do-not-finish
               summary: "a partition move or a decommission cannot proceed"
               description: barnabas partition moves names the stopped broker or the full disk.
 
@@ -767,6 +811,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a, condition: coordinator_not_loading }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-node-reports-a-condition
               summary: "a reports coordinator_not_loading"
               description: barnabas status names the cause and the fix.
       - eval_time: 20m
@@ -774,6 +819,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: b, condition: setting_not_enforced }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-node-reports-a-condition
               summary: "b reports setting_not_enforced"
               description: barnabas status names the cause and the fix.
 
@@ -793,6 +839,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: bad, result: failed }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#a-node-reports-a-condition
               summary: "requests to the schema registry keep failing at bad"
               description: Clients cannot register or look up new schemas. Check the leader and the ISR of _schemas with barnabas status.
 
@@ -810,6 +857,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: bad }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "bad has too many clients to count each one"
               description: An application may leak clients. barnabas client list shows their users and addresses.
 
@@ -835,13 +883,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: evicts }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "evicts keeps losing client metrics"
               description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
           - exp_labels: { severity: warning, instance: refuses }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "refuses keeps losing client metrics"
               description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
           - exp_labels: { severity: warning, instance: wide }
             exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
               summary: "wide keeps losing client metrics"
               description: barnabas client list shows the errors. Subscribe to fewer metrics or fewer clients.
