@@ -1,4 +1,4 @@
-"""DescribeConfigs gives the same results on Apache Kafka and Barnabas. docs/guide/start.md lists the differences."""
+"""DescribeConfigs gives the same results on Apache Kafka and Barnabas, apart from docs/reference/differences.md."""
 
 import json
 

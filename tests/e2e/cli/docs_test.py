@@ -26,7 +26,7 @@ from pages import FENCE, all_pages, blocks, read
 
 PAGES = ["README.md", "docs/guide/getting-started.md", "docs/guide/coming-from-kafka.md",
          "docs/guide/operations.md", "docs/guide/troubleshooting.md", "docs/guide/migrating.md",
-         "docs/guide/production.md"]
+         "docs/guide/production.md", "docs/guide/runbooks.md", "docs/guide/damage.md"]
 LINKED = ["README.md", *all_pages(), "examples/README.md", *glob.glob("examples/*/README.md", root_dir=harness.ROOT)]
 BEFORE_A_COMMAND = ("|", "&&", ";", "(", "until", "exec")
 
