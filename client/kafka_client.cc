@@ -48,7 +48,8 @@ std::optional<Problem> check_admission(const ConnectionSettings& settings,
     const auto endpoint = parse_endpoint(address);
     if (!endpoint.ok()) continue;
     const Deadline deadline = std::chrono::steady_clock::now() + limit;
-    const absl::Status status = Connection::open(for_checks(settings), *endpoint, deadline).status();
+    const absl::Status status =
+        Connection::open(for_checks(settings), *endpoint, deadline).status();
     if (status.ok()) return std::nullopt;
     if (absl::IsUnauthenticated(status) && !problem.has_value()) {
       problem = tls_problem(status, "connect to " + address);
