@@ -93,7 +93,7 @@ final class Administration extends Fixture {
     var features = admin.describeFeatures().featureMetadata().get().finalizedFeatures();
     equal((short) 2, features.get("transaction.version").maxVersionLevel());
     equal((short) 1, features.get("group.version").maxVersionLevel());
-    equal((short) 1, features.get("share.version").maxVersionLevel());
+    equal((short) 2, features.get("share.version").maxVersionLevel());
   }
 
   public static void describeLogDirectories() throws Exception {
