@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The parts of tests/run.sh, which sources this file and defines step(), run() and the variables.
 
-# After `quick`, .ci/run runs these. Decision 0064 has its time budget.
+# After `quick`, .ci/run runs these. docs/internals/notes/build.md has its time budget.
 # shellcheck disable=SC2034
 ci_parts=(lint asan-core)
 # `secure` and `asan` include these.
@@ -79,16 +79,17 @@ run_examples() {
 run_asan() { run --config=asan --test_lang_filters=cc,shared --test_tag_filters=-full,-no-asan "$@"; }
 
 run_long() {
-  local kafka=$cache/barnabas-kafka plugin=$cache/barnabas-kafka-plugin avro=$cache/barnabas-avro release second
+  local kafka=$cache/barnabas-kafka plugin=$cache/barnabas-kafka-plugin avro=$cache/barnabas-avro release second third
   tests/differential/fetch_kafka.sh "$kafka" || { kafka=''; counts+=("Apache Kafka" 1); }
   tests/e2e/tiered/fetch_plugin.sh "$plugin" || { plugin=''; counts+=("Apache Kafka's tiering plugin" 1); }
   tests/schema/avro/fetch_avro.sh "$avro" || { avro=''; counts+=("Apache Avro" 1); }
   need_packages kerberos
   release=$(tests/e2e/upgrades/build_release.sh 349bd24) || counts+=("first release" 1)
   second=$(tests/e2e/upgrades/build_release.sh 31ae2deb) || counts+=("second release" 1)
+  third=$(tests/e2e/upgrades/build_release.sh 4e457c19) || counts+=("third release" 1)
   run --test_env="BARNABAS_KAFKA=$kafka" --test_env="BARNABAS_RELEASE_BIN=$release" \
     --test_env="BARNABAS_SECOND_RELEASE_BIN=$second" --test_env="BARNABAS_KAFKA_PLUGIN=$plugin" \
-    --test_env="BARNABAS_AVRO=$avro" \
+    --test_env="BARNABAS_THIRD_RELEASE_BIN=$third" --test_env="BARNABAS_AVRO=$avro" \
     --test_timeout=120,360,900,3600 --test_tag_filters=full,-secure,-s3,-kubernetes //...
 }
 

@@ -20,6 +20,26 @@ def damages(data):
     yield "missing", None
 
 
+def assert_whole(case, cluster):
+    for topic in ("events", "orders", "table", "moved"):
+        cluster.wait_in_sync(topic)
+    case.assertEqual(released.consume(cluster, "events"), released.EVENTS[released.TRIMMED:])
+    case.assertEqual(released.consume(cluster, "orders"), released.COMMITTED)
+    case.assertEqual(released.consume(cluster, "table", "%k=%v"), released.LATEST)
+    case.assertEqual(released.consume(cluster, "moved"), released.EVENTS)
+    case.assertEqual(cluster.partitions("moved")[0]["replicas"], [2])
+    for group, offset in released.GROUPS.items():
+        reader = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap,
+                                           "group.id": group})
+        committed = reader.committed([confluent_kafka.TopicPartition("events", 0)], 30)
+        reader.close()
+        case.assertEqual(committed[0].offset, offset)
+    wait_until("the share group has its lag", lambda: cluster.asked(
+        "share", "describe", "workers")["lag"] == len(released.EVENTS) - released.SHARED)
+    for command, expected in (("acl", "alice"), ("user", "SCRAM-SHA-512"), ("quota", "123456")):
+        case.assertIn(expected, str(cluster.asked(command, "list")))
+
+
 class AllFeatures(unittest.TestCase):
     def unpack(self, ending):
         cluster = harness.Barnabas(1, released.BROKERS, released.SETTINGS)
@@ -28,30 +48,11 @@ class AllFeatures(unittest.TestCase):
             archive.extractall(cluster.directory)
         return cluster
 
-    def assert_whole(self, cluster):
-        for topic in ("events", "orders", "table", "moved"):
-            cluster.wait_in_sync(topic)
-        self.assertEqual(released.consume(cluster, "events"), released.EVENTS[released.TRIMMED:])
-        self.assertEqual(released.consume(cluster, "orders"), released.COMMITTED)
-        self.assertEqual(released.consume(cluster, "table", "%k=%v"), released.LATEST)
-        self.assertEqual(released.consume(cluster, "moved"), released.EVENTS)
-        self.assertEqual(cluster.partitions("moved")[0]["replicas"], [2])
-        for group, offset in released.GROUPS.items():
-            reader = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap,
-                                               "group.id": group})
-            committed = reader.committed([confluent_kafka.TopicPartition("events", 0)], 30)
-            reader.close()
-            self.assertEqual(committed[0].offset, offset)
-        wait_until("the share group has its lag", lambda: cluster.asked(
-            "share", "describe", "workers")["lag"] == len(released.EVENTS) - released.SHARED)
-        for command, expected in (("acl", "alice"), ("user", "SCRAM-SHA-512"), ("quota", "123456")):
-            self.assertIn(expected, str(cluster.asked(command, "list")))
-
     def upgrade(self, ending):
         cluster = self.unpack(ending)
         brokers = [os.path.join(cluster.directory, node.name) for node in cluster.of("broker")]
         cluster.up()
-        self.assert_whole(cluster)
+        assert_whole(self, cluster)
         self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 7)
         self.assertIn("barnabas upgrade finalize", cluster.barnabas(
             "mirror", "create", "early", "--from", cluster.bootstrap, "--no-check", check=False).stderr)
@@ -67,7 +68,7 @@ class AllFeatures(unittest.TestCase):
     def test_after_a_kill_it_opens_whole_before_and_after_the_upgrade_is_finalized(self):
         cluster = self.upgrade("killed")
         cluster.up()
-        self.assert_whole(cluster)
+        assert_whole(self, cluster)
 
     def test_after_a_stop_it_opens_whole_and_log_verify_finds_damage_to_each_file(self):
         cluster = self.upgrade("stopped")
@@ -93,7 +94,7 @@ class AllFeatures(unittest.TestCase):
                 with open(path, "wb") as file:
                     file.write(data)
         cluster.up()
-        self.assert_whole(cluster)
+        assert_whole(self, cluster)
 
 
 if __name__ == "__main__":

@@ -75,5 +75,9 @@ class FromTheSecondRelease(RollingUpgrade):
     release, level = os.environ.get("BARNABAS_SECOND_RELEASE_BIN", ""), 7
 
 
+class FromTheThirdRelease(RollingUpgrade):
+    release, level = os.environ.get("BARNABAS_THIRD_RELEASE_BIN", ""), 9
+
+
 if __name__ == "__main__":
     harness.main()
