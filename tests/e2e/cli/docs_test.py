@@ -21,6 +21,7 @@ import unittest
 import harness
 import ports
 import wire
+import yaml
 from harness import wait_until
 from pages import FENCE, all_pages, blocks, read
 
@@ -119,6 +120,12 @@ class Pages(unittest.TestCase):
         targets = {os.path.normpath(os.path.join(os.path.dirname(page), target))
                    for page in LINKED for target in re.findall(r"\]\(([^)#\s]+)", read(page))}
         self.assertEqual(sorted(set(all_pages()) - targets), [])
+
+    def test_each_alert_names_a_heading_of_the_runbooks(self):
+        page = "docs/guide/runbooks.md"
+        runbooks = [f"{page}#{anchor}" for anchor in anchors(page)]
+        for rule in yaml.safe_load(read("deploy/prometheus/barnabas.rules.yml"))["groups"][0]["rules"]:
+            self.assertIn(rule["annotations"].get("runbook"), runbooks, rule["alert"])
 
     def test_the_readme_shows_the_two_commands_first_and_then_a_picture(self):
         (first, commands), (second, picture) = blocks("README.md")[:2]

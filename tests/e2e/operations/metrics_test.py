@@ -14,7 +14,6 @@ import kafka
 import yaml
 
 import harness
-import pages
 from harness import wait_until
 
 NAME = re.compile(r"\b(?:kafka|barnabas|process)_[a-z0-9_]+\b")
@@ -251,15 +250,6 @@ class Metrics(Watched):
                     if name not in listed and there(re.sub(r"_(bucket|sum|count)$", "", name), full)
                     else name for name in full}
         self.assertEqual(sorted(families - set(listed)), [], "the docs do not list it")
-
-
-class Runbooks(unittest.TestCase):
-    def test_each_alert_names_a_heading_of_the_runbooks(self):
-        page = "docs/guide/runbooks.md"
-        headings = re.findall(r"^## (.+)$", pages.read(page).lower(), re.MULTILINE)
-        runbooks = [page + "#" + re.sub(r"[^\w -]", "", heading).replace(" ", "-") for heading in headings]
-        for rule in yaml.safe_load(pages.read("deploy/prometheus/barnabas.rules.yml"))["groups"][0]["rules"]:
-            self.assertIn(rule["annotations"].get("runbook"), runbooks, rule["alert"])
 
 
 class Health(Watched):
