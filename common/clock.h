@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 namespace barnabas {
 
@@ -34,7 +35,12 @@ class Clock {
   virtual ~Clock() = default;
   virtual Instant now() const = 0;
   virtual WallTime wall() const = 0;
+  // The time by which stored data expires. nullopt: the clock may be wrong, so nothing expires.
+  virtual std::optional<WallTime> expiry_time() const { return wall(); }
 };
+
+// In place of a missing expiry_time(): no timestamp is older.
+inline constexpr WallTime kBeforeAnyExpiry{};
 
 // CLOCK_MONOTONIC and CLOCK_REALTIME; thread-safe.
 const Clock& system_clock();

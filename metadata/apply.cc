@@ -47,6 +47,8 @@ class Applier {
         return apply(record.producer_ids());
       case proto::Record::kAcl:
         return apply(record.acl());
+      case proto::Record::kTenure:
+        return image_.history_.begin(tenure_of(record.tenure()));
       case proto::Record::kRequests:
         for (const proto::RememberedRequest& entry : record.requests().entries()) {
           remember(entry.request(), entry.outcome(), LogIndex{entry.index()});
@@ -90,6 +92,7 @@ class Applier {
       broker.fenced = record.fenced();
       broker.in_controlled_shutdown = record.in_controlled_shutdown();
       broker.draining = record.draining();
+      broker.wrong_clock = record.wrong_clock();
     } else {
       const BrokerImage* before = image_.broker(broker.id);
       if (before != nullptr) {
@@ -97,6 +100,7 @@ class Applier {
                                             << broker.epoch << " after " << before->epoch;
         broker.served = before->served;
         broker.draining = before->draining;
+        broker.wrong_clock = before->wrong_clock;
         broker.decommissioning = before->decommissioning;
         broker.decommission_throttle = before->decommission_throttle;
       }
@@ -136,6 +140,7 @@ class Applier {
       changed.in_controlled_shutdown = record.in_controlled_shutdown();
     }
     if (record.has_draining()) changed.draining = record.draining();
+    if (record.has_wrong_clock()) changed.wrong_clock = record.wrong_clock();
     if (record.has_decommission()) {
       changed.decommissioning = record.decommission().active();
       changed.decommission_throttle = record.decommission().throttle();
@@ -325,6 +330,7 @@ Delta Image::apply(LogIndex index, const proto::Decision& decision) {
   Applier applier(*this, index, /*snapshot=*/false);
   for (const proto::Record& record : decision.records()) applier.apply(record);
   if (decision.has_request()) applier.remember(decision.request(), decision.outcome(), index);
+  history_.add_decision(index);
   index_ = index;
   return applier.take();
 }

@@ -46,6 +46,10 @@ enum class Level : int32_t {
   kStaticStreamsMembers = 10,
   // The quorum stores the keys that Kafka 4.4 added (key_levels.cc).
   kKafka44Settings = 10,
+  // The metadata identifies its history, and brokers store how much of it they have seen.
+  kCheckedHistory = 10,
+  // Brokers report their clocks, and one that is far from the majority gives up its leaderships.
+  kCheckedClocks = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

@@ -28,6 +28,7 @@
 #include "common/ids.h"
 #include "common/scram_credential.h"
 #include "common/uuid.h"
+#include "metadata/history.h"
 #include "metadata/partition_image.h"
 #include "metadata/partition_list.h"
 
@@ -67,8 +68,9 @@ struct BrokerImage {
   BrokerEpoch served = kNoBrokerEpoch;
   bool fenced = true;
   bool in_controlled_shutdown = false;
-  bool returning = false;  // registered and trusted, and neither unfenced nor fenced since (S10)
-  bool draining = false;   // set by an operator: it leads only if no other replica can
+  bool returning = false;    // registered and trusted, and neither unfenced nor fenced since (S10)
+  bool draining = false;     // set by an operator: it leads only if no other replica can
+  bool wrong_clock = false;  // likewise, while its clock is far from the majority's (S64)
   bool decommissioning = false;
   int64_t decommission_throttle = 0;  // bytes per second; 0: no limit
   // log.dirs lists several directories, so a partition's entry in `directories` decides where this
@@ -90,6 +92,7 @@ struct BrokerImage {
   }
   BrokerEpoch served_by(const Uuid& directory) const;
   bool may_lead() const { return !fenced && !in_controlled_shutdown; }
+  bool avoids_leading() const { return draining || wrong_clock; }
   bool may_be_in_sync() const { return (!fenced || returning) && !in_controlled_shutdown; }
   friend bool operator==(const BrokerImage&, const BrokerImage&) = default;
 };
@@ -165,6 +168,7 @@ class Image {
   void advance_to(LogIndex index);
 
   LogIndex index() const { return index_; }
+  const History& history() const { return history_; }
 
   const BrokerImage* broker(BrokerId id) const;
   const std::map<BrokerId, BrokerImage>& brokers() const { return brokers_; }
@@ -214,6 +218,7 @@ class Image {
   friend class ImageReader;
 
   LogIndex index_{0};
+  History history_;
   std::map<BrokerId, BrokerImage> brokers_;
   absl::flat_hash_map<Uuid, TopicImage> topics_;
   std::map<std::string, Uuid, std::less<>> names_;

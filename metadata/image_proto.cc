@@ -26,6 +26,10 @@ void Image::for_each_record(absl::FunctionRef<void(const proto::Record&)> each) 
     feature->set_level(level);
     each(record);
   }
+  for (const Tenure& tenure : history_.tenures()) {
+    write_tenure(tenure, *record.mutable_tenure());
+    each(record);
+  }
   for (const auto& [id, broker] : brokers_) {
     *record.mutable_register_broker() = broker_record(broker);
     each(record);

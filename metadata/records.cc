@@ -215,6 +215,7 @@ proto::RegisterBroker broker_record(const BrokerImage& broker) {
   record.set_in_controlled_shutdown(broker.in_controlled_shutdown);
   record.set_returning(broker.returning);
   record.set_draining(broker.draining);
+  record.set_wrong_clock(broker.wrong_clock);
   if (broker.decommissioning) {
     record.mutable_decommission()->set_active(true);
     record.mutable_decommission()->set_throttle(broker.decommission_throttle);

@@ -24,6 +24,7 @@ using AppendId = uint64_t;
 struct Now {
   Instant steady;
   WallTime wall;
+  bool may_expire = true;  // false: `wall` may be wrong (S64)
 };
 
 // One record of the internal topic; no value: a tombstone.

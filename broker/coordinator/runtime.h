@@ -181,6 +181,7 @@ void Runtime<Machine>::follow(const metadata::Image& image, const metadata::Topi
   led_.insert(partition);
   auto options = options_.runner;
   options.conditions = session_.conditions();
+  options.clock = session_.checked_clock();
   const auto most = static_cast<size_t>(
       metadata::topic_settings(image, topic.name, options_.self).max_message_bytes);
   const size_t max_append_bytes =

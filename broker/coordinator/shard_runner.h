@@ -44,6 +44,7 @@ struct RunnerOptions {
   Duration commit_timeout{std::chrono::seconds(5)};
   bool skips_bad_records = false;               // skip records that cannot be replayed
   std::shared_ptr<Conditions> conditions = {};  // may be null
+  const Clock* clock = nullptr;                 // nullptr: the loop's
 };
 
 // Encodes the records as one record batch.
@@ -92,7 +93,11 @@ class ShardRunner final : public partition::Waiter,
   static constexpr Duration kMinReloadBackoff = std::chrono::milliseconds(20);
   static constexpr Duration kMaxReloadBackoff = std::chrono::seconds(1);
 
-  Now now() const { return {loop_.now(), loop_.clock().wall()}; }
+  Now now() const {
+    const Clock& clock = options_.clock != nullptr ? *options_.clock : loop_.clock();
+    const std::optional<WallTime> checked = clock.expiry_time();
+    return {loop_.now(), checked.has_value() ? *checked : clock.wall(), checked.has_value()};
+  }
   void begin_loading();
   void load();
   void load_later(Duration delay);

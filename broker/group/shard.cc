@@ -217,7 +217,7 @@ void Shard::tick(Now now, Effects& effects) {
       coordination_->membership.due(*due, now, effects);
       continue;
     }
-    coordination_->offsets.expire(now, effects);
+    if (now.may_expire) coordination_->offsets.expire(now, effects);
     coordination_->offsets.reconcile(now, effects);
     table.timers.set(*coordination_->retention,
                      now.steady + table.options.retention_check_interval);

@@ -94,8 +94,8 @@ class Upkeep::Ticker {
     const Instant begun = clock.now();
     bool more = false;
     do {
-      ASSIGN_OR_RETURN(
-          more, directory_.remove_leftovers(clock.wall(), options_.stray_keep, kFilesAtOnce));
+      ASSIGN_OR_RETURN(more, directory_.remove_leftovers(clock.expiry_time(), options_.stray_keep,
+                                                         kFilesAtOnce));
     } while (more && clock.now() - begun < kMoment);
     return more;
   }
@@ -136,6 +136,8 @@ void Upkeep::abandon() {
 
 void Upkeep::tick(const Shells& here, Instant now) {
   leftovers_ |= lifecycle_.take_retired();  // a full disk may need the space soon
+  const bool may_expire = options_.environment.clock.expiry_time().has_value();
+  leftovers_ |= !std::exchange(might_expire_, may_expire) && may_expire;
   if (now - leftovers_at_ >= kLeftoversEvery) {
     leftovers_at_ = now;
     leftovers_ = true;

@@ -37,6 +37,7 @@ class Upkeep {
   SizeReporter& sizes_;
   bool measured_ = false;
   bool ticking_ = false;
+  bool might_expire_ = true;  // at the last tick
   bool checkpointing_ = false;
   bool checkpoints_stale_ = true;
   Instant written_;         // time of the last checkpoint write

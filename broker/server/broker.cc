@@ -193,7 +193,7 @@ void Broker::update_logins(const metadata::Image& image, const metadata::Delta& 
       tokens.update(id, metadata::find_token(image, id));
     }
   }
-  tokens.expire(seams_.metadata_loop.clock().wall());
+  tokens.expire(session_->checked_clock()->expiry_time().value_or(kBeforeAnyExpiry));
 }
 
 void Broker::image_changed(const metadata::Image& image, const metadata::Delta& delta, bool own) {
@@ -221,7 +221,9 @@ void Broker::image_changed(const metadata::Image& image, const metadata::Delta& 
     return close_connections();
   }
   for (Volume* volume : volumes_.online()) {
-    if (image_is_usable_) volume->catalog().image_changed(image, delta);
+    if (!image_is_usable_) break;
+    volume->catalog().image_changed(image, delta);
+    volume->seen_metadata().set(image.history().newest());
   }
   groups_->image_changed(image, delta, image_is_usable_);
   quotas_->image_changed(image, delta);
@@ -371,13 +373,15 @@ void Broker::tick() {
   for (Volume* volume : volumes_.online()) {
     if (image_is_usable_) volume->record_level(session_->image());
   }
+  session_->tick();
   partitions_->tick();
   shares_->tick();
   tier_->tick();
   runtime_->tick();
   telemetry_->expire(now);
   if (seams_.authenticator != nullptr) {
-    seams_.authenticator->delegation_tokens().expire(seams_.metadata_loop.clock().wall());
+    seams_.authenticator->delegation_tokens().expire(
+        session_->checked_clock()->expiry_time().value_or(kBeforeAnyExpiry));
   }
   for (Volume* volume : volumes_.online()) volume->maintain();
   tick_timer_ = seams_.metadata_loop.after(kTick, [this] { tick(); });

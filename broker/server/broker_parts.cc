@@ -112,7 +112,7 @@ void Broker::make_replicas() {
                         sizes = std::make_shared<partition::SizeReporter>(count)](
                            storage::FlushScheduler& flusher, partition::Proposer& proposer) {
     partition::PartitionsOptions partitions{
-        partition::PartitionEnvironment{config_.node, seams_.metadata_loop.clock(), flusher,
+        partition::PartitionEnvironment{config_.node, *session_->checked_clock(), flusher,
                                         proposer},
         config_.inter_broker_listener};
     partitions.environment.replica_lag_max = config_.replica_lag_max;
@@ -221,9 +221,9 @@ void Broker::make_parts() {
                                                     config_.inter_broker_listener);
   if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
   services_ = std::make_unique<api::Services>(
-      api::Services{options_, *session_, *partitions_, seams_.metadata_loop.clock(),
-                    *fetch_sessions_, *producer_ids_, *auto_creation_, volumes_.state(),
-                    *partitions_, metrics_, lost_leaders_, *groups_, readers_.get()});
+      api::Services{options_, *session_, *partitions_, *session_->checked_clock(), *fetch_sessions_,
+                    *producer_ids_, *auto_creation_, volumes_.state(), *partitions_, metrics_,
+                    lost_leaders_, *groups_, readers_.get()});
   services_->authorizer = seams_.authorizer;
   services_->authenticator = seams_.authenticator;
   services_->registry = registry_.get();

@@ -104,6 +104,8 @@ void Volume::maintain() {
   conditions_.set(Condition::kLevelNotRecorded, log_->path(), level_.trouble());
   catalog_.save();
   conditions_.set(Condition::kUpkeepFailing, "catalog" + log_->path(), catalog_.trouble());
+  seen_metadata_.save(files_);
+  conditions_.set(Condition::kUpkeepFailing, "seen" + log_->path(), seen_metadata_.trouble());
   if (scrubber_ == nullptr) return;
   if (config_.scrub_bytes_per_second > 0 &&
       loop_.now() - catalog_verified_ >= config_.scrub_interval) {
@@ -119,11 +121,15 @@ void Volume::abandon() {
   if (scrubber_ != nullptr) scrubber_->stop();
   conditions_.set(Condition::kLevelNotRecorded, log_->path(), "");
   conditions_.set(Condition::kUpkeepFailing, "catalog" + log_->path(), "");
+  conditions_.set(Condition::kUpkeepFailing, "seen" + log_->path(), "");
 }
 
 absl::Status Volume::close() {
   files_.stop();
   RETURN_IF_ERROR(replicas_->stop());
+  if (absl::Status saved = seen_metadata_.save_now(); !absl::IsResourceExhausted(saved)) {
+    RETURN_IF_ERROR(saved);
+  }
   // The marker says "everything is on disk", so it comes last and only if that is so.
   return log_->data().mark_clean();
 }

@@ -8,6 +8,7 @@
 #include "broker/partition/directory_partitions.h"
 #include "broker/scrub/scrubber.h"
 #include "broker/server/recorded_level.h"
+#include "broker/server/seen_metadata.h"
 #include "broker/server/topic_catalog.h"
 #include "broker/session/controller_session.h"
 #include "common/metrics/conditions.h"
@@ -53,6 +54,7 @@ class Volume {
   directories::DirectoryProposer* proposer() const { return proposer_.get(); }
   partition::FileWorker& files() { return files_; }
   TopicCatalog& catalog() { return catalog_; }
+  SeenMetadata& seen_metadata() { return seen_metadata_; }
   const proto::LastStop& last_stop() const { return last_stop_; }
   // Lists the open logs for a disaster recovery (decision 0029). They do not change, because the
   // broker is not registered yet. `index`: of this directory in the registration.
@@ -79,6 +81,7 @@ class Volume {
   const std::unique_ptr<partition::LogDirectory> log_;
   proto::LastStop last_stop_;
   RecordedLevel level_;
+  SeenMetadata seen_metadata_{log_->data()};
   partition::FileWorker files_{seams_.files_loop, loop_};
   TopicCatalog catalog_{seams_.disk, log_->path(), files_};
   std::unique_ptr<directories::DirectoryProposer> proposer_;

@@ -239,7 +239,13 @@ const Volume& Volumes::newest() const {
 }
 
 void Volumes::add_to(proto::Register& registration) const {
-  for (const Volume* volume : online_) {
+  for (Volume* volume : online_) {
+    const metadata::Tenure& seen = volume->seen_metadata().at_start();
+    // A quorum that has registered this broker since had the decision, or gave it up in a recovery.
+    if (seen.last_decision.value() > registration.seen().last_decision() &&
+        seen.last_decision.value() >= newest().last_stop().epoch()) {
+      metadata::write_tenure(seen, *registration.mutable_seen());
+    }
     registration.add_directories(volume->log().id().bytes());
     if (has_several()) *registration.add_last_stops() = volume->last_stop();
   }

@@ -45,9 +45,10 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   entry.client = std::move(client);
   entry.bytes = bytes.size();
   entry.timer = loop_.at(deadline, [this, correlation] {
-    finish(correlation,
-           absl::DeadlineExceededError(attached_ ? "the active controller has not answered"
-                                                 : "no active controller was found"));
+    const std::string detached =
+        why_detached_.empty() ? "no active controller was found" : why_detached_;
+    finish(correlation, absl::DeadlineExceededError(
+                            attached_ ? "the active controller has not answered" : detached));
   });
   Lane& lane = lanes_[place];
   lane.queue.push_back(correlation);

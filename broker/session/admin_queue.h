@@ -46,6 +46,8 @@ class AdminQueue {
 
   void add(proto::AdminRequest request, Instant deadline, ControllerSession::AdminDone done,
            Client client = std::nullopt);
+  // If not empty, it is the error of requests that time out without a controller.
+  void set_why_detached(std::string why) { why_detached_ = std::move(why); }
   void attached();
   void detached() { attached_ = false; }
   // After NOT_CONTROLLER the request stays queued for the next controller.
@@ -81,6 +83,7 @@ class AdminQueue {
   Executor& loop_;
   Send send_;
   bool attached_ = false;
+  std::string why_detached_;
   std::array<Lane, kLanes> lanes_;
   std::map<uint64_t, Entry> entries_;    // by correlation: in order of arrival
   std::map<std::string, Share> shares_;  // by user

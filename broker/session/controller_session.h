@@ -53,6 +53,8 @@ class ControllerSession : public partition::Proposer {
   // Whether the image may hold changes that the open replicas have not been given yet. Any thread.
   virtual bool is_applying() const { return false; }
 
+  // The broker's clock, checked against the other nodes'. Null: the loops' clocks are trusted.
+  virtual const Clock* checked_clock() const { return nullptr; }
   // The conditions that this broker reports to the controller. May be null.
   virtual std::shared_ptr<Conditions> conditions() const { return nullptr; }
 };

@@ -203,6 +203,8 @@ proto::BrokerMessage Session::introduction() const {
     attach.set_broker(options_.self.value());
     attach.set_incarnation(options_.incarnation.bytes());
     attach.set_epoch(epoch_.value());
+    const metadata::Tenure seen = image().history().newest();
+    if (!seen.id.is_none()) metadata::write_tenure(seen, *attach.mutable_seen());
     return message;
   }
   proto::Register& registration = *message.mutable_register_();
@@ -263,6 +265,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
         " has metadata from before barnabas quorum recover. Stop it and empty its directory")));
   }
   active_ = std::move(candidates_[link.endpoint()].link);
+  set_rolled_back("");
   give_up_searching();
   if (options_.conditions != nullptr)
     options_.conditions->set(Condition::kNodeLoginFailing, "session", "");
@@ -305,6 +308,8 @@ void Session::refuse(const proto::Refused& refused) {
   const ErrorCode error = error_of(refused.error());
   const bool final = refused.final() || is_final(error, epoch_ != kNoBrokerEpoch);
   if (!final) {
+    set_rolled_back(error == ErrorCode::kOffsetOutOfRange ? refused.error().message() : "");
+    if (is_rolled_back_) return;
     inventory_wanted_ = refused.wants_inventory();
     search_warning_logged_ |= inventory_wanted_;
     if (error == ErrorCode::kClusterAuthorizationFailed && options_.conditions != nullptr) {
@@ -320,6 +325,20 @@ void Session::refuse(const proto::Refused& refused) {
   fatal(absl::FailedPreconditionError(
       absl::StrCat("the controller refuses this broker: ", std::string(kafka::error_name(error)),
                    " ", refused.error().code(), ": ", refused.error().message())));
+}
+
+// S63. An empty `detail` ends the state.
+void Session::set_rolled_back(const std::string& detail) {
+  const bool was = std::exchange(is_rolled_back_, !detail.empty());
+  if (!was && !is_rolled_back_) return;
+  const std::string advice =
+      absl::StrCat(detail, ". To fix it, ", type_of(Condition::kMetadataRolledBack).fix);
+  LOG_IF(ERROR, !was) << "this broker does not follow the controllers: " << advice;
+  search_warning_logged_ = true;
+  admin_.set_why_detached(is_rolled_back_ ? advice : "");
+  if (options_.conditions != nullptr) {
+    options_.conditions->set(Condition::kMetadataRolledBack, "", detail);
+  }
 }
 
 void Session::fatal(absl::Status why) {
@@ -433,6 +452,7 @@ void Session::take(absl::StatusOr<std::optional<metadata::Delta>> changed) {
     return (*changed)->removed_topics.contains(replica.first.topic) ||
            (own && state != nullptr && !state->has_replica(options_.self));
   });
+  if (own) clock_check_.image_changed(follower_.image());
   events_.image_changed(follower_.image(), **changed, own);
   // A client that has created a topic through this broker can write to it at once.
   events_.when_replicas_open([this, applied, own] {

@@ -28,6 +28,7 @@
 
 #include "broker/session/admin_queue.h"
 #include "broker/session/applied_waiters.h"
+#include "broker/session/clock_check.h"
 #include "broker/session/controller_link.h"
 #include "broker/session/controller_session.h"
 #include "broker/session/metadata_follower.h"
@@ -117,6 +118,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   ~Session() override;
 
   std::shared_ptr<Conditions> conditions() const override { return options_.conditions; }
+  const Clock* checked_clock() const override { return &clock_check_.clock(); }
 
   // ---- On the loop ----
   void start(std::vector<metadata::ListenerAddress> listeners);
@@ -131,6 +133,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   bool attached() const { return active_ != nullptr; }
   // Sends the next heartbeat now, if the session is attached.
   void heartbeat();
+  void tick() { clock_check_.update_conditions(); }
   // Dropped unless the session is attached.
   void change_tiers(proto::ChangeTiers changes);
   void send(const proto::BrokerMessage& message);
@@ -176,6 +179,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void attach(ControllerLink& link, const proto::Registered& registered);
   void detach(std::string_view why);
   void refuse(const proto::Refused& refused);
+  void set_rolled_back(const std::string& detail);
   void fatal(absl::Status why);
 
   template <class Message>
@@ -215,11 +219,13 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   LogIndex registered_at_{0};
   bool inventory_wanted_ = false;
+  bool is_rolled_back_ = false;
   bool caught_up_ = false;
   bool ready_ = false;
   bool want_shutdown_ = false;
   std::optional<bool> fenced_;
 
+  ClockCheck clock_check_{loop_.clock(), options_.conditions};
   MetadataFollower follower_;
   std::atomic<bool> is_applying_{false};
   AppliedWaiters waiters_;  // for `served_`

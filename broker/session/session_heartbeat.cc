@@ -75,6 +75,7 @@ void Session::send_heartbeat() {
     options_.conditions->set(Condition::kReplicaOffline, "", describe_offline_replicas(false));
   }
   if (options_.describe != nullptr) options_.describe(out);
+  clock_check_.add_to(out);
   out.set_sequence(++heartbeat_sequence_);
   send(message);
 }
@@ -104,6 +105,10 @@ void Session::heartbeat_answered(const proto::HeartbeatAnswer& answer) {
   }
   if (error != ErrorCode::kNone) return;
   update_known_controllers(answer.controllers());
+  if (answer.sequence() == heartbeat_sequence_ &&
+      answered_at_ - sent_at_ < options_.attempt_limit) {
+    clock_check_.answered(answer);
+  }
   const LogIndex commit{answer.commit()};
   if (lag_target_ > LogIndex{0} && follower_.applied() >= lag_target_) lag_target_ = LogIndex{0};
   if (lag_target_ == LogIndex{0} && commit > follower_.applied()) {

@@ -125,6 +125,13 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
     };
   }
   if (now.work.leading_in != epoch_ || now.work.start > now.tier.start) return nullptr;
+  if (now.work.local_start > now.tier.end) {
+    blocked_ =
+        "records between the tiered end and the local log are missing, so nothing is uploaded or "
+        "removed from the store. If the controllers were rolled back, run barnabas quorum "
+        "recover. Otherwise trim the partition to its local start";
+    return nullptr;
+  }
   absl::StatusOr<ManifestPtr> manifest = context_.loader.manifest(id_, now.tier);
   // Once all its records are deleted, a damaged manifest is replaced.
   const bool replaces = absl::IsDataLoss(manifest.status()) && now.tier.is_empty();

@@ -294,7 +294,7 @@ void Machine::tick(Now now, Effects& effects) {
   }
   if (now.steady < next_expiry_) return;
   next_expiry_ = now.steady + options_.id_expiration_check;
-  expire_ids(now, effects);
+  if (now.may_expire) expire_ids(now, effects);
 }
 
 void Machine::timer_fired(Entry& entry, Now now, Effects& effects) {

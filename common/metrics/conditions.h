@@ -64,6 +64,9 @@ enum class Condition : uint8_t {
   kRuntimeSettingFailed,
   kKerberosFailing,
   kTokenKeyDiffers,
+  kMetadataRolledBack,
+  kClockWrong,
+  kClockUnconfirmed,
 };
 
 enum class Severity : uint8_t {
@@ -206,6 +209,18 @@ inline constexpr ConditionType kConditionTypes[] = {
      "restore the keytab; no restart is needed. See docs/guide/kerberos.md"},
     {"token_key_differs", Severity::kWarning, "this broker refuses those delegation tokens",
      "give every broker the same delegation.token.secret.key, or let the old tokens expire"},
+    {"metadata_rolled_back", Severity::kDegraded,
+     "the controllers have lost committed metadata, so no broker follows them and no leader can "
+     "fail over",
+     "bring back the controllers' newest data, or run barnabas quorum recover. See \"The metadata "
+     "was rolled back\" in docs/guide/recovery.md"},
+    {"clock_wrong", Severity::kDegraded,
+     "this node expires nothing by time, and leads only where no other node can",
+     "set the machine's clock, and keep it synchronized; no restart is needed"},
+    {"clock_unconfirmed", Severity::kDegraded,
+     "no majority of the clocks agrees, so a broker whose clock was set or that has restarted "
+     "expires nothing by time",
+     "synchronize the clocks of all nodes, and make sure that the quorum runs"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

@@ -29,6 +29,8 @@ std::string why_not_preferred(const Image& image, const PartitionImage& partitio
     why = "is shutting down";
   } else if (broker->draining && partition.is_in_sync(preferred)) {
     why = "is drained";
+  } else if (broker->wrong_clock && partition.is_in_sync(preferred)) {
+    why = "has a wrong clock";
   } else if (partition.is_unconfirmed(preferred)) {
     why = "has not caught up since an unclean restart";
   }

@@ -225,20 +225,6 @@ class Trust {
   std::vector<Uuid> directories_;
 };
 
-// Controllers that lost their data bootstrap a new cluster, which has the old id if the cluster id
-// is configured. A broker of the old cluster would treat all its replicas as strays.
-Failure check_history(const Image& image, const proto::Register& command) {
-  if (command.cluster_id().empty() || command.last_epoch() <= 0 ||
-      image.broker(BrokerId{command.broker()}) != nullptr) {
-    return {};
-  }
-  const bool unused = image.brokers().empty() && image.topics_by_name().empty();
-  if (!unused && command.last_epoch() <= image.index().value()) return {};
-  return {ErrorCode::kInconsistentClusterId,
-          "The broker has served in a cluster with this id, but the controllers have no record of "
-          "it. Restore the controllers' data, or give the broker an empty data directory."};
-}
-
 // S47. If all of a broker's disks are unmounted, nothing on the broker shows that it had any. Its
 // replicas would be rebuilt in the mount points.
 Failure check_mounted(const Image& image, const proto::Register& command) {
@@ -295,6 +281,19 @@ proto::RegisterBroker& add_registration_record(const proto::Register& command,
   return *record;
 }
 
+Failure check_known_cluster(const Image& image, const proto::Register& command) {
+  if (command.cluster_id().empty() || command.last_epoch() <= 0 ||
+      image.broker(BrokerId{command.broker()}) != nullptr) {
+    return {};
+  }
+  const bool unused = image.brokers().empty() && image.topics_by_name().empty();
+  if (!unused && command.last_epoch() <= image.index().value()) return {};
+  return {ErrorCode::kInconsistentClusterId,
+          "The broker has served in a cluster with this id, but the controllers have no record of "
+          "it. Restore the controllers' data, run barnabas quorum recover, or give the broker an "
+          "empty data directory."};
+}
+
 Failure check_registration(const Image& image, const proto::Register& command,
                            const std::string& cluster_id) {
   if (!command.cluster_id().empty() && command.cluster_id() != cluster_id) {
@@ -326,7 +325,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
                                  const std::string& cluster_id, const Limits& limits) {
   Registration out;
   out.failure = check_registration(image, command, cluster_id);
-  if (!out.failure.failed()) out.failure = check_history(image, command);
+  if (!out.failure.failed()) out.failure = check_known_cluster(image, command);
   if (!out.failure.failed()) out.failure = check_mounted(image, command);
   if (out.failure.failed()) return out;
   const BrokerId id{command.broker()};

@@ -39,6 +39,10 @@ Registration decide_registration(const metadata::Image& image, const proto::Regi
 Failure check_registration(const metadata::Image& image, const proto::Register& command,
                            const std::string& cluster_id);
 
+// Controllers that lost their data bootstrap a new cluster, which has the old id if the cluster id
+// is configured. A broker of the old cluster would treat all its replicas as strays.
+Failure check_known_cluster(const metadata::Image& image, const proto::Register& command);
+
 // Adds only the record of the new incarnation, without the changes to its partitions.
 proto::RegisterBroker& add_registration_record(const proto::Register& command,
                                                proto::Decision& decision);

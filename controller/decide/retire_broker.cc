@@ -28,7 +28,35 @@ int32_t leads_after(const Image& image, BrokerId id, const proto::Decision& deci
   return leads;
 }
 
+void move_leaderships_away(const Image& image, const BrokerImage& broker, const Limits& limits,
+                           proto::Decision& decision) {
+  const auto eligibility = [&](BrokerId other) {
+    BrokerEligibility of = eligibility_in(image)(other);
+    if (other == broker.id) of.draining = true;
+    return of;
+  };
+  PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
+  for (const TopicPartition& held : image.partitions_of(broker.id)) {
+    if (image.partition(held)->leader == broker.id && !sweep.add(held, {})) break;
+  }
+  if (sweep.complete()) return;
+  decision.mutable_unfinished()->set_fence_broker(broker.id.value());
+  decision.mutable_unfinished()->set_broker_epoch(broker.epoch.value());
+}
+
 }  // namespace
+
+proto::Decision decide_clock_state(const Image& image, const BrokerImage& broker, bool is_wrong,
+                                   const Limits& limits) {
+  proto::Decision decision;
+  if (broker.wrong_clock == is_wrong) return decision;
+  proto::BrokerChange* change = decision.add_records()->mutable_broker_change();
+  change->set_id(broker.id.value());
+  change->set_epoch(broker.epoch.value());
+  change->set_wrong_clock(is_wrong);
+  if (is_wrong) move_leaderships_away(image, broker, limits, decision);
+  return decision;
+}
 
 DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
     const Image& image, const proto::DrainBrokerRequest& command, const Limits& limits) {
@@ -46,21 +74,7 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
     change->set_epoch(broker->epoch.value());
     change->set_draining(drain);
   }
-  if (drain) {
-    const auto eligibility = [&](BrokerId other) {
-      BrokerEligibility of = eligibility_in(image)(other);
-      if (other == id) of.draining = true;
-      return of;
-    };
-    PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
-    for (const TopicPartition& held : image.partitions_of(id)) {
-      if (image.partition(held)->leader == id && !sweep.add(held, {})) break;
-    }
-    if (!sweep.complete()) {
-      out.decision.mutable_unfinished()->set_fence_broker(id.value());
-      out.decision.mutable_unfinished()->set_broker_epoch(broker->epoch.value());
-    }
-  }
+  if (drain) move_leaderships_away(image, *broker, limits, out.decision);
   out.answer.set_still_leading(leads_after(image, id, out.decision));
   return out;
 }

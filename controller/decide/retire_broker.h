@@ -22,4 +22,9 @@ DecidedOrRefused<proto::UnregisterBrokerAnswer> decide_unregister_broker(
 Failure add_unregistration(const metadata::Image& image, const metadata::BrokerImage& broker,
                            proto::Decision& decision);
 
+// A broker with a wrong clock is treated as a drained one. Empty if the image already says so.
+proto::Decision decide_clock_state(const metadata::Image& image,
+                                   const metadata::BrokerImage& broker, bool is_wrong,
+                                   const Limits& limits);
+
 }  // namespace barnabas::controller

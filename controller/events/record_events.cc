@@ -50,7 +50,8 @@ class RecordDescriber {
       describe(record.partition_change());
     } else if (record.has_config()) {
       describe(record.config());
-    } else if (static_cast<int>(record.kind_case()) > kLastDescribedRecord) {
+    } else if (static_cast<int>(record.kind_case()) > kLastDescribedRecord &&
+               !record.has_tenure()) {
       add(generic_type(*Record::descriptor()->FindFieldByNumber(record.kind_case())));
     }
     CHECK_LE(events_.size(), kMaxEventsPerRecord);
@@ -144,6 +145,7 @@ const std::set<std::string>& event_types() {
         "unclean_election", kControllerElected};
     for (int i = 0; i < Record::descriptor()->field_count(); ++i) {
       const google::protobuf::FieldDescriptor& kind = *Record::descriptor()->field(i);
+      if (kind.number() == Record::kTenureFieldNumber) continue;  // shown as kControllerElected
       if (kind.number() > kLastDescribedRecord) types.insert(generic_type(kind));
     }
     return types;

@@ -25,10 +25,16 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
   for (const auto& [broker, command] : inventories) {
     const proto::TopicCatalog& catalog = command.inventory().catalog();
     const bool live = !fenced.contains(absl::StrCat(broker.value()));
+    // A quorum that was rolled back reuses indexes. A broker that it refused is still the newer.
+    const metadata::Tenure seen = metadata::tenure_of(command.seen());
+    const bool is_ahead = image.history().lacks(seen) && catalog.index() > 0 &&
+                          !metadata::predates_recovery(BrokerEpoch{seen.last_decision.value()},
+                                                       BrokerEpoch{source_index_});
+    const int64_t index = catalog.index() + (is_ahead ? source_index_ + 1 : 0);
     for (const proto::TopicCatalog::Topic& topic : catalog.topics()) {
       Facts& facts = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
-      if (catalog.index() > facts.listed_at) {
-        facts.listed_at = catalog.index();
+      if (index > facts.listed_at) {
+        facts.listed_at = index;
         facts.newest = &topic;
       }
       facts.listed_by_live_broker = facts.listed_by_live_broker || live;
@@ -37,7 +43,7 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
     }
     for (const std::string& id : catalog.deleted()) {
       Facts& facts = topics_[Uuid::from_bytes(id).value_or(Uuid())];
-      facts.deleted_at = std::max(facts.deleted_at, catalog.index());
+      facts.deleted_at = std::max(facts.deleted_at, index);
     }
   }
 }

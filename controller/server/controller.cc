@@ -10,6 +10,8 @@
 #include "controller/decide/features.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/controller_file.h"
+#include "controller/server/hand_over.h"
+#include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/authenticator.h"
 
@@ -19,8 +21,15 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
                        storage::MetadataStore& store)
     : options_(std::move(options)),
       loop_(loop),
+      random_(random.fork("tenures")),
       ledger_(store, *this, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
+      clocks_(ledger_, loop, options_.limits, *options_.conditions,
+              [this] {
+                loop_.post([this, alive = std::weak_ptr(alive_)] {
+                  if (!alive.expired()) hand_over(*node_, loop_, [] {});
+                });
+              }),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
       mover_(ledger_, brokers_.usage(), loop, options_.limits),
       admin_(
@@ -30,8 +39,8 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
             return found == options_.endpoints.end() ? std::string() : to_string(found->second);
           },
           AdminGuard(options_.authorizer, *options_.audit)),
-      sessions_(ledger_, feed_, brokers_, admin_, loop, random, options_.limits,
-                options_.authorizer) {
+      sessions_(ledger_, feed_, brokers_, clocks_, admin_, loop, random, options_.limits,
+                options_.authorizer, *options_.conditions) {
   admin_.state().conditions = options_.conditions;
 }
 
@@ -96,7 +105,9 @@ void Controller::batch_committed() {
   sessions_.committed();
   if (std::exchange(file_due_, false)) {
     loop_.post([this, alive = std::weak_ptr(alive_)] {
-      if (!alive.expired() && is_active()) publish_file();
+      if (alive.expired() || !is_active()) return;
+      begin_tenure(ledger_.working().feature_level(kMetadataVersion), {});
+      if (is_active()) publish_file();
     });
   }
   schedule_repair();
@@ -143,13 +154,24 @@ void Controller::active(Term) {
           name, user, [&](const proto::Record& record) { *first.add_records() = record; });
     }
   }
-  if (!first.records().empty()) ledger_.commit(first, [](Fate) {});
+  tenure_ = Uuid::make(*random_);
+  const int32_t finalized = ledger_.working().feature_level(kMetadataVersion);
+  begin_tenure(finalized > 0 ? finalized : level, std::move(first));
   publish_file();
   // Complete any work that an earlier active controller left unfinished (S1).
   ledger_.mark_unfinished();
   schedule_repair();
   if (options_.balance_leaders) balance_.active();
   if (is_active()) mover_.active();
+}
+
+// Commits `decision` with the record of this tenure, if that is due at `level` (S63).
+void Controller::begin_tenure(int32_t level, proto::Decision decision) {
+  if (level >= static_cast<int32_t>(metadata::Level::kCheckedHistory) &&
+      ledger_.working().history().newest().id != tenure_) {
+    decision.add_records()->mutable_tenure()->set_id(tenure_.bytes());
+  }
+  if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
 }
 
 // Warns if the file names voters that the quorum lacks: the file counts only when a cluster is
@@ -232,6 +254,7 @@ void Controller::passive() {
   balance_.passive();
   mover_.passive();
   brokers_.passive();
+  clocks_.passive();
   sessions_.passive();
   admin_.state().inventories.clear();
 }

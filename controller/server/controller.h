@@ -24,6 +24,7 @@
 #include "controller/admin/admin.h"
 #include "controller/brokers/balance.h"
 #include "controller/brokers/brokers.h"
+#include "controller/brokers/clocks.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/mover.h"
 #include "controller/sessions/metadata_feed.h"
@@ -92,6 +93,7 @@ class Controller final : private Ledger::Watcher {
   void active(Term term) override;
   void passive() override;
 
+  void begin_tenure(int32_t level, proto::Decision decision);
   void publish_users();
   void report_level() const;
   void load_acls();
@@ -104,10 +106,13 @@ class Controller final : private Ledger::Watcher {
 
   const Options options_;
   Executor& loop_;
+  const std::unique_ptr<Random> random_;
+  Uuid tenure_;  // of this controller, while it is active
   raft::Node* node_ = nullptr;
   Ledger ledger_;
   MetadataFeed feed_;
   Brokers brokers_;
+  Clocks clocks_;
   Balance balance_;
   Mover mover_;
   Admin admin_;

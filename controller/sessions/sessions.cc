@@ -48,7 +48,8 @@ struct Sessions::Session final : public LinkSink {
   Sessions& owner;
   const SessionId id;
   LinkPtr link;
-  bool waiting = false;  // for its registration
+  bool waiting = false;   // for its registration
+  bool is_ahead = false;  // of this controller: its messages are dropped until it is closed
   std::optional<Incarnation> who;
   Instant joined;
   std::optional<FeedCursor> cursor;
@@ -58,17 +59,19 @@ struct Sessions::Session final : public LinkSink {
   uint64_t controllers_version = 0;  // of the voter list that the broker last received
 };
 
-Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin,
-                   Executor& loop, Random& random, const Limits& limits,
-                   acl::Authorizer* authorizer)
+Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks,
+                   Admin& admin, Executor& loop, Random& random, const Limits& limits,
+                   acl::Authorizer* authorizer, Conditions& conditions)
     : ledger_(ledger),
       feed_(feed),
       brokers_(brokers),
+      clocks_(clocks),
       admin_(admin),
       loop_(loop),
       random_(random.fork("producer ids")),
       limits_(limits),
-      authorizer_(authorizer) {}
+      authorizer_(authorizer),
+      witnesses_(loop, conditions) {}
 
 Sessions::~Sessions() = default;
 
@@ -132,6 +135,7 @@ void Sessions::closed(SessionId id, Close why) {
 
 void Sessions::passive() {
   joined_.clear();
+  witnesses_.clear();
   for (const auto& [id, session] : sessions_) redirect(*session);
 }
 
@@ -153,8 +157,57 @@ bool Sessions::authorize(Session& session) {
   return why.empty();
 }
 
+bool Sessions::check_history(Session& session, const BrokerHistory& history) {
+  if (witnesses_.recognizes(history)) {
+    refuse_after_rollback(session);
+  } else if (is_ahead_of(ledger_.committed(), history)) {
+    session.is_ahead = true;
+    ledger_.read([this, id = session.id, history](Fate fate) {
+      Session* found = find(id);
+      if (found == nullptr) return;
+      const bool is_proven = fate == Fate::kCommitted && ledger_.is_active() &&
+                             is_ahead_of(ledger_.committed(), history);
+      is_proven ? confirm_rollback(*found, history) : redirect(*found);
+    });
+  } else if (witnesses_.stop_all()) {
+    refuse_after_rollback(session);
+  }
+  return !session.is_ahead && !session.closing;
+}
+
+void Sessions::confirm_rollback(Session& session, const BrokerHistory& history) {
+  // If another process serves under this id, the witness is a copy, as from a rehearsed restore.
+  const auto joined = joined_.find(history.broker);
+  const bool is_copy = joined != joined_.end() && joined->second != session.id;
+  witnesses_.add(history, !is_copy && ledger_.committed().broker(history.broker) != nullptr);
+  refuse_after_rollback(session);
+  if (!witnesses_.stop_all()) return;
+  for (const auto& [id, other] : sessions_) {
+    if (!other->closing && !other->is_ahead) refuse_after_rollback(*other);
+  }
+}
+
+// Not final: the broker goes on as without a quorum, and joins once the right metadata is back.
+void Sessions::refuse_after_rollback(Session& session) {
+  ControllerMessage message;
+  set_error(message.mutable_refused()->mutable_error(), ErrorCode::kOffsetOutOfRange,
+            witnesses_.describe());
+  send(session, message);
+  session.close();
+}
+
+void Sessions::follow(Session& session, LogIndex applied) {
+  const metadata::BrokerImage* broker = ledger_.committed().broker(session.who->broker);
+  if (broker != nullptr &&
+      !check_history(session, {broker->id, broker->incarnation.bytes(), kNoBrokerEpoch, applied})) {
+    return;
+  }
+  session.cursor.emplace(applied);
+  push(session);
+}
+
 void Sessions::receive(Session& session, const Buffer& frame) {
-  if (session.closing) return;
+  if (session.closing || session.is_ahead) return;
   if (!ledger_.is_active()) return redirect(session);
   BrokerMessage message;
   if (!message.ParseFromArray(frame.data(), static_cast<int>(frame.size()))) {
@@ -185,8 +238,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
     case BrokerMessage::kAttach:
       return attach(session, message.attach());
     case BrokerMessage::kFollow:
-      session.cursor.emplace(LogIndex{message.follow().applied()});
-      return push(session);
+      return follow(session, LogIndex{message.follow().applied()});
     case BrokerMessage::kHeartbeat:
       return heartbeat(session, message.heartbeat());
     case BrokerMessage::kAlterPartitions:
@@ -223,6 +275,13 @@ void Sessions::register_broker(Session& session, proto::Register command) {
     return session.close();
   }
   inventories.clear();
+  // A broker of another cluster, or of controllers that have lost everything, is refused for good.
+  if (command.cluster_id() == brokers_.cluster_id() &&
+      !check_known_cluster(ledger_.committed(), command).failed()) {
+    if (!check_history(session, history_of(command))) return;
+  } else if (command.cluster_id().empty() && witnesses_.stop_all()) {
+    return refuse_after_rollback(session);
+  }
   const BrokerId broker{command.broker()};
   brokers_.register_broker(
       command, [this, id = session.id, broker](std::optional<Brokers::Outcome> outcome) {
@@ -250,6 +309,7 @@ void Sessions::attach(Session& session, const proto::Attach& command) {
          "The metadata was replaced by barnabas quorum recover. Start this broker again."},
         /*final=*/true);
   }
+  if (!check_history(session, history_of(command))) return;
   const metadata::BrokerImage* broker = ledger_.committed().broker(BrokerId{command.broker()});
   if (broker == nullptr) {
     return refuse(session, unknown_broker(command.broker()),
@@ -318,6 +378,7 @@ void Sessions::heartbeat(Session& session, const proto::Heartbeat& command) {
   session.heartbeat_sequence = command.sequence();
   ControllerMessage message;
   *message.mutable_heartbeat() = brokers_.heartbeat(*session.who, command);
+  clocks_.heartbeat(session.who->broker, command, *message.mutable_heartbeat());
   session.stopping = command.want_shutdown() && !message.heartbeat().may_shut_down();
   const std::vector<std::string>& endpoints = controllers();
   if (session.controllers_version != controllers_version_) {

@@ -20,7 +20,9 @@
 #include "common/transport.h"
 #include "controller/admin/admin.h"
 #include "controller/brokers/brokers.h"
+#include "controller/brokers/clocks.h"
 #include "controller/sessions/metadata_feed.h"
+#include "controller/sessions/rollback.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
 #include "security/acl/authorizer.h"
@@ -29,8 +31,9 @@ namespace barnabas::controller {
 
 class Sessions {
  public:
-  Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Admin& admin, Executor& loop,
-           Random& random, const Limits& limits, acl::Authorizer* authorizer);
+  Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks, Admin& admin,
+           Executor& loop, Random& random, const Limits& limits, acl::Authorizer* authorizer,
+           Conditions& conditions);
   ~Sessions();
 
   void accept(LinkPtr link);
@@ -47,6 +50,11 @@ class Sessions {
 
   // Closes the session unless the ACLs let its peer be a broker.
   bool authorize(Session& session);
+  // Ends the session, now or after a read-index round, if this quorum may have been rolled back.
+  bool check_history(Session& session, const BrokerHistory& history);
+  void confirm_rollback(Session& session, const BrokerHistory& history);
+  void refuse_after_rollback(Session& session);
+  void follow(Session& session, LogIndex applied);
   void receive(Session& session, const Buffer& frame);
   void register_broker(Session& session, proto::Register command);
   void attach(Session& session, const proto::Attach& command);
@@ -73,11 +81,13 @@ class Sessions {
   Ledger& ledger_;
   MetadataFeed& feed_;
   Brokers& brokers_;
+  Clocks& clocks_;
   Admin& admin_;
   Executor& loop_;
   const std::unique_ptr<Random> random_;
   const Limits& limits_;
   acl::Authorizer* const authorizer_;  // may be null
+  RollbackWitnesses witnesses_;
   std::map<SessionId, std::unique_ptr<Session>> sessions_;
   std::map<BrokerId, SessionId> joined_;
   SessionId last_ = 0;

@@ -100,6 +100,15 @@ class Pieces {
     }
   }
 
+  void add(const metadata::History& history) {
+    if (history.tenures().empty()) return;
+    piece_.Clear();
+    for (const metadata::Tenure& tenure : history.tenures()) {
+      metadata::write_tenure(tenure, *piece_.add_records()->mutable_tenure());
+    }
+    put("h");
+  }
+
   void add_producer_ids(ProducerId next) {
     fresh().mutable_producer_ids()->set_next(next.value());
     put("w");
@@ -149,7 +158,8 @@ void StoreRows::before(const Image& image, const proto::Decision& decision) {
   }
 }
 
-void StoreRows::after(const Image&, const proto::Decision& decision, const metadata::Delta& delta) {
+void StoreRows::after(const Image& image, const proto::Decision& decision,
+                      const metadata::Delta& delta) {
   for (const proto::Record& record : decision.records()) {
     if (record.has_acl()) acls_.insert(acl::acl_of(record.acl()));
   }
@@ -159,13 +169,15 @@ void StoreRows::after(const Image&, const proto::Decision& decision, const metad
   configs_.insert(delta.configs.begin(), delta.configs.end());
   users_.insert(delta.users.begin(), delta.users.end());
   requests_.insert(delta.requests.begin(), delta.requests.end());
+  history_ |= !image.history().tenures().empty();
   features_ |= delta.features;
   producer_ids_ |= delta.producer_ids;
 }
 
 bool StoreRows::empty() const {
   return brokers_.empty() && topics_.empty() && partitions_.empty() && configs_.empty() &&
-         users_.empty() && acls_.empty() && requests_.empty() && !features_ && !producer_ids_;
+         users_.empty() && acls_.empty() && requests_.empty() && !history_ && !features_ &&
+         !producer_ids_;
 }
 
 std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
@@ -196,6 +208,7 @@ std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
   for (const acl::Acl& acl : acls_) {
     image.acls()->contains(acl) ? pieces.add(acl) : pieces.remove(acl_key(acl));
   }
+  if (history_) pieces.add(image.history());
   if (features_) pieces.add_features(image);
   if (producer_ids_) pieces.add_producer_ids(image.next_producer_id());
   for (const Uuid& client : requests_) {
@@ -222,6 +235,7 @@ std::vector<storage::StoreWrite> rows_of(const Image& image) {
   }
   for (const auto& [name, user] : image.users()) pieces.add_user(name, user);
   for (const acl::Acl* acl : image.acls()->select()) pieces.add(*acl);
+  pieces.add(image.history());
   pieces.add_features(image);
   if (image.next_producer_id() != ProducerId{0}) pieces.add_producer_ids(image.next_producer_id());
   for (const auto& [client, request] : image.requests()) pieces.add(client, request);

@@ -5,7 +5,7 @@
 //   "b" id(4)                 a broker                 "t" topic id(16)           a topic
 //   "u" topic id(16) index(4) a partition              "v" type(1) name           configuration
 //   "f" name                  a feature level          "w"                        producer ids
-//   "x" client(16)            a remembered request
+//   "x" client(16)            a remembered request     "h"                        the tenures
 //   "s" name                  a user's credentials     "a" record                 an ACL
 //
 // Numbers are big-endian: key order is the order in which records must be applied.
@@ -46,6 +46,7 @@ class StoreRows {
   absl::btree_set<std::string> users_;
   absl::btree_set<acl::Acl> acls_;
   absl::btree_set<Uuid> requests_;
+  bool history_ = false;
   bool features_ = false;
   bool producer_ids_ = false;
 };

@@ -200,7 +200,7 @@ class RealDataDirectory final : public DataDirectory {
     return set_aside(directory, kKeptSuffix, random);
   }
 
-  absl::StatusOr<bool> remove_leftovers(WallTime now, Duration stray_keep,
+  absl::StatusOr<bool> remove_leftovers(std::optional<WallTime> now, Duration stray_keep,
                                         size_t at_most) override {
     return remove_leftovers_in(disk_, path_, now, stray_keep, at_most, has_checksums());
   }

@@ -131,7 +131,7 @@ class DataDirectory {
   virtual absl::Status retire(const PartitionDirectory& directory, bool stray, Random& random) = 0;
   // Renames to "<name>.<uuid>-kept". Only an operator removes such a directory.
   virtual absl::Status keep(const PartitionDirectory& directory, Random& random) = 0;
-  virtual absl::StatusOr<bool> remove_leftovers(WallTime now, Duration stray_keep,
+  virtual absl::StatusOr<bool> remove_leftovers(std::optional<WallTime> now, Duration stray_keep,
                                                 size_t at_most) = 0;
 };
 

@@ -59,14 +59,16 @@ std::optional<WallTime> parse_stray_since(const std::string& text, bool checksum
   return WallTime(std::chrono::milliseconds(milliseconds));
 }
 
-absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, WallTime now,
-                                         Duration stray_keep, size_t at_most, bool checksums) {
+absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path,
+                                         std::optional<WallTime> now, Duration stray_keep,
+                                         size_t at_most, bool checksums) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(path));
   size_t left = at_most;
   for (const std::string& name : names) {
     std::string directory = absl::StrCat(path, "/", name);
     if (name.ends_with(kStraySuffix)) {
-      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, now, stray_keep, checksums));
+      if (!now.has_value()) continue;
+      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, *now, stray_keep, checksums));
       if (!due) continue;
       LOG(INFO) << directory << " has been kept aside for long enough: it is removed";
       // Rename first, so that a partly removed directory is never mistaken for a replica.

@@ -27,9 +27,10 @@ inline constexpr char kStraySinceName[] = "stray-since";
 std::optional<WallTime> parse_stray_since(const std::string& text, bool checksums);
 
 // Removes at most `at_most` files of the leftover directories in `path`; true if more are due now.
-// Does not sync: a later call removes any file that a crash brings back.
-absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path, WallTime now,
-                                         Duration stray_keep, size_t at_most,
-                                         bool checksums = false);
+// Without `now`, strays stay. Does not sync: a later call removes any file that a crash brings
+// back.
+absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path,
+                                         std::optional<WallTime> now, Duration stray_keep,
+                                         size_t at_most, bool checksums = false);
 
 }  // namespace barnabas::storage

@@ -91,7 +91,7 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
              !core_.state().is_mirrored()) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
-        replica_.committed_end(), replica_.clock().wall());
+        replica_.committed_end(), replica_.expiry_time());
     if (!to.ok()) {
       replica_.read_failed(to.status(), "looking for old records", outcome);
     } else if (*to > log().start()) {

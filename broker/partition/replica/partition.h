@@ -217,7 +217,8 @@ struct PartitionView {  // for tools and metrics
 struct TierWork {
   LeaderEpoch leading_in = kNoLeaderEpoch;
   // The rest is for a leader. Nothing is due where these are at or below the committed values.
-  Offset start = kNoOffset;       // the log start offset to commit
+  Offset start = kNoOffset;  // the log start offset to commit
+  Offset local_start = kNoOffset;
   Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
   uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
   Duration delete_delay{};        // file.delete.delay.ms

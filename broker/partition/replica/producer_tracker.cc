@@ -94,7 +94,7 @@ absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool who
 }
 
 absl::Status ProducerTracker::tick() {
-  derived_.producers().expire(replica_.clock().wall(),
+  derived_.producers().expire(replica_.expiry_time(),
                               std::chrono::duration_cast<std::chrono::milliseconds>(
                                   replica_.environment().upkeep->producer_expiry.load()));
   derived_.aborted().drop_below(log().start());

@@ -30,10 +30,18 @@ Replica::Replica(const PartitionContext& context, std::unique_ptr<storage::Log> 
   set_log_options();
 }
 
+WallTime Replica::expiry_time() const {
+  if (planted("partition: expires by an unchecked clock")) return clock().wall();
+  return clock().expiry_time().value_or(kBeforeAnyExpiry);
+}
+
 Offset Replica::earliest() const {
-  // A log that was trimmed before it was tiered may start after the tier's end. A follower cannot
-  // tell that from a commit that it has not seen yet.
-  if (!tier() || (core_.leading() && tier()->end < log_->start())) return log_->start();
+  // A log that was trimmed before it was tiered may start after the end of the empty tier. A
+  // follower cannot tell that from a commit that it has not seen yet. If the tier has records, the
+  // gap is a fault and no trim: the metadata may be older than the store (S63).
+  if (!tier() || (core_.leading() && tier()->is_empty() && tier()->end < log_->start())) {
+    return log_->start();
+  }
   return tier()->start;
 }
 

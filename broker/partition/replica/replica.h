@@ -38,6 +38,8 @@ class Replica {
   const PartitionContext& context() const { return context_; }
   const PartitionEnvironment& environment() const { return context_.environment; }
   const Clock& clock() const { return context_.environment.clock; }
+  // The time by which records and producers expire. While the clock may be wrong, nothing is due.
+  WallTime expiry_time() const;
   PartitionCore& core() { return core_; }
   const PartitionCore& core() const { return core_; }
   const metadata::TopicSettings& settings() const { return *settings_; }

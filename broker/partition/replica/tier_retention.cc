@@ -36,7 +36,7 @@ absl::Status TierRetention::look() {
       << " are no longer kept (retention.ms=" << total.keep_ms
       << ", retention.bytes=" << total.keep_bytes << ")";
   want_start(start);
-  const WallTime now = replica_.clock().wall();
+  const WallTime now = replica_.expiry_time();
   ASSIGN_OR_RETURN(local_start_,
                    log().retention_start(local_retention(settings), replica_.committed_end(), now));
   if (const auto lag = copy_lag()) {
@@ -78,7 +78,7 @@ uint64_t TierRetention::bytes_after(Offset offset) const {
 absl::StatusOr<Offset> TierRetention::total_retention_start(
     const storage::RetentionRules& rules) const {
   const metadata::TierState& tier = *replica_.tier();
-  const WallTime now = replica_.clock().wall();
+  const WallTime now = replica_.expiry_time();
   Offset start = replica_.earliest();
   if (start < tier.end) {
     storage::Retention retention(rules, start, tier.end,
@@ -121,6 +121,7 @@ void TierRetention::add_to(TierWork& work) const {
   const metadata::TopicSettings& settings = replica_.settings();
   work.leading_in = replica_.core().leader_epoch();
   work.start = std::max(wanted_start_, replica_.earliest());
+  work.local_start = log().start();
   constexpr int64_t kLongestDelayMs = int64_t{24} * 3600 * 1000;
   work.delete_delay =
       std::chrono::milliseconds(std::min(settings.file_delete_delay_ms, kLongestDelayMs));

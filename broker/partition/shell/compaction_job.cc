@@ -35,7 +35,7 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
   if (const auto gap = replica.log().next_gap(Offset{0}))
     limit = std::min(limit, gap->begin.offset);
   absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
-      replica.log().compaction_plan(job.rules_, limit, replica.clock().wall());
+      replica.log().compaction_plan(job.rules_, limit, replica.expiry_time());
   if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
   if (!plan.ok() || !plan->has_value()) return std::nullopt;
   job.plan_ = **std::move(plan);
@@ -56,6 +56,12 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
       !planted("partition: compaction removes a tombstone that a replica needs")) {
     job.tombstones_go_below_ = all_compacted_to;
   }
+  job.now_ = replica.expiry_time();
+  // Tombstones and markers expire by time (S64). New ones still get their delete horizon.
+  if (job.now_ == kBeforeAnyExpiry) {
+    job.now_ = replica.clock().wall();
+    job.all_compacted_to_ = job.tombstones_go_below_ = Offset{0};
+  }
   job.producer_ends_ = producers.state().ends();
   return job;
 }
@@ -68,7 +74,7 @@ absl::StatusOr<storage::CompactionResult> CompactionJob::run(
       storage::compact({.disk = disk,
                         .plan = plan_,
                         .rules = rules_,
-                        .now = context.environment.clock.wall(),
+                        .now = now_,
                         .keys_bytes_max = keys_bytes_max,
                         .producer_ends = producer_ends_,
                         .replace = replace,

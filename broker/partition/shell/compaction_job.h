@@ -49,6 +49,7 @@ class CompactionJob {
   storage::CompactionRules rules_;
   absl::flat_hash_map<int64_t, Offset> producer_ends_;
   storage::AbortedLookup aborted_;
+  WallTime now_;
   Offset all_compacted_to_;
   Offset tombstones_go_below_{INT64_MAX};
 };

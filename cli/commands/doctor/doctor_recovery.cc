@@ -7,6 +7,7 @@
 #include "client/admin_grpc.h"
 #include "client/connection/addresses.h"
 #include "client/health/health.h"
+#include "common/metrics/conditions.h"
 
 namespace barnabas::cli {
 
@@ -16,9 +17,18 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
       settings.controllers == client::split_addresses(kDefaultControllers)) {
     return std::nullopt;
   }
-  const auto response =
-      client::connect_controllers(settings, kLimit).describe_cluster("describe the cluster");
-  return response.ok() ? client::advise_pending_recovery(response.value()) : std::nullopt;
+  auto admin = client::connect_controllers(settings, kLimit);
+  const auto cluster = admin.describe_cluster("describe the cluster");
+  if (!cluster.ok()) return std::nullopt;
+  if (auto pending = client::advise_pending_recovery(cluster.value())) return pending;
+  const auto quorum = client::describe_quorum(admin);
+  if (!quorum.ok()) return std::nullopt;
+  const ConditionType& rolled_back = type_of(Condition::kMetadataRolledBack);
+  for (const proto::NodeCondition& condition : quorum.value().conditions()) {
+    if (condition.name() != rolled_back.name) continue;
+    return Advice{condition.detail(), rolled_back.meaning, rolled_back.fix};
+  }
+  return std::nullopt;
 }
 
 std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster) {

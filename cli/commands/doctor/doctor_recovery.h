@@ -11,7 +11,8 @@
 
 namespace barnabas::cli {
 
-// For when no broker responds. It skips the default controllers, which may be another cluster's.
+// For when no broker responds: a recovery is pending, or is needed after a rollback.
+// It skips the default controllers, which may be another cluster's.
 std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings);
 std::vector<Advice> advise_kept_replicas(const proto::DescribeClusterAnswer& cluster);
 

@@ -41,7 +41,7 @@ class PartitionSweep {
 };
 
 inline BrokerEligibility eligibility_of(const metadata::BrokerImage& broker) {
-  return {broker.may_lead(), broker.may_be_in_sync(), broker.draining, &broker};
+  return {broker.may_lead(), broker.may_be_in_sync(), broker.avoids_leading(), &broker};
 }
 
 // The brokers' eligibility as the image has it, without the changes of a pending decision.

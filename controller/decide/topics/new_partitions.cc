@@ -96,8 +96,9 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
       partition.eligible.clear();
     }
     CHECK(!partition.in_sync.empty()) << "no replica of new partition " << index << " may lead";
-    const auto undrained = std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
-                                        [&](BrokerId id) { return !image.broker(id)->draining; });
+    const auto undrained =
+        std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
+                     [&](BrokerId id) { return !image.broker(id)->avoids_leading(); });
     partition.leader =
         undrained == partition.in_sync.end() ? partition.in_sync.front() : *undrained;
     partition.durability = settings.durability;

@@ -108,8 +108,9 @@ class LostMajority(Disaster):
         self.cluster.stop([self.broker(3), survivor])
         for node in [*lost, self.broker(3)]:
             self.cluster.start(node)
-        wait_until("broker 3 exits", lambda: not self.broker(3).alive())
-        self.assertIn("metadata from before barnabas quorum recover", self.cluster.log_of(self.broker(3)))
+        wait_until("broker 3 refuses it",
+                   lambda: "does not follow the controllers" in self.cluster.log_of(self.broker(3)))
+        self.cluster.kill(self.broker(3))
 
         self.lose(*lost)
         for node in self.cluster.of("controller"):

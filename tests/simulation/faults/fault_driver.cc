@@ -157,6 +157,18 @@ std::string FaultDriver::leader_of(const std::string& follower, uint64_t choice)
   return leaders.empty() ? "" : Cluster::broker_name(leaders[choice % leaders.size()].value());
 }
 
+bool FaultDriver::set_clock_a_year_ahead(const PlannedFault& fault) {
+  constexpr Duration kYear = std::chrono::hours(365 * 24);
+  const std::string name = cluster_.broker_names().front();
+  if (!cluster_.running(name) || options_.cluster.level != 0) return false;
+  note(fault, name + " by a year");
+  cluster_.simulation().node(name)->step_wall(kYear);
+  later(fault.length, [this, name, kYear, start = cluster_.starts(name)] {
+    if (cluster_.starts(name) == start) cluster_.simulation().node(name)->step_wall(-kYear);
+  });
+  return true;
+}
+
 bool FaultDriver::strike(const PlannedFault& fault) {
   const std::vector<std::string>& all = cluster_.names();
   const std::vector<std::string> controllers = cluster_.controller_names();
@@ -357,6 +369,7 @@ bool FaultDriver::strike(const PlannedFault& fault) {
       start_later(anybody, 2 * fault.length);
       return true;
     case Fault::kStepClock: {
+      if (options_.workload.trims.retention > Duration(0)) return set_clock_a_year_ahead(fault);
       SimExecutor* const process = cluster_.simulation().node(anybody);
       if (!cluster_.running(anybody) || process == nullptr) return false;
       const Duration by = within(*random, std::chrono::seconds(1200)) - std::chrono::seconds(600);

@@ -5,6 +5,7 @@
 //     what was synced stays;
 //   - any part of the network may be cut for any time;
 //   - a machine's clocks may be wrong by minutes, drift by 2 %, and its wall clock may jump;
+//   - where records expire by time, the clock of one broker, always the same, may be a year ahead;
 //   - a disk may be full for a while;
 //   - a sync may hang, or fail once: the process must exit, and its disk still holds what was
 //     synced before;
@@ -68,6 +69,7 @@ class FaultDriver {
   bool strike_beyond_the_atlas(const PlannedFault& fault);
   bool strike_with_damage(const PlannedFault& fault);
   bool strike_a_directory(const PlannedFault& fault, const std::string& name);
+  bool set_clock_a_year_ahead(const PlannedFault& fault);
   void restart_for_directory(const std::string& name);
   void restart_for_damage();
   std::string damaged_broker() const;

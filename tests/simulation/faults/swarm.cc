@@ -103,9 +103,8 @@ void draw_trims(Random& random, SwarmOptions& out) {
   trims.partitions = 1 + static_cast<int>(random.below(2));
   trims.every = between(random, milliseconds(100), seconds(2));
   out.cluster.broker.retention_check = between(random, seconds(1), seconds(20));
-  // What is old is known only where clocks are right.
-  const bool right = out.cluster.clock_drift_ppm == 0 && out.cluster.clock_offset == Duration(0) &&
-                     std::count(out.faults.begin(), out.faults.end(), Fault::kStepClock) == 0;
+  // An error below kMaxClockSkew is not detected, and would delete records early.
+  const bool right = out.cluster.clock_drift_ppm == 0 && out.cluster.clock_offset == Duration(0);
   if (random.chance(60) && right) trims.retention = between(random, seconds(20), seconds(120));
 }
 

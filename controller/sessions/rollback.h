@@ -1,0 +1,67 @@
+// Detects that this quorum lacks metadata that a broker has applied, as after a return to an old
+// snapshot (S63). Such a quorum would reuse epochs and producer ids, and have brokers delete the
+// topics and objects that it does not know.
+//
+// A deposed controller lacks decisions too. So a finding counts only if it still holds after a
+// read-index round.
+
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "common/executor.h"
+#include "common/metrics/conditions.h"
+#include "metadata/image.h"
+#include "proto/session.pb.h"
+
+namespace barnabas::controller {
+
+// What a broker knows of the metadata. Before metadata.version 10, `seen` is none.
+struct BrokerHistory {
+  BrokerId broker;
+  std::string incarnation;
+  BrokerEpoch epoch = kNoBrokerEpoch;  // of its last registration
+  LogIndex applied{0};                 // 0: unknown
+  metadata::Tenure seen{};
+};
+BrokerHistory history_of(const proto::Register& command);
+BrokerHistory history_of(const proto::Attach& command);
+
+bool is_ahead_of(const metadata::Image& image, const BrokerHistory& history);
+
+// The brokers that were found to be ahead, for as long as they keep trying to join.
+class RollbackWitnesses {
+ public:
+  static constexpr Duration kRemembered = std::chrono::seconds(10);
+
+  RollbackWitnesses(Executor& loop, Conditions& conditions)
+      : loop_(loop), conditions_(conditions) {}
+  ~RollbackWitnesses() { loop_.cancel(timer_); }
+
+  // `stops_all`: the metadata counts on this broker. The others must then not follow the quorum
+  // either, or it would elect one of them in this one's place.
+  void add(const BrokerHistory& history, bool stops_all);
+  // Whether add() has named this incarnation. It is then remembered anew.
+  bool recognizes(const BrokerHistory& history);
+  bool stop_all() const;
+  std::string describe() const;
+  void clear();
+
+ private:
+  struct Witness {
+    std::string incarnation;
+    bool stops_all;
+    Instant heard;
+  };
+
+  void update();
+
+  Executor& loop_;
+  Conditions& conditions_;
+  std::map<BrokerId, Witness> witnesses_;
+  TimerId timer_ = 0;
+};
+
+}  // namespace barnabas::controller
