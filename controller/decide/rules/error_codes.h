@@ -9,6 +9,7 @@ namespace barnabas::controller {
 enum class ErrorCode : int32_t {
   kUnknownServerError = -1,
   kNone = 0,
+  kOffsetOutOfRange = 1,
   kUnknownTopicOrPartition = 3,
   kLeaderNotAvailable = 5,
   kRequestTimedOut = 7,
