@@ -45,6 +45,8 @@ struct PartitionImage {
   Mirror mirror = {};  // stays after a promotion
 
   bool is_mirrored() const { return mirror && !mirror->is_promoted(); }
+  // The import of its tier decides where the log continues, and then starts a new leader epoch.
+  bool is_being_restored() const { return tier && tier->awaits_import(); }
   bool has_move() const { return !target.empty(); }
   bool is_moving() const { return !adding.empty() || !removing.empty(); }
   // Replicas that a move has added count only once it completes.

@@ -14,23 +14,23 @@
 namespace barnabas::coordinator {
 
 absl::StatusOr<LogLoader::Progress> LogLoader::step(size_t bytes, Sink sink) {
-  const partition::PartitionView view = replica_->view();
-  if (!view.leading || view.leader_epoch != epoch_) {
+  const LogPosition position = log_->position();
+  if (position.leading_in != epoch_) {
     reached("group: a load lost its partition");
     return Progress::kNotLeading;
   }
   if (!end_.has_value()) {
-    end_ = view.log_end;
-    next_ = view.log_start;
+    end_ = position.end;
+    next_ = position.start;
   }
   if (next_ >= *end_) {
     const bool committed =
-        view.high_watermark >= *end_ || planted("group: serves before its load is committed");
+        position.high_watermark >= *end_ || planted("group: serves before its load is committed");
     if (!committed) reached("group: a load waited for the high watermark");
     return committed ? Progress::kLoaded : Progress::kAwaiting;
   }
 
-  absl::StatusOr<Buffer> read = replica_->read_log(next_, bytes, *end_);
+  absl::StatusOr<Buffer> read = log_->read(next_, bytes, *end_);
   if (!read.ok()) return read.status();
   RETURN_IF_ERROR(take(read->view(), sink));
   return Progress::kMore;
@@ -70,10 +70,7 @@ absl::Status LogLoader::take(std::string_view batches, Sink sink) {
 }
 
 bool LogLoader::watch(const std::weak_ptr<partition::Waiter>& waiter) const {
-  partition::FetchArgs args;
-  args.offset = Offset{end_->value() - 1};
-  args.leader_epoch = epoch_;
-  return replica_->watch(args, waiter);
+  return log_->watch(epoch_, *end_, waiter);
 }
 
 }  // namespace barnabas::coordinator

@@ -6,9 +6,9 @@
 // The end offset is fixed when reading begins. That is safe because the only writers are the
 // coordinator that is loading, and an earlier one on this broker whose appends have an unknown
 // outcome. Those appends are either below the end already or never reach the log, because
-// Partition::produce() appends before it returns. Records between the high watermark and the end
-// can still be lost in a leader change, so the coordinator serves nothing until the high watermark
-// has reached the end.
+// CoordinatorLog::append() appends before it returns. Records between the high watermark and the
+// end can still be lost in a leader change, so the coordinator serves nothing until the high
+// watermark has reached the end.
 
 #pragma once
 
@@ -20,7 +20,7 @@
 #include <optional>
 #include <string_view>
 
-#include "broker/partition/replica/partition.h"
+#include "broker/coordinator/coordinator_log.h"
 
 namespace barnabas::coordinator {
 
@@ -41,8 +41,8 @@ class LogLoader {
     absl::FunctionRef<void(ProducerId producer, bool commit)> marker;
   };
 
-  LogLoader(std::shared_ptr<partition::Partition> replica, LeaderEpoch epoch)
-      : replica_(std::move(replica)), epoch_(epoch) {}
+  LogLoader(std::shared_ptr<CoordinatorLog> log, LeaderEpoch epoch)
+      : log_(std::move(log)), epoch_(epoch) {}
 
   // Reads about `bytes` more bytes. Fails, for example with DATA_LOSS, if the log cannot be read.
   absl::StatusOr<Progress> step(size_t bytes, Sink sink);
@@ -55,7 +55,7 @@ class LogLoader {
  private:
   absl::Status take(std::string_view batches, Sink sink);
 
-  const std::shared_ptr<partition::Partition> replica_;
+  const std::shared_ptr<CoordinatorLog> log_;
   const LeaderEpoch epoch_;
   std::optional<Offset> end_;
   Offset next_{0};

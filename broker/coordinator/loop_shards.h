@@ -76,8 +76,8 @@ void LoopShards<Machine>::lead(int32_t partition, LeaderEpoch epoch,
   }
   // If this broker also led the previous epoch, that epoch's open requests fail.
   resign(partition);
-  auto shard =
-      std::make_shared<Runner>(options, std::move(replica), epoch, loop_, std::move(random));
+  auto shard = std::make_shared<Runner>(options, coordinator_log_of(std::move(replica)), epoch,
+                                        loop_, std::move(random));
   shards_[partition] = shard;
   shard->limit_appends(max_append_bytes);
   shard->start();

@@ -29,9 +29,9 @@
 #include <utility>
 #include <vector>
 
+#include "broker/coordinator/coordinator_log.h"
 #include "broker/coordinator/log_loader.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/partition/replica/partition.h"
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
 #include "common/random.h"
@@ -47,13 +47,6 @@ struct RunnerOptions {
   const Clock* clock = nullptr;                 // nullptr: the loop's
 };
 
-// Encodes the records as one record batch.
-Buffer batch_of(const Append& append);
-// Appends with acks=all, and responds as Partition::produce() does.
-std::optional<partition::ProduceAnswer> append_to(partition::Partition& replica,
-                                                  const Append& append, Instant deadline,
-                                                  Executor& loop, partition::ProduceDone done);
-
 template <class Machine>
 class ShardRunner final : public partition::Waiter,
                           public std::enable_shared_from_this<ShardRunner<Machine>> {
@@ -63,8 +56,8 @@ class ShardRunner final : public partition::Waiter,
   using Result = typename Machine::Result;
   using Done = absl::AnyInvocable<void(Result)>;
 
-  ShardRunner(const Options& options, std::shared_ptr<partition::Partition> replica,
-              LeaderEpoch epoch, Executor& loop, std::unique_ptr<Random> random);
+  ShardRunner(const Options& options, std::shared_ptr<CoordinatorLog> log, LeaderEpoch epoch,
+              Executor& loop, std::unique_ptr<Random> random);
 
   void start();
   // `done` runs once, on this loop, possibly before ask() returns.
@@ -121,7 +114,7 @@ class ShardRunner final : public partition::Waiter,
   };
 
   const Options options_;
-  const std::shared_ptr<partition::Partition> replica_;
+  const std::shared_ptr<CoordinatorLog> log_;
   const LeaderEpoch epoch_;
   Executor& loop_;
   const std::unique_ptr<Random> random_;
@@ -144,11 +137,10 @@ class ShardRunner final : public partition::Waiter,
 };
 
 template <class Machine>
-ShardRunner<Machine>::ShardRunner(const Options& options,
-                                  std::shared_ptr<partition::Partition> replica, LeaderEpoch epoch,
-                                  Executor& loop, std::unique_ptr<Random> random)
+ShardRunner<Machine>::ShardRunner(const Options& options, std::shared_ptr<CoordinatorLog> log,
+                                  LeaderEpoch epoch, Executor& loop, std::unique_ptr<Random> random)
     : options_(options),
-      replica_(std::move(replica)),
+      log_(std::move(log)),
       epoch_(epoch),
       loop_(loop),
       random_(std::move(random)),
@@ -156,7 +148,7 @@ ShardRunner<Machine>::ShardRunner(const Options& options,
 
 template <class Machine>
 std::string ShardRunner<Machine>::name() const {
-  return absl::StrCat(replica_->topic(), "-", replica_->id().index.value());
+  return log_->name();
 }
 
 template <class Machine>
@@ -175,7 +167,7 @@ void ShardRunner<Machine>::start() {
 template <class Machine>
 void ShardRunner<Machine>::begin_loading() {
   phase_ = Phase::kLoading;
-  loader_ = std::make_unique<LogLoader>(replica_, epoch_);
+  loader_ = std::make_unique<LogLoader>(log_, epoch_);
   loading_since_ = loop_.now();
   shard_.loading(epoch_);
   load();
@@ -374,8 +366,8 @@ template <class Machine>
 void ShardRunner<Machine>::append(const Append& append, Effects& consequences) {
   DCHECK_GT(append.id, last_append_) << "appends are out of order";
   const AppendId before = std::exchange(last_append_, append.id);
-  std::optional<partition::ProduceAnswer> answer = append_to(
-      *replica_, append, loop_.now() + options_.commit_timeout, loop_,
+  std::optional<partition::ProduceAnswer> answer = log_->append(
+      append, loop_.now() + options_.commit_timeout, loop_,
       [weak = this->weak_from_this(), id = append.id](const partition::ProduceAnswer& late) {
         const auto self = weak.lock();
         if (self == nullptr) return;

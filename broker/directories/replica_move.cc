@@ -92,14 +92,16 @@ void ReplicaMove::plan_round() {
   run(
       from_,
       [replica = replica_](Work& work) {
-        absl::Status status = absl::FailedPreconditionError("the replica is out of service");
-        replica->with_log([&](storage::Log& log) {
-          work.round_bytes = work.reader.begin_round(log);
-          status = log.next_gap(log.start()).has_value()
-                       ? absl::FailedPreconditionError("the replica has damage that awaits repair")
-                       : absl::OkStatus();
-        });
-        return status;
+        const partition::LockedReplica& parts = replica->locked();
+        MutexLock lock(parts.mutex);
+        if (parts.replica.is_out_of_service()) {
+          return absl::FailedPreconditionError("the replica is out of service");
+        }
+        const storage::Log& log = parts.replica.log();
+        work.round_bytes = work.reader.begin_round(log);
+        return log.next_gap(log.start()).has_value()
+                   ? absl::FailedPreconditionError("the replica has damage that awaits repair")
+                   : absl::OkStatus();
       },
       &ReplicaMove::round_planned);
 }

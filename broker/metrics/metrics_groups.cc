@@ -109,14 +109,14 @@ const UnreadSearch& GroupCollector::find_unread(const group::OffsetFacts& commit
     search = {};
   }
   // If retention has deleted the committed offset, the next record is at the log start offset.
-  search.move_to(std::max(Offset{committed.offset}, partition.view.earliest()));
+  search.move_to(std::max(Offset{committed.offset}, partition.view.log_start));
   if (search.is_over(end) || ++effort.reads > kMaxReads) return search;
   const auto replica = replicas.find(partition.id);
   if (replica == nullptr) return search;
   for (size_t bytes = kUnreadSearchBytes;; bytes = kUnreadSkipStep) {
     const Offset from = search.first;
     const bool is_unstable = from >= partition.view.last_stable_offset;
-    if (is_unstable || from < partition.view.log_start) {  // or tiered
+    if (is_unstable || from < partition.view.local_start) {  // or tiered
       search.timestamp_ms = replica->timestamp_near(from).value_or(-1);
       search.may_abort = is_unstable;
       return search;
@@ -186,7 +186,7 @@ void GroupCollector::collect(const group::CoordinatorFacts& groups,
       continue;
     }
     const bool is_here = here != by_name.end();
-    const Offset start = is_here ? here->second->view.earliest() : told->second.log_start;
+    const Offset start = is_here ? here->second->view.log_start : told->second.log_start;
     const Offset end = is_here ? here->second->view.high_watermark : told->second.high_watermark;
     if (!has_commit) {
       group->second.is_lower_bound |= end > start;

@@ -68,7 +68,7 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
   if (partition.here) {
     gauge("kafka_log_log_size", "Bytes in the log of this replica", partition.view.size_bytes);
     gauge("kafka_log_log_logstartoffset", "First offset of this replica",
-          partition.view.earliest().value());
+          partition.view.log_start.value());
     gauge("kafka_log_log_logendoffset", "Next offset of this replica",
           partition.view.log_end.value());
     gauge("barnabas_log_durable_end_offset", "Offset up to which this replica is on disk",
@@ -94,12 +94,12 @@ void show_partition(const PartitionFacts& partition, BrokerId self, Exposition& 
     gauge("barnabas_log_tiered_end_offset", "Offset up to which a tiered partition is uploaded",
           tier->end.value());
     gauge("barnabas_log_local_start_offset", "First offset of a tiered partition on the local disk",
-          partition.view.log_start.value());
+          partition.view.local_start.value());
   }
   // kafka_exporter's names. Only the leader exports them, so they can be summed over brokers.
   gauge("kafka_topic_partition_current_offset", "High watermark",
         partition.view.high_watermark.value());
-  gauge("kafka_topic_partition_oldest_offset", "First offset", partition.view.earliest().value());
+  gauge("kafka_topic_partition_oldest_offset", "First offset", partition.view.log_start.value());
   gauge("kafka_topic_partition_in_sync_replica", "Replicas in sync", partition.in_sync);
   gauge("kafka_topic_partition_leader", "Id of the leader", partition.leader.value());
   gauge("kafka_topic_partition_leader_is_preferred", "1: the preferred replica leads",

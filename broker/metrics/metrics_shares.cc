@@ -87,7 +87,7 @@ void ShareCollector::collect_groups(const std::vector<PartitionFacts>& partition
   RemoteOffsets::Ranges ranges = remote;
   for (const PartitionFacts& partition : partitions) {
     if (!partition.here || starts_.empty()) continue;
-    ranges[{partition.topic, partition.id.index.value()}] = {partition.view.earliest(),
+    ranges[{partition.topic, partition.id.index.value()}] = {partition.view.log_start,
                                                              partition.view.high_watermark};
   }
   std::map<std::string, Sums> groups = {{"", {}}};

@@ -20,11 +20,11 @@ std::optional<Copier::Led> Copier::led(const TopicPartition& id) {
   if (found == copies_.end()) return std::nullopt;
   std::shared_ptr<partition::Partition> replica = context_.broker.services.partitions.find(id);
   std::optional<CopyPosition> position =
-      replica == nullptr ? std::nullopt : replica->copy_position();
+      replica == nullptr ? std::nullopt : MirrorTarget(replica).position();
   if (!position.has_value() || position->leader_epoch != found->second.leader_epoch) {
     return std::nullopt;
   }
-  return Led{found->second, std::move(replica), *std::move(position)};
+  return Led{found->second, MirrorTarget(std::move(replica)), *std::move(position)};
 }
 
 // ---- The committed state ----
@@ -109,7 +109,7 @@ bool Copier::fetched(const TopicPartition& id, const Ask& asked, const Fetched& 
   const PartitionCopy::Step step = copy.fetched(at->position, asked, data, now());
   if (!step.append.empty()) {
     const absl::Status status =
-        at->replica->append_copied(at->position.leader_epoch, at->position.end, step.append.view());
+        at->replica.append(at->position.leader_epoch, at->position.end, step.append.view());
     if (status.ok()) {
       bytes_ += std::ssize(step.append.view());
     } else {
@@ -118,8 +118,7 @@ bool Copier::fetched(const TopicPartition& id, const Ask& asked, const Fetched& 
   }
   if (step.needs_last_batch) {
     const Offset end = at->position.end;
-    const absl::StatusOr<Buffer> last =
-        at->replica->read_log(advance(end, int64_t{-1}), /*max_bytes=*/1, end);
+    const absl::StatusOr<Buffer> last = at->replica.read_batch_before(end);
     if (absl::IsUnavailable(last.status())) {
       copy.last_batch_is_unavailable(context_.loop.now());
     } else {
@@ -145,7 +144,7 @@ void Copier::note_proposal(Led& at) {
   if (next == nullptr) return;
   const TopicPartition& id = at.copied.target.id;
   LOG_IF(WARNING, next->is_stopped() && !at.position.mirror->is_stopped())
-      << "mirror " << context_.link.name << ": " << at.replica->topic() << "-" << id.index
+      << "mirror " << context_.link.name << ": " << at.replica.topic() << "-" << id.index
       << " stops (" << next->stop_cause << "): " << next->stop_detail;
   proto::ChangeMirror::Partition& change = *proposals_.add_partitions();
   change.set_topic_id(id.topic.bytes());
@@ -185,7 +184,7 @@ CopyTotals Copier::tick(proto::MirrorReport& out) {
       continue;
     }
     if (const Offset start = copied.copy.start_to_follow(at->position); start != kNoOffset) {
-      at->replica->follow_start(copied.leader_epoch, start);
+      at->replica.follow_start(copied.leader_epoch, start);
     }
     if (fetcher != nullptr && context_.link.promotion != 0) routed.insert(next->first);
     const bool has_room = out.partitions_size() < kMaxReportedPartitions;
@@ -217,7 +216,7 @@ void Copier::report(const Led& at, CopyTotals& totals, proto::MirrorReport::Part
   const std::string problem =
       copied.broker == -1 ? copied.unrouted : copied.copy.problem(at.position);
   const auto name = [&] {
-    return absl::StrCat(at.replica->topic(), "-", copied.target.id.index.value());
+    return absl::StrCat(at.replica.topic(), "-", copied.target.id.index.value());
   };
   ++(state.is_stopped() ? totals.stopped : totals.copying);
   totals.lag_records += progress.lag_records(end);

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "broker/mirror/context.h"
+#include "broker/mirror/replica/mirror_target.h"
 #include "broker/mirror/source/fetcher.h"
 
 namespace barnabas::mirror {
@@ -56,7 +57,7 @@ class Copier final : private Fetcher::Sink {
   // A partition whose replica leads in the epoch of its copy.
   struct Led {
     Copied& copied;
-    std::shared_ptr<partition::Partition> replica;
+    MirrorTarget replica;
     CopyPosition position;
   };
 

@@ -64,7 +64,7 @@ void OfflineReplicas::check_last_epochs(const metadata::Image& image) {
     const LeaderEpoch unused =
         state->leader == self_ ? state->leader_epoch : state->leader_epoch.next();
     if (here->view().last_epoch < unused) continue;
-    here->change_log([&](storage::Log& log) { return log.reject_epochs_from(unused); });
+    here->reject_epochs_from(unused);
   }
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/partition/replica/partition.h"
+#include "broker/partition/shell/partition_shell.h"
 #include "common/net/event_loop.h"
 #include "kafka/records/builder.h"
 #include "storage/testing/memory_disk.h"
@@ -66,8 +67,8 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
   ASSERT_TRUE(log.ok());
   metadata::TopicSettings settings;
   settings.segment_bytes = 20'000;
-  auto opened = Partition::open({BrokerId{1}, system_clock(), *flusher, proposer}, {}, "t",
-                                *std::move(log), Offset{0}, settings);
+  auto opened = PartitionShell::open({BrokerId{1}, system_clock(), *flusher, proposer}, {}, "t",
+                                     *std::move(log), Offset{0}, std::nullopt, settings);
   ASSERT_TRUE(opened.ok());
   std::shared_ptr<Partition> partition = *std::move(opened);
 

@@ -203,7 +203,7 @@ absl::StatusOr<Shell> ReplicaFiles::reopen(const ReplicaDirectory& replica,
                    open(partition_of(replica), replica.topic, directory_.path_of(replica),
                         clean ? Origin::kCleanStop : Origin::kCrash, known, {}, {}));
   RETURN_IF_ERROR(directory_.check_present());
-  shell->with_log([](storage::Log& log) { log.void_journal(); });
+  shell->void_journal();
   return shell;
 }
 

@@ -1,5 +1,6 @@
 // Transactions in one partition, case by case. transactions_property_test.cc has the histories.
 
+#include "broker/partition/testing/change_log.h"
 #include "broker/partition/testing/transactional_nodes.h"
 #include "common/sim/probes.h"
 
@@ -177,8 +178,8 @@ TEST_F(PartitionTransactions, ADamagedMarkerHoldsTheLastStableOffsetUntilItIsRep
   EXPECT_EQ(last_stable(a), 0);
 
   a.disk.flip_bit(segment, marker_at + 70, 0);
-  a.partition->change_log([](storage::Log& log) {
-    log.set_gaps(Offset{0}, {});
+  change_log(*a.partition, [](storage::Log& log) {
+    log.damage().set_gaps(Offset{0}, {});
     return absl::OkStatus();
   });
   EXPECT_EQ(last_stable(a), 4);
@@ -212,10 +213,11 @@ class DamagedLeader : public PartitionTransactions, private DamageListener {
   }
 
   void mark_lost() {
-    a.partition->with_log([](storage::Log& log) {
+    change_log(*a.partition, [](storage::Log& log) {
       storage::Gap gap = log.next_gap(Offset{0}).value();
       gap.lost = true;
-      log.set_gaps(Offset{0}, {gap});
+      log.damage().set_gaps(Offset{0}, {gap});
+      return absl::OkStatus();
     });
   }
 
@@ -225,8 +227,8 @@ class DamagedLeader : public PartitionTransactions, private DamageListener {
 TEST_F(DamagedLeader, S35_ARetryOfADamagedBatchWaitsForTheRepairAndIsNoDuplicate) {
   ASSERT_EQ(send(1).error, kafka::ErrorCode::kKafkaStorageError);
   a.disk.flip_bit(kSegment, damaged_byte_, 0);
-  a.partition->change_log([](storage::Log& log) {
-    log.set_gaps(Offset{0}, {});
+  change_log(*a.partition, [](storage::Log& log) {
+    log.damage().set_gaps(Offset{0}, {});
     return absl::OkStatus();
   });
   EXPECT_EQ(send(1).base_offset, Offset{1});

@@ -12,6 +12,7 @@
 
 #include "broker/partition/testing/absent_nodes.h"
 #include "broker/scrub/patch.h"
+#include "broker/scrub/repair_target.h"
 #include "broker/scrub/segment_rewrite.h"
 #include "common/sim/missed_bugs.h"
 #include "storage/log/segment/segment_walk.h"
@@ -29,8 +30,8 @@ class RepairedNodes : public partition::AbsentNodes {
   // cannot be repaired now, and was left alone.
   bool damage_and_repair(Node& node, Node& peer, Offset offset, uint64_t position) {
     std::optional<storage::SegmentSnapshot> segment;
-    const auto look = [&](storage::Log& log) { segment = log.segment_at(offset); };
-    node.partition->with_log(look);
+    const auto look = [&](storage::LogDamage& log) { segment = log.segment_at(offset); };
+    RepairTarget(*node.partition).inspect(look);
     if (!segment.has_value() || !segment->closed || segment->settled_end < segment->end.offset) {
       return false;
     }
@@ -41,8 +42,10 @@ class RepairedNodes : public partition::AbsentNodes {
       node.disk.flip_bit(segment->path, position % segment->end.position, 0);
       return false;
     }
-    node.partition->with_log([&](storage::Log& log) { log.set_gaps(segment->base, walk.gaps()); });
-    node.partition->with_log(look);
+    RepairTarget(*node.partition).inspect([&](storage::LogDamage& log) {
+      log.set_gaps(segment->base, walk.gaps());
+    });
+    RepairTarget(*node.partition).inspect(look);
     std::vector<Patch> patches;
     for (const storage::Gap& gap : segment->gaps) {
       Patch& patch = patches.emplace_back(*segment, gap);
@@ -56,10 +59,11 @@ class RepairedNodes : public partition::AbsentNodes {
       }
     }
     const auto left = write_repaired_copy(node.disk, *segment, patches, [] { return false; });
-    node.partition->patch_log(std::ranges::any_of(patches, &Patch::has_transactional_batch),
-                              [&](storage::Log& log) {
-                                return install_repaired_copy(log, *segment, left.value()).status();
-                              });
+    RepairTarget(*node.partition)
+        .patch(std::ranges::any_of(patches, &Patch::has_transactional_batch),
+               [&](storage::LogDamage& log) {
+                 return log.replace_segment(*segment, left.value()).status();
+               });
     CHECK(node.disk.sync_and_wait({.files = {}, .directories = {"/data/topic-0"}}).ok());
     return true;
   }

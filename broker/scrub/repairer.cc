@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/scrub/repair_target.h"
 #include "broker/scrub/segment_rewrite.h"
 #include "common/probe.h"
 #include "common/status.h"
@@ -30,7 +31,7 @@ std::string offsets_of(const partition::Partition& replica, Offset first, Offset
 // The segment with this base offset, if it has readable records left.
 std::optional<storage::SegmentSnapshot> snapshot_of(partition::Partition& replica, Offset base) {
   std::optional<storage::SegmentSnapshot> segment;
-  replica.with_log([&](storage::Log& log) { segment = log.segment_at(base); });
+  RepairTarget(replica).inspect([&](storage::LogDamage& log) { segment = log.segment_at(base); });
   if (segment.has_value() && segment->base != base) segment.reset();
   return segment;
 }
@@ -48,7 +49,7 @@ void Repairer::checked(const std::shared_ptr<partition::Partition>& replica,
   const SegmentKey key{replica->id(), segment.base};
   std::vector<storage::Gap> found;
   bool current = false;
-  replica->with_log([&](storage::Log& log) {
+  RepairTarget(*replica).inspect([&](storage::LogDamage& log) {
     const std::optional<storage::SegmentSnapshot> now = log.segment_at(segment.base);
     current = now.has_value() && now->base == segment.base && log.is_current(segment);
     if (!current) return;
@@ -116,9 +117,8 @@ void Repairer::begin(const SegmentKey& key) {
   // Only a closed and synced segment can be replaced: the journal must not be needed for it.
   if (!segment.has_value() || !segment->closed || segment->settled_end < segment->end.offset) {
     if (segment.has_value()) {
-      replica->change_log([&](storage::Log& log) {
-        return log.active_segment_base() == key.second ? log.roll_now() : absl::OkStatus();
-      });
+      RepairTarget(*replica).change(
+          [&](storage::LogDamage& log) { return log.close_segment(key.second); });
     }
     job.due = loop_.now() + kFirstRetry;
     publish(key);
@@ -196,7 +196,7 @@ void Repairer::fetched(const absl::StatusOr<std::string>& batches) {
   attempt.errors[peer] = status;
   if (absl::IsFailedPrecondition(status) && batches.ok()) {
     // The epoch checkpoint is damaged, or this log has diverged. A patch cannot fix either.
-    attempt.replica->change_log([&](const storage::Log& log) {
+    RepairTarget(*attempt.replica).change([&](const storage::LogDamage& log) {
       if (!log.is_current(attempt.segment)) return absl::OkStatus();
       return absl::DataLossError(absl::StrCat(attempt.segment.path, " is damaged, and broker ",
                                               peer.value(), " ", status.message()));
@@ -237,7 +237,7 @@ void Repairer::conclude() {
 bool Repairer::replace_gaps(const std::vector<storage::Gap>& gaps) {
   const storage::SegmentSnapshot& segment = attempt_->segment;
   bool replaced = false;
-  attempt_->replica->with_log([&](storage::Log& log) {
+  RepairTarget(*attempt_->replica).inspect([&](storage::LogDamage& log) {
     const std::optional<storage::SegmentSnapshot> now = log.segment_at(segment.base);
     replaced = log.is_current(segment) && now.has_value() && now->gaps == segment.gaps;
     if (replaced) log.set_gaps(segment.base, gaps);
@@ -283,22 +283,22 @@ absl::Status Repairer::rewrite() {
       write_repaired_copy(disk_, segment, attempt.patches, [this] { return stopped_.load(); });
   absl::StatusOr<bool> installed = false;
   const bool transactional = std::ranges::any_of(attempt.patches, &Patch::has_transactional_batch);
-  const auto install = [&](storage::Log& log) {
+  const auto install = [&](storage::LogDamage& log) {
     if (!log.is_current(segment)) return absl::OkStatus();
     if (!left.ok()) return absl::IsDataLoss(left.status()) ? left.status() : absl::OkStatus();
-    installed = install_repaired_copy(log, segment, *left);
+    installed = log.replace_segment(segment, *left);
     return installed.status();
   };
   if (left.ok() && !attempt.patches.empty()) {
-    attempt.replica->patch_log(transactional, install);
+    RepairTarget(*attempt.replica).patch(transactional, install);
   } else {
-    attempt.replica->change_log(install);
+    RepairTarget(*attempt.replica).change(install);
   }
   remove_repaired_copy(disk_, segment);
   RETURN_IF_ERROR(left.status());
   RETURN_IF_ERROR(installed.status());
   if (!*installed) return absl::OkStatus();
-  // If this fails, so does the flush that change_log() has asked for, which stops the broker.
+  // If this fails, so does the flush that RepairTarget has asked for, which stops the broker.
   RETURN_IF_ERROR(storage::sync_directory(disk_, storage::parent_directory(segment.path)));
   LOG_IF(WARNING, attempt.patches.empty())
       << segment.path << " was damaged on the device and has been rewritten from the page cache";

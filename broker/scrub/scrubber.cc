@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/scrub/repair_target.h"
+
 namespace barnabas::scrub {
 
 Scrubber::Scrubber(ScrubOptions options, storage::Disk& disk, std::unique_ptr<Peers> peers,
@@ -38,14 +40,8 @@ void Scrubber::start(partition::Partitions& partitions) {
 void Scrubber::adopt_known_gaps() {
   for (const Replica& replica : partitions_->all()) {
     std::vector<storage::SegmentSnapshot> damaged;
-    replica->with_log([&](const storage::Log& log) {
-      Offset from{0};
-      while (const std::optional<storage::Gap> gap = log.next_gap(from)) {
-        std::optional<storage::SegmentSnapshot> segment = log.segment_at(gap->begin.offset);
-        if (!segment.has_value()) break;
-        from = damaged.emplace_back(*std::move(segment)).end.offset;
-      }
-    });
+    RepairTarget(*replica).inspect(
+        [&](const storage::LogDamage& log) { damaged = log.segments_with_gaps(); });
     for (const auto& segment : damaged) repairer_.checked(replica, segment, segment.gaps, false);
   }
 }
@@ -70,7 +66,8 @@ void Scrubber::continue_pass() {
     const Replica replica = partitions_->find(pass_.front());
     std::optional<storage::SegmentSnapshot> segment;
     if (replica != nullptr) {
-      replica->with_log([&](const storage::Log& log) { segment = log.segment_at(pass_offset_); });
+      RepairTarget(*replica).inspect(
+          [&](const storage::LogDamage& log) { segment = log.segment_at(pass_offset_); });
     }
     // The pass leaves a partition after its active segment, however fast that grows.
     const bool more = segment.has_value() && segment->closed;
@@ -117,7 +114,7 @@ void Scrubber::continue_suspects() {
     for (const metadata::TopicPartition& id : failed) {
       const Replica replica = partitions_->find(id);
       if (replica == nullptr) continue;
-      replica->with_log([&](storage::Log& log) {
+      RepairTarget(*replica).inspect([&](storage::LogDamage& log) {
         for (const Offset base : log.take_suspects()) suspects_.emplace_back(id, base);
       });
     }
@@ -126,7 +123,7 @@ void Scrubber::continue_suspects() {
     const SegmentKey key = suspects_.front();
     suspects_.pop_front();
     if (const Replica replica = partitions_->find(key.first)) {
-      replica->with_log([&](const storage::Log& log) {
+      RepairTarget(*replica).inspect([&](const storage::LogDamage& log) {
         std::optional<storage::SegmentSnapshot> segment = log.segment_at(key.second);
         if (!segment.has_value()) return;
         suspect_check_ = {
@@ -156,7 +153,7 @@ uint64_t Scrubber::step(Check& check, bool suspect) {
   const uint64_t bytes = walk.position() - from;
   report_.checked_bytes += bytes;
   if (absl::IsDataLoss(status)) {
-    check.replica->change_log([&](const storage::Log& log) {
+    RepairTarget(*check.replica).change([&](const storage::LogDamage& log) {
       return log.is_current(walk.segment()) ? status : absl::OkStatus();
     });
   }
@@ -190,7 +187,7 @@ void Scrubber::finish(Check& check, bool suspect) {
   }
   if (suspect && !as_known) unexplained_.erase(done.replica->id());
   if (suspect && as_known && ++unexplained_[done.replica->id()] >= kMaxUnexplained) {
-    done.replica->change_log([&](const storage::Log& log) {
+    RepairTarget(*done.replica).change([&](const storage::LogDamage& log) {
       if (!log.is_current(segment)) return absl::OkStatus();
       return absl::DataLossError(absl::StrCat("reads of ", segment.path,
                                               " keep failing, but a check finds no new damage"));

@@ -32,11 +32,11 @@ class SegmentRepair : public storage::Logs {
     open({.clean = true, .recovery_point = kEnd});
   }
 
-  SegmentSnapshot segment(int64_t offset) { return *log_->segment_at(Offset{offset}); }
+  SegmentSnapshot segment(int64_t offset) { return *log_->damage().segment_at(Offset{offset}); }
   SegmentSnapshot check(int64_t offset) {
     storage::SegmentWalk walk(disk_, segment(offset), storage::SegmentWalk::Source::kDevice);
     while (!walk.done()) CHECK(walk.next().ok());
-    log_->set_gaps(walk.segment().base, walk.gaps());
+    log_->damage().set_gaps(walk.segment().base, walk.gaps());
     return segment(offset);
   }
   std::string peer_from(Offset offset) const {
@@ -47,7 +47,7 @@ class SegmentRepair : public storage::Logs {
   void install(const SegmentSnapshot& damaged, const std::vector<Patch>& patches) {
     const auto left = write_repaired_copy(disk_, damaged, patches, [] { return false; });
     ASSERT_TRUE(left.ok()) << left.status();
-    ASSERT_TRUE(install_repaired_copy(*log_, damaged, *left).value());
+    ASSERT_TRUE(log_->damage().replace_segment(damaged, *left).value());
   }
   void repair(const SegmentSnapshot& damaged) {
     std::vector<Patch> patches;
@@ -80,7 +80,7 @@ TEST_F(SegmentRepair, S25_AnyFlippedByteCostsOneBatchAndIsRepaired) {
     disk_.flip_bit(file(0), at, static_cast<int>(at % 8));
     const SegmentSnapshot damaged = check(0);
     ASSERT_EQ(unreadable(), std::vector<int64_t>{static_cast<int64_t>(at / batch_size() * 2)});
-    ASSERT_TRUE(log_->take_suspects().empty());
+    ASSERT_TRUE(log_->damage().take_suspects().empty());
     repair(damaged);
     ASSERT_EQ(*storage::read_file(disk_, file(0)), original);
   }
@@ -111,7 +111,7 @@ TEST_F(SegmentRepair, AFailedReadNamesItsSegment) {
   const Offset second = segment(0).end.offset;
   disk_.flip_bit(file(second.value()), 70, 1);
   EXPECT_FALSE(unreadable().empty());
-  EXPECT_EQ(log_->take_suspects(), std::vector<Offset>{second});
+  EXPECT_EQ(log_->damage().take_suspects(), std::vector<Offset>{second});
 }
 
 TEST_F(SegmentRepair, AGapWithoutAPatchKeepsItsBytes) {
@@ -169,7 +169,7 @@ TEST_F(SegmentRepair, ACopyOfATruncatedLogIsNotInstalled) {
   const SegmentSnapshot before = segment(0);
   ASSERT_TRUE(write_repaired_copy(disk_, before, {}, [] { return false; }).ok());
   ASSERT_TRUE(log_->truncate(Offset{20}).ok());
-  EXPECT_FALSE(install_repaired_copy(*log_, before, {}).value());
+  EXPECT_FALSE(log_->damage().replace_segment(before, {}).value());
 }
 
 TEST_F(SegmentRepair, RecoveryKeepsTheRecordsAroundDamageInTheLastSegment) {

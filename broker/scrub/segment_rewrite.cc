@@ -135,19 +135,6 @@ absl::StatusOr<std::vector<storage::Gap>> write_repaired_copy(
   return copy.finish();
 }
 
-absl::StatusOr<bool> install_repaired_copy(storage::Log& log,
-                                           const storage::SegmentSnapshot& segment,
-                                           std::vector<storage::Gap> gaps) {
-  if (!log.is_current(segment)) return false;
-  storage::CompactionPlan plan;
-  plan.generation = segment.generation;
-  ASSIGN_OR_RETURN(const bool replaced,
-                   log.replace_segment(plan, {segment.base, segment.end.offset,
-                                              segment.end.position, segment.path}));
-  if (replaced) log.set_gaps(segment.base, std::move(gaps));
-  return replaced;
-}
-
 void remove_repaired_copy(storage::Disk& disk, const storage::SegmentSnapshot& segment) {
   for (const std::string_view suffix :
        {storage::kLogSuffix, storage::kOffsetIndexSuffix, storage::kTimeIndexSuffix}) {

@@ -22,11 +22,6 @@ absl::StatusOr<std::vector<storage::Gap>> write_repaired_copy(
     storage::Disk& disk, const storage::SegmentSnapshot& segment, absl::Span<const Patch> patches,
     absl::FunctionRef<bool()> stopped);
 
-// Under the log's lock. False: the segment has changed since the snapshot.
-absl::StatusOr<bool> install_repaired_copy(storage::Log& log,
-                                           const storage::SegmentSnapshot& segment,
-                                           std::vector<storage::Gap> gaps);
-
 // Removes a copy that was not installed.
 void remove_repaired_copy(storage::Disk& disk, const storage::SegmentSnapshot& segment);
 

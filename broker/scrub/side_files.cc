@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/scrub/repair_target.h"
 #include "common/status.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/log/segment/file_names.h"
@@ -26,11 +27,10 @@ void SideFiles::see(const kafka::BatchView& batch, uint64_t position) {
 uint64_t SideFiles::restore(partition::Partition& replica, bool has_gaps) {
   uint64_t damaged = segment_.closed && !has_gaps ? restore_indexes(replica) : 0;
   bool last = false;
-  replica.with_log([&](const storage::Log& log) {
-    last = !segment_.closed || segment_.end.offset >= log.end();
-  });
+  RepairTarget(replica).inspect(
+      [&](const storage::LogDamage& log) { last = log.is_last(segment_); });
   if (last) damaged += restore_identity(replica);
-  return damaged + replica.restore_derived_files(segment_.base, last);
+  return damaged + RepairTarget(replica).restore_derived_files(segment_.base, last);
 }
 
 uint64_t SideFiles::restore_indexes(partition::Partition& replica) {
@@ -38,7 +38,7 @@ uint64_t SideFiles::restore_indexes(partition::Partition& replica) {
   if (problems.empty()) return 0;
   rebuilt_.seal();
   uint64_t damaged = 0;
-  replica.change_log([&](storage::Log& log) {
+  RepairTarget(replica).change([&](storage::LogDamage& log) {
     if (!log.is_current(segment_)) return absl::OkStatus();
     for (const storage::IndexCheck::Problem& problem : problems) {
       LOG(WARNING) << problem.path << " is damaged: " << problem.reason << ". It is rebuilt";
@@ -52,8 +52,8 @@ uint64_t SideFiles::restore_indexes(partition::Partition& replica) {
 // Under the replica's lock, so that the directory cannot pass to another topic meanwhile.
 uint64_t SideFiles::restore_identity(partition::Partition& replica) {
   uint64_t damaged = 0;
-  replica.with_log([&](const storage::Log& log) {
-    const std::string path = storage::identity_path(log.directory());
+  RepairTarget(replica).inspect([&](const storage::LogDamage&) {
+    const std::string path = storage::identity_path(storage::parent_directory(segment_.path));
     const absl::StatusOr<std::string> text = storage::read_file(disk_, path);
     if (!text.ok() && !absl::IsNotFound(text.status())) return;
     const Uuid& id = replica.id().topic;

@@ -32,6 +32,7 @@
 #include "broker/config/config.h"
 #include "broker/group/coordinator.h"
 #include "broker/metrics/remote_offsets.h"
+#include "broker/mirror/replica/copy_takeover.h"
 #include "broker/mirror/source/source.h"
 #include "broker/network/server.h"
 #include "broker/partition/partitions.h"
@@ -200,6 +201,7 @@ class Broker final : public SessionEvents {
   replication::LostLeaders lost_leaders_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;
   LogReporter log_reporter_{config_.node};
+  mirror::MirrorFeature mirror_feature_;
 
   std::unique_ptr<RuntimeSettings> runtime_;
   std::shared_ptr<clients::ClientTable> client_table_;

@@ -119,8 +119,7 @@ void Broker::make_replicas() {
     partitions.environment.flush_lag_max = config_.flush_lag_max;
     partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
     partitions.environment.upkeep = runtime_->upkeep();
-    partitions.environment.tier_loader = &tier_->loader();
-    partitions.environment.tier_starts = tier_.get();
+    partitions.environment.features = {&tier_->feature(), &mirror_feature_};
     partitions.environment.rescan_bytes =
         config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
     partitions.environment.log_options.resources = resources;

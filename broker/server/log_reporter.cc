@@ -44,7 +44,7 @@ void LogReporter::add_to(proto::Heartbeat& heartbeat, const metadata::Image& ima
     log.set_topic_id(next->topic.bytes());
     log.set_index(next->index.value());
     log.set_leader_epoch(view.leader_epoch.value());
-    log.set_start(view.log_start.value());
+    log.set_start(view.local_start.value());
     log.set_end(view.log_end.value());
     log.set_last_epoch(view.last_epoch.value());
     log.set_intact_end(view.intact_end.value());

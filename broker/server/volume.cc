@@ -64,7 +64,7 @@ void Volume::add_to(proto::Inventory& inventory, int32_t index) const {
     proto::Inventory::Log& log = *topic->add_logs();
     log.set_partition(replica->id().index.value());
     log.set_last_epoch(view.last_epoch.value());
-    log.set_start(view.log_start.value());
+    log.set_start(view.local_start.value());
     log.set_end(view.log_end.value());
     log.set_lineage(view.lineage.value());
     log.set_directory(index);

@@ -47,11 +47,11 @@ absl::StatusOr<Written> write_manifest(Store& store, const NextManifest& next, M
 }
 
 // Stops early at damage, so that the records before it are uploaded.
-absl::Status add_batches(partition::Partition& replica, Offset from, Offset end, size_t max_bytes,
+absl::Status add_batches(const TierSource& replica, Offset from, Offset end, size_t max_bytes,
                          ObjectBuilder& builder) {
   while (from < end && builder.size() < max_bytes) {
     const absl::StatusOr<Buffer> bytes =
-        replica.read_log(from, std::min(kUploadReadBytes, max_bytes - builder.size()), end);
+        replica.read(from, std::min(kUploadReadBytes, max_bytes - builder.size()), end);
     if (absl::IsOutOfRange(bytes.status())) return absl::AbortedError("the log was trimmed");
     if (absl::IsDataLoss(bytes.status()) && builder.size() > 0) break;
     RETURN_IF_ERROR(bytes.status());
@@ -153,7 +153,7 @@ absl::StatusOr<bool> remove_listed(Store& store, const std::string& folder,
 }  // namespace
 
 absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& settings,
-                               partition::Partition& replica, const Manifest& previous,
+                               const TierSource& replica, const Manifest& previous,
                                const NextManifest& next, Offset end) {
   const std::unique_ptr<Random> random = seeded_random(next.seed);
   const WallTime now{std::chrono::milliseconds(next.head.written_ms())};
@@ -175,8 +175,7 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
     if (builder.first() > from || (builder.first() < from && !manifest.objects().empty())) {
       return absl::DataLossError(absl::StrCat("no batch begins at offset ", from.value()));
     }
-    ASSIGN_OR_RETURN(const partition::TierFacts facts,
-                     replica.tier_facts(next.epoch, from, builder.end()));
+    ASSIGN_OR_RETURN(const TierFacts facts, replica.facts(next.epoch, from, builder.end()));
     const ObjectBuilder::Built object = std::move(builder).finish(facts.aborted, facts.producers);
     const ObjectName name{next.version, next.epoch, from};
     const std::string key = next.folder + name.text(random->next(), kRecordsSuffix);
@@ -221,7 +220,7 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
 }
 
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,
-                               partition::Partition& replica, Offset below) {
+                               const TierSource& replica, Offset below) {
   ASSIGN_OR_RETURN(
       const Manifest manifest,
       read_manifest(store, state.manifest, static_cast<uint64_t>(state.manifest_bytes)));

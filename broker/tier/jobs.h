@@ -7,8 +7,8 @@
 #include <string>
 
 #include "broker/config/tier_settings.h"
-#include "broker/partition/replica/partition.h"
 #include "broker/tier/objects/manifest.h"
+#include "broker/tier/replica/tier_source.h"
 
 namespace barnabas::tier {
 
@@ -31,7 +31,7 @@ struct Written {
 
 // Uploads records after `previous` and below `end`, if there are any, and writes the manifest.
 absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& settings,
-                               partition::Partition& replica, const Manifest& previous,
+                               const TierSource& replica, const Manifest& previous,
                                const NextManifest& next, Offset end);
 
 // Writes a manifest with the objects of the newest one in the folder `from`, or an empty one.
@@ -41,7 +41,7 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
 
 // Gives the replica the producer state that it lacks below `below`.
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,
-                               partition::Partition& replica, Offset below);
+                               const TierSource& replica, Offset below);
 
 // Deletes the objects in `folder` that no later version can refer to (S43). `manifest` is the one
 // of `version`, and `epoch` is the leader epoch in the same image.

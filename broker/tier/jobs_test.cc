@@ -11,9 +11,9 @@ TEST_F(TierJobs, S41_LocalRetentionWaitsForTheCommit) {
   const absl::StatusOr<Written> written = write_objects(a);
   ASSERT_TRUE(written.ok());
   run();
-  EXPECT_EQ(a.partition->view().log_start, Offset{0});
+  EXPECT_EQ(a.partition->view().local_start, Offset{0});
   commit_manifest(*written);
-  EXPECT_EQ(a.partition->view().log_start, Offset{20});
+  EXPECT_EQ(a.partition->view().local_start, Offset{20});
 }
 
 TEST_F(TierJobs, UploadsWaitForTheCopyLagButNotBeyondLocalRetention) {
@@ -24,13 +24,13 @@ TEST_F(TierJobs, UploadsWaitForTheCopyLagButNotBeyondLocalRetention) {
     topic.local_retention_bytes = local_bytes;
     configure(topic);
     a.partition->look_at_retention();
-    return a.partition->tier_work().upload_end;
+    return TierSource(a.partition).work().upload_end;
   };
   constexpr int64_t kCentury = int64_t{100} * 365 * 86'400'000;
   const Offset closed = due_with(0, -1, -1);
   EXPECT_GT(closed, Offset{20});
   EXPECT_EQ(due_with(kCentury, -1, -1), Offset{0});
-  EXPECT_EQ(a.partition->tier_work().backlog_bytes, 0);
+  EXPECT_EQ(TierSource(a.partition).work().backlog_bytes, 0);
   const Offset by_size = due_with(kCentury, 1200, -1);
   EXPECT_GT(by_size, Offset{0});
   EXPECT_LT(by_size, closed);
@@ -44,8 +44,8 @@ TEST_F(TierJobs, S39_OnlyCommittedRecordsAreDue) {
   commit();
   produce_records(20);
   a.partition->look_at_retention();
-  EXPECT_EQ(a.partition->tier_work().upload_end, Offset{0});
-  EXPECT_GT(a.partition->tier_work().backlog_bytes, 0);
+  EXPECT_EQ(TierSource(a.partition).work().upload_end, Offset{0});
+  EXPECT_GT(TierSource(a.partition).work().backlog_bytes, 0);
 }
 
 TEST_F(TierJobs, S40_AnUploadFailsWithItsStoreOrItsLeadership) {
@@ -55,8 +55,8 @@ TEST_F(TierJobs, S40_AnUploadFailsWithItsStoreOrItsLeadership) {
   bucket.failure = absl::OkStatus();
   const NextManifest next = next_manifest();
   lead(partition::kSelf);
-  EXPECT_TRUE(
-      absl::IsAborted(upload(store, limits, *a.partition, *manifest, next, Offset{20}).status()));
+  EXPECT_TRUE(absl::IsAborted(
+      upload(store, limits, TierSource(a.partition), *manifest, next, Offset{20}).status()));
   EXPECT_EQ(bucket.objects.size(), 1) << "only the owner's marker";
 }
 
@@ -68,7 +68,7 @@ TEST_F(TierJobs, S41_DeleteRecordsWaitsForTheCommittedStart) {
                               [&](partition::DeleteRecordsAnswer late) { answer = late; });
   run();
   EXPECT_FALSE(answer.has_value());
-  commit_start(a.partition->tier_work().start);
+  commit_start(TierSource(a.partition).work().start);
   ASSERT_TRUE(answer.has_value());
   EXPECT_EQ(answer->low_watermark, Offset{7});
   EXPECT_EQ(consume_all(a, 7).values(), "7890123456789");
@@ -82,14 +82,14 @@ TEST_F(TierJobs, TotalRetentionCountsBothTiersAndNeedsNoStoreForAWholeTier) {
       image.tier->bytes - static_cast<int64_t>(manifest->objects(0).record_bytes());
   configure(topic);
   a.partition->look_at_retention();
-  EXPECT_EQ(a.partition->tier_work().start.value(), manifest->objects(0).end());
+  EXPECT_EQ(TierSource(a.partition).work().start.value(), manifest->objects(0).end());
 
   loader.forget({});
   bucket.failure = absl::UnavailableError("down");
   topic.retention_ms = 1;
   configure(topic);
   a.partition->look_at_retention();
-  EXPECT_EQ(a.partition->tier_work().start, Offset{30});
+  EXPECT_EQ(TierSource(a.partition).work().start, Offset{30});
 }
 
 TEST_F(TierJobs, S42_ANewReplicaRecognisesARetryOfATieredBatch) {
@@ -102,8 +102,8 @@ TEST_F(TierJobs, S42_ANewReplicaRecognisesARetryOfATieredBatch) {
   EXPECT_EQ(b.partition->view().log_end, Offset{16}) << "it must wait for the producers";
   restart(b, /*clean=*/true, *random);
   lead(partition::kSelf);
-  ASSERT_EQ(b.partition->tier_work().lacks_producers_below, Offset{16});
-  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{16}).ok());
+  ASSERT_EQ(TierSource(b.partition).work().lacks_producers_below, Offset{16});
+  ASSERT_TRUE(inherit_producers(store, *image.tier, TierSource(b.partition), Offset{16}).ok());
   replicate(a, b);
   restart(b, /*clean=*/false, *random);
   image.in_sync = {partition::kOther};
@@ -125,11 +125,11 @@ TEST_F(TierJobs, AFollowerThatStartsAgainReportsDespiteALateResponse) {
   produce_records(10);
   tier_all(a);
   copy(a, b);
-  ASSERT_EQ(b.partition->view().log_start, Offset{13});
+  ASSERT_EQ(b.partition->view().local_start, Offset{13});
   b.partition->report_answered(partition::kSelf, late,
                                {ErrorCode::kNone, Offset{3}, image.leader_epoch});
   run();
-  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{13}).ok());
+  ASSERT_TRUE(inherit_producers(store, *image.tier, TierSource(b.partition), Offset{13}).ok());
   run();
   const auto listener = std::make_shared<Listener>();
   b.partition->set_flush_listener(listener);
@@ -145,9 +145,9 @@ TEST_F(TierJobs, WithCopiesDisabledTheTierStaysAndNothingElseLeavesTheDisk) {
   configure(topic);
   produce_records(10);
   a.partition->look_at_retention();
-  EXPECT_EQ(a.partition->tier_work().upload_end, kNoOffset);
+  EXPECT_EQ(TierSource(a.partition).work().upload_end, kNoOffset);
   EXPECT_EQ(consume_all(a).records.size(), 20);
-  EXPECT_EQ(a.partition->view().log_start, Offset{10});
+  EXPECT_EQ(a.partition->view().local_start, Offset{10});
 }
 
 TEST_F(TierJobs, S44_AnEmptyLeaderContinuesAfterTheTier) {
@@ -157,7 +157,7 @@ TEST_F(TierJobs, S44_AnEmptyLeaderContinuesAfterTheTier) {
   image.lineage = image.lineage.next();
   lead(partition::kOther);
   EXPECT_EQ(b.produce({}, 1)->error, ErrorCode::kKafkaStorageError);
-  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{12}).ok());
+  ASSERT_TRUE(inherit_producers(store, *image.tier, TierSource(b.partition), Offset{12}).ok());
   EXPECT_EQ(b.produce({.value = "n"}, 1)->base_offset, Offset{12});
   run();
   EXPECT_EQ(consume_all(b).values(), "012345678901n");
@@ -200,7 +200,7 @@ TEST_F(TierJobs, S46_ARestoreKeepsOffsetsAndTakesNoProducerIds) {
   image.leader_epoch = image.leader_epoch.next();
   commit_manifest(*imported);
   EXPECT_EQ(image.tier->foreign_end, Offset{12});
-  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{12}).ok());
+  ASSERT_TRUE(inherit_producers(store, *image.tier, TierSource(b.partition), Offset{12}).ok());
   EXPECT_EQ(b.produce({.producer = 0, .sequence = 0, .value = "n"}, 1)->base_offset, Offset{12});
   run();
   tier_all(b);
@@ -219,7 +219,8 @@ TEST_F(TierJobs, S46_ARestoreEndsTheTransactionsWhoseMarkersWereNotUploaded) {
   ASSERT_EQ(mark(a, marker_of(1, 0, /*commit=*/false)), ErrorCode::kNone);
   ASSERT_EQ(mark(a, marker_of(2, 3, /*commit=*/true)), ErrorCode::kNone);
   run();
-  ASSERT_TRUE(upload(store, limits, *a.partition, *manifest, next_manifest(), Offset{3}).ok());
+  ASSERT_TRUE(
+      upload(store, limits, TierSource(a.partition), *manifest, next_manifest(), Offset{3}).ok());
 
   // A restore of the restored topic adds none.
   for (int restores = 0; restores < 2; ++restores) {
@@ -249,7 +250,7 @@ TEST_F(TierJobs, S46_ASecondRecoveryFindsTheUploadsOfTheFirst) {
   const auto recover = [&] {
     claim(/*same_topic=*/true);
     const absl::StatusOr<Written> imported =
-        import(store, first, next_manifest(), a.partition->view().log_start);
+        import(store, first, next_manifest(), a.partition->view().local_start);
     ASSERT_TRUE(imported.ok()) << imported.status();
     image.leader_epoch = image.leader_epoch.next();
     commit_manifest(*imported);
@@ -279,7 +280,7 @@ TEST_F(TierJobs, RetentionDoesNotCountTheProducerSnapshots) {
   consume_all(a);
   a.partition->look_at_retention();
   EXPECT_EQ(image.tier->bytes, topic.retention_bytes);
-  EXPECT_EQ(a.partition->tier_work().start, Offset{0});
+  EXPECT_EQ(TierSource(a.partition).work().start, Offset{0});
 }
 
 TEST_F(TierJobs, S42_AMissingNewestObjectDoesNotStopANewLeader) {
@@ -291,7 +292,7 @@ TEST_F(TierJobs, S42_AMissingNewestObjectDoesNotStopANewLeader) {
   image.in_sync = {partition::kOther};
   image.lineage = image.lineage.next();
   lead(partition::kOther);
-  ASSERT_TRUE(inherit_producers(store, *image.tier, *b.partition, Offset{21}).ok());
+  ASSERT_TRUE(inherit_producers(store, *image.tier, TierSource(b.partition), Offset{21}).ok());
   EXPECT_EQ(b.produce(first, 1)->base_offset, Offset{0});
 
   // A consumer that had read everything validates its position without the store.

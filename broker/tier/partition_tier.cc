@@ -34,11 +34,10 @@ bool describes(const Manifest& manifest, const metadata::Image& image,
 
 }  // namespace
 
-bool PartitionTier::look(const metadata::Image& image,
-                         const std::shared_ptr<partition::Partition>& replica,
+bool PartitionTier::look(const metadata::Image& image, const TierSource& replica,
                          proto::ChangeTiers& message) {
   const metadata::PartitionImage& state = *image.partition(id_);
-  const Now now{image, state, *state.tier, replica, replica->tier_work()};
+  const Now now{image, state, *state.tier, replica, replica.work()};
   follow_image(now);
   add_change(now, message);
   if (busy_ || context_.store == nullptr) return false;
@@ -98,7 +97,7 @@ std::function<void()> PartitionTier::next_job(const Now& now) {
     if (lacks > now.tier.end) return nullptr;
     return [this, &now, lacks] {
       context_.copiers.run([store = context_.store, tier = now.tier, replica = now.replica,
-                            lacks] { return inherit_producers(*store, tier, *replica, lacks); },
+                            lacks] { return inherit_producers(*store, tier, replica, lacks); },
                            [self = shared_from_this()](const absl::Status& status) {
                              self->finished("reading the producer state", status);
                            });
@@ -113,12 +112,10 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
   Store* const store = context_.store;
   if (now.tier.awaits_import()) {
     return [=, this, &now] {
-      Offset local_start{0};
-      now.replica->with_log([&](const storage::Log& log) {
-        local_start = log.start();
-        // A recovery jumps past the epochs that have records. An empty log may have begun others.
-        if (log.last_epoch() >= epoch_) least_epoch_ = log.last_epoch().value() + kImportEpochGap;
-      });
+      // A recovery jumps past the epochs that have records. An empty log may have begun others.
+      if (now.work.last_epoch >= epoch_)
+        least_epoch_ = now.work.last_epoch.value() + kImportEpochGap;
+      const Offset local_start = now.work.local_start;
       write(next_manifest(now, folder), [=, from = now.tier.import_from](const auto& next) {
         return import(*store, from, next, local_start);
       });
@@ -167,7 +164,7 @@ std::function<void()> PartitionTier::next_job_of_leader(const Now& now, const st
                                   static_cast<uint64_t>(context_.copy_bytes_per_second));
     write(next_manifest(now, folder),
           [=, &settings = context_.settings, replica = now.replica](const auto& next) {
-            return upload(*store, settings, *replica, *previous, next, end);
+            return upload(*store, settings, replica, *previous, next, end);
           });
   };
 }

@@ -42,8 +42,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
 
   // Starts the job that is due, and adds to `message`. True: a job waits for a thread, or for the
   // limit on the rate.
-  bool look(const metadata::Image& image, const std::shared_ptr<partition::Partition>& replica,
-            proto::ChangeTiers& message);
+  bool look(const metadata::Image& image, const TierSource& replica, proto::ChangeTiers& message);
 
   uint64_t backlog_bytes() const { return backlog_bytes_; }
   // Why its work does not advance; empty if it does.
@@ -62,8 +61,8 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
     const metadata::Image& image;
     const metadata::PartitionImage& state;
     const TierState& tier;
-    const std::shared_ptr<partition::Partition>& replica;
-    partition::TierWork work;
+    const TierSource& replica;
+    TierWork work;
   };
 
   void follow_image(const Now& now);

@@ -13,7 +13,7 @@ TEST_F(TierReads, AConsumerReadsBothTiersInOrder) {
   produce_records(25);
   tier_all(a);
   produce_records(5);
-  ASSERT_EQ(a.partition->view().log_start, Offset{25});
+  ASSERT_EQ(a.partition->view().local_start, Offset{25});
   ASSERT_GT(manifest->objects_size(), 2);
   EXPECT_EQ(consume_all(a).values(), "012345678901234567890123456789");
   EXPECT_EQ(a.fetch(27).log_start, Offset{0});
@@ -98,7 +98,7 @@ TEST_F(TierReads, AFollowerSendsATieredReadToTheLeader) {
   replicate(a, b);
   tier_all(a);
   replicate(a, b);
-  ASSERT_EQ(b.partition->view().log_start, Offset{10});
+  ASSERT_EQ(b.partition->view().local_start, Offset{10});
   EXPECT_EQ(consume(b, Offset{3}).error, ErrorCode::kNotLeaderOrFollower);
 }
 
@@ -106,7 +106,7 @@ TEST_F(TierReads, S39_AnOpenTransactionStaysLocalAndAnAbortedOneStaysHidden) {
   ASSERT_EQ(write(a, {1, 0, 0, "x"}), ErrorCode::kNone);
   produce_records(20);
   a.partition->look_at_retention();
-  EXPECT_EQ(a.partition->tier_work().upload_end, Offset{0});
+  EXPECT_EQ(TierSource(a.partition).work().upload_end, Offset{0});
   ASSERT_EQ(write(a, {2, 0, 0, "c"}), ErrorCode::kNone);
   ASSERT_EQ(mark(a, marker_of(1, 0, /*commit=*/false)), ErrorCode::kNone);
   ASSERT_EQ(mark(a, marker_of(2, 0, /*commit=*/true)), ErrorCode::kNone);
@@ -133,7 +133,7 @@ TEST_F(TierReads, EpochsEndWhereTheyDidBeforeTheirRecordsLeftTheDisk) {
   tier_all(a);
   a.partition->tick();
   consume_all(a);
-  ASSERT_EQ(a.partition->view().log_start, Offset{27});
+  ASSERT_EQ(a.partition->view().local_start, Offset{27});
   EXPECT_EQ(ends(), before);
 }
 

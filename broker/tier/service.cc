@@ -25,7 +25,8 @@ Service::Service(Parts parts, Random& random)
                },
                [this](const TopicPartition& id) {
                  if (!is_running()) return;
-                 if (const auto replica = partitions_->find(id)) replica->wake_consumers();
+                 if (const auto replica = partitions_->find(id))
+                   TierSource(replica).wake_consumers();
                },
                parts_.settings.cache_bytes}),
       copiers_(parts_.seams.copy_loops, parts_.loop, [this] { use_free_threads(); }),
@@ -92,7 +93,8 @@ void Service::look(const TopicPartition& id) {
   // The image may change unannounced while the broker registers again.
   const metadata::PartitionImage* state = image_->partition(id);
   if (replica == nullptr || state == nullptr || !state->tier) return;
-  if (found->second->look(*image_, replica, message_) && is_waiting_.insert(id).second) {
+  if (found->second->look(*image_, TierSource(replica), message_) &&
+      is_waiting_.insert(id).second) {
     waiting_.push_back(id);
   }
   if (message_.partitions_size() >= kMaxChangesPerMessage) send();

@@ -15,6 +15,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/tier/health.h"
 #include "broker/tier/partition_tier.h"
+#include "broker/tier/replica/tiered_log.h"
 #include "broker/tier/store_keeper.h"
 
 namespace barnabas::tier {
@@ -42,7 +43,7 @@ class Service final : public partition::LogStarts {
 
   Service(Parts parts, Random& random);
 
-  Loader& loader() { return loader_; }
+  partition::PartitionFeature& feature() { return feature_; }
   // Thread-safe.
   void wanted(const TopicPartition& id) override;
   // For heartbeats: no upload commits until each running replica's broker reports the owner.
@@ -71,6 +72,7 @@ class Service final : public partition::LogStarts {
   const std::unique_ptr<Store> store_;  // may be null
   std::optional<api::ReaderPool> readers_;
   Loader loader_;
+  TierFeature feature_{loader_, *this};
   Copiers copiers_;
   std::optional<StoreKeeper> keeper_;
   TierContext context_;

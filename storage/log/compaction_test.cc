@@ -166,26 +166,28 @@ class History {
 
   void run_compaction(Log& log) {
     const CompactionRules rules = draw_rules();
-    const auto plan = log.compaction_plan(rules, log.durable_end(), wall(now_));
+    const auto plan = log.compaction().plan(rules, log.durable_end(), wall(now_));
     ASSERT_TRUE(plan.ok()) << plan.status();
     if (!plan->has_value()) return;
     const uint64_t stop_after = random_->chance(20) ? random_->below(20) : UINT64_MAX;
     uint64_t asked = 0;
-    const auto result = compact(
-        {.disk = disk_,
-         .plan = **plan,
-         .rules = rules,
-         .now = wall(now_),
-         .keys_bytes_max = 1 + random_->below(3000),
-         .producer_ends = producer_ends_,
-         .replace = [&](const ClosedSegment& old) { return log.replace_segment(**plan, old); },
-         .stopped = [&] { return ++asked > stop_after; }});
+    const auto result = compact({.disk = disk_,
+                                 .plan = **plan,
+                                 .rules = rules,
+                                 .now = wall(now_),
+                                 .keys_bytes_max = 1 + random_->below(3000),
+                                 .producer_ends = producer_ends_,
+                                 .replace =
+                                     [&](const ClosedSegment& old) {
+                                       return log.compaction().replace_segment(**plan, old);
+                                     },
+                                 .stopped = [&] { return ++asked > stop_after; }});
     ASSERT_TRUE(result.ok()) << result.status();
     if (result->compacted_to != kNoOffset) {
       // How long tombstones are kept takes a few bytes of their batch.
       EXPECT_LE(result->bytes_after, result->bytes_before + result->bytes_before / 10 + 20);
       EXPECT_GT(result->compacted_to, (*plan)->compacted_to);
-      log.compacted(**plan, result->compacted_to);
+      log.compaction().compacted(**plan, result->compacted_to);
       expect_one_each(log, result->compacted_to);
     }
     check(log);
@@ -235,18 +237,20 @@ class History {
     if (random_->chance(50)) {
       Log& log = random_->chance(50) ? *leader_ : *follower_;
       const CompactionRules rules = draw_rules();
-      const auto plan = log.compaction_plan(rules, log.durable_end(), wall(now_));
+      const auto plan = log.compaction().plan(rules, log.durable_end(), wall(now_));
       ASSERT_TRUE(plan.ok()) << plan.status();
       if (plan->has_value()) {
         disk_.power_off_after(1 + random_->below(40));
-        (void)compact(
-            {.disk = disk_,
-             .plan = **plan,
-             .rules = rules,
-             .now = wall(now_),
-             .producer_ends = producer_ends_,
-             .replace = [&](const ClosedSegment& old) { return log.replace_segment(**plan, old); },
-             .stopped = [] { return false; }});
+        (void)compact({.disk = disk_,
+                       .plan = **plan,
+                       .rules = rules,
+                       .now = wall(now_),
+                       .producer_ends = producer_ends_,
+                       .replace =
+                           [&](const ClosedSegment& old) {
+                             return log.compaction().replace_segment(**plan, old);
+                           },
+                       .stopped = [] { return false; }});
       }
     }
     const Offset leader = leader_->durable_end();
@@ -292,14 +296,16 @@ class CompactedLogs : public Logs {
     flush();
   }
   absl::StatusOr<CompactionResult> compact_all(const CompactionPlan& plan, int64_t now = 1000) {
-    return compact(
-        {.disk = disk_,
-         .plan = plan,
-         .rules = rules_,
-         .now = wall(now),
-         .producer_ends = {},
-         .replace = [&](const ClosedSegment& old) { return log_->replace_segment(plan, old); },
-         .stopped = [] { return false; }});
+    return compact({.disk = disk_,
+                    .plan = plan,
+                    .rules = rules_,
+                    .now = wall(now),
+                    .producer_ends = {},
+                    .replace =
+                        [&](const ClosedSegment& old) {
+                          return log_->compaction().replace_segment(plan, old);
+                        },
+                    .stopped = [] { return false; }});
   }
   // One more record of the same key, in a new segment, and a pass.
   absl::Status put_and_compact() {
@@ -307,7 +313,7 @@ class CompactedLogs : public Logs {
     return run_pass();
   }
   absl::Status run_pass() {
-    const auto plan = log_->compaction_plan(rules_, log_->end(), wall(1000)).value();
+    const auto plan = log_->compaction().plan(rules_, log_->end(), wall(1000)).value();
     return plan.has_value() ? compact_all(*plan).status() : absl::OkStatus();
   }
   int64_t count_files(std::string_view suffix) {
@@ -389,7 +395,7 @@ TEST_F(CompactedLogs, ATrimFreesTheSegmentBeforeOneThatATruncationHasEmptied) {
 TEST_F(CompactedLogs, ItBeginsWhenItPaysAndEndsBelowWhatIsTooYoung) {
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), 1000 + i);
   const auto plan = [&](const CompactionRules& rules, int64_t now = 2000) {
-    return log_->compaction_plan(rules, log_->end(), wall(now)).value();
+    return log_->compaction().plan(rules, log_->end(), wall(now)).value();
   };
   ASSERT_TRUE(plan({}).has_value());
   EXPECT_LT(plan({})->segments.back().end, log_->end());
@@ -397,11 +403,11 @@ TEST_F(CompactedLogs, ItBeginsWhenItPaysAndEndsBelowWhatIsTooYoung) {
   const auto older = plan({.lag_min_ms = 980});
   ASSERT_TRUE(older.has_value());
   EXPECT_LT(older->segments.size(), plan({})->segments.size());
-  EXPECT_FALSE(log_->compaction_plan({}, Offset{0}, wall(2000)).value().has_value());
+  EXPECT_FALSE(log_->compaction().plan({}, Offset{0}, wall(2000)).value().has_value());
 
   const auto done = compact_all(*plan({}));
   ASSERT_TRUE(done.ok()) << done.status();
-  log_->compacted(*plan({}), done->compacted_to);
+  log_->compaction().compacted(*plan({}), done->compacted_to);
   EXPECT_FALSE(plan({}).has_value());
   put("k", std::string(900, 'v'));
   put("k", std::string(900, 'v'));
@@ -416,7 +422,7 @@ TEST_F(CompactedLogs, ARecordWaitsNoLongerThanItIsToHoweverYoungItsNeighboursAre
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), 1900);
   const auto overdue = [&](int64_t most) {
     const CompactionRules rules{.dirty_share = 2, .lag_max_ms = most};
-    return log_->compaction_plan(rules, log_->end(), wall(2000)).value().has_value();
+    return log_->compaction().plan(rules, log_->end(), wall(2000)).value().has_value();
   };
   EXPECT_TRUE(overdue(999));
   EXPECT_FALSE(overdue(1000));
@@ -425,8 +431,8 @@ TEST_F(CompactedLogs, ARecordWaitsNoLongerThanItIsToHoweverYoungItsNeighboursAre
 TEST_F(CompactedLogs, RecordsWithoutTimestampsWaitByTheirFilesAge) {
   disk_.set_wall(wall(2000));
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), -1);
-  EXPECT_FALSE(log_->compaction_plan({.lag_min_ms = 500}, log_->end(), wall(2100))->has_value());
-  EXPECT_TRUE(log_->compaction_plan({.lag_min_ms = 500}, log_->end(), wall(2600))->has_value());
+  EXPECT_FALSE(log_->compaction().plan({.lag_min_ms = 500}, log_->end(), wall(2100))->has_value());
+  EXPECT_TRUE(log_->compaction().plan({.lag_min_ms = 500}, log_->end(), wall(2600))->has_value());
 }
 
 // Its file was written a moment ago.
@@ -435,7 +441,7 @@ TEST_F(CompactedLogs, AnEmptiedSegmentHoldsNoExpiredOneBack) {
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'), 1000);
   put("k", "the last", 2000);
   for (int i = 0; i < 40; ++i) put("k" + std::to_string(i), std::string(100, 'v'), 2000);
-  const auto plan = log_->compaction_plan({}, log_->end(), wall(3000)).value();
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(3000)).value();
   disk_.set_wall(wall(3000));
   ASSERT_TRUE(compact_all(*plan).ok());
   ASSERT_EQ(contents_of(*log_).records.begin()->second.timestamp, 2000);
@@ -449,10 +455,10 @@ TEST_F(CompactedLogs, ATombstoneIsKeptFromTheFirstPassOn) {
   constexpr int64_t kDay = 24 * 3600'000;
   const auto deletes_after = [&](int64_t now) {
     for (int i = 0; i < 40; ++i) put("k" + std::to_string(i), std::string(100, 'v'), now);
-    const auto plan = log_->compaction_plan({.dirty_share = 0}, log_->durable_end(), wall(now));
+    const auto plan = log_->compaction().plan({.dirty_share = 0}, log_->durable_end(), wall(now));
     const auto done = compact_all(**plan, now);
     EXPECT_TRUE(done.ok()) << done.status();
-    log_->compacted(**plan, done->compacted_to);
+    log_->compaction().compacted(**plan, done->compacted_to);
     for (const auto& [offset, record] : contents_of(*log_).records) {
       if (record.key == "gone") return !record.value.has_value() && record.timestamp == 1000;
     }
@@ -467,7 +473,7 @@ TEST_F(CompactedLogs, ATombstoneIsKeptFromTheFirstPassOn) {
 
 TEST_F(CompactedLogs, NoCopyIsLeftOfASegmentThatStaysAsItIs) {
   for (int i = 0; i < 40; ++i) put("k" + std::to_string(i), std::string(100, 'v'));
-  const auto plan = log_->compaction_plan({.dirty_share = 0}, log_->durable_end(), wall(1000));
+  const auto plan = log_->compaction().plan({.dirty_share = 0}, log_->durable_end(), wall(1000));
   const auto done = compact_all(**plan);
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->bytes_before, 0u);
@@ -478,7 +484,7 @@ TEST_F(CompactedLogs, NoCopyIsLeftOfASegmentThatStaysAsItIs) {
 
 TEST_F(CompactedLogs, S17_APlanIsVoidOnceTheLogWasCut) {
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'));
-  const auto plan = log_->compaction_plan({}, log_->end(), wall(1000)).value();
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
   ASSERT_TRUE(plan.has_value());
   ASSERT_TRUE(log_->truncate(Offset{38}).ok());
   const auto result = compact_all(*plan);
@@ -489,7 +495,7 @@ TEST_F(CompactedLogs, S17_APlanIsVoidOnceTheLogWasCut) {
 
 TEST_F(CompactedLogs, S25_DamageIsFoundAndNotGivenANewChecksum) {
   for (int i = 0; i < 40; ++i) put("k" + std::to_string(i % 30), std::string(100, 'v'));
-  const auto plan = log_->compaction_plan({}, log_->end(), wall(1000)).value();
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
   ASSERT_TRUE(plan.has_value());
   disk_.flip_bit(file(0), 100, 3);
   EXPECT_TRUE(absl::IsDataLoss(compact_all(*plan).status()));
@@ -510,14 +516,14 @@ TEST_F(CompactedLogs, WhatNobodyCanReadAndWhatHasNoKeyStays) {
   }
   for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'));
   const std::string before = read(0, 1000).substr(0, keyless.size() + unreadable.size());
-  const auto plan = log_->compaction_plan({}, log_->end(), wall(1000)).value();
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
   ASSERT_TRUE(compact_all(*plan).ok());
   EXPECT_EQ(read(0, 1000).substr(0, before.size()), before);
 }
 
 TEST_F(CompactedLogs, WithoutSpaceTheLogIsAsItWas) {
   for (int i = 0; i < 40; ++i) put("k" + std::to_string(i % 20), std::string(100, 'v'));
-  const auto plan = log_->compaction_plan({}, log_->end(), wall(1000)).value();
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
   const Records before = contents_of(*log_).records;
   disk_.set_capacity(1);
   EXPECT_TRUE(absl::IsResourceExhausted(compact_all(*plan).status()));

@@ -71,9 +71,8 @@ absl::Status Log::recover(const RecoveryHints& hints) {
                     !hints.clean || found.epochs_derived, found.epochs_owed);
   snapshots_.recovered(std::move(found.snapshots));
   txn_indexes_.recovered(found.txn_indexes);
-  lone_epoch_ = found.lone_epoch;
   report_ = found.report;
-  keeps_gaps_ = hints.keep_gaps;
+  damage_.recovered(hints.keep_gaps, found.lone_epoch);
   start_ = found.start;
   end_ = found.end;
   flush_.set_synced_end(end_);
@@ -208,7 +207,7 @@ absl::Status Log::append(const Batches& batches, absl::Span<const std::string_vi
   if (!active().active()) {
     absl::Status activated = active().activate().status();
     // Its tail was damaged while it was idle. The next read or scrub reports that.
-    if (absl::IsDataLoss(activated) && keeps_gaps_) activated = roll();
+    if (absl::IsDataLoss(activated) && damage_.keeps_gaps()) activated = roll();
     RETURN_IF_ERROR(files_.failed_with(activated));
   }
   active_since_ = active().size() == 0 ? now : active_since(now);

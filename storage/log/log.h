@@ -1,12 +1,11 @@
 // A log of Kafka v2 record batches in segments, in Kafka's layout (docs/reference/formats.md).
 // Partitions, the coordinators' topics and the Raft log all use this class.
 //
-//   start <= local_start <= end        settled_end <= durable_end <= end
+//   start <= readable_start <= end        settled_end <= durable_end <= end
 //
-//   start             the log start offset: retention or DeleteRecords has deleted all below it. It
-//                     may pass durable_end, because records can be deleted before they are synced.
-//                     A tiered partition has earlier records in the object store (decision 0053).
-//   local_start       the first offset that this replica's segments can serve.
+//   start             retention or DeleteRecords has deleted all below it. It may pass durable_end,
+//                     because records can be deleted before they are synced.
+//   readable_start    the first offset that the segments can serve.
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
 //                     start it covers only data that was read past the page cache and synced (S18).
@@ -18,7 +17,7 @@
 // unless stated. The first append after a long idle period may also miss the page cache.
 //
 // Errors: kDataLoss is damage below the durable end. It is never reported as "end of log", which
-// would hide the loss. kOutOfRange: the offset is outside [local_start, end].
+// would hide the loss. kOutOfRange: the offset is outside [readable_start, end].
 // kResourceExhausted: disk full; nothing was appended. Any other write error fails the log: later
 // appends return it.
 
@@ -44,7 +43,8 @@
 #include "storage/disk/disk.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
-#include "storage/log/compaction_plan.h"
+#include "storage/log/log_compaction.h"
+#include "storage/log/log_damage.h"
 #include "storage/log/retention.h"
 #include "storage/log/segment/gap.h"
 #include "storage/log/segment/segment_list.h"
@@ -142,7 +142,7 @@ class Log {
                                                    LogOptions options, RecoveryHints hints);
 
   Offset start() const { return start_; }
-  Offset local_start() const { return std::max(start_, segments_[0].base()); }
+  Offset readable_start() const { return std::max(start_, segments_[0].base()); }
   Offset end() const { return end_; }
   Offset durable_end() const { return flush_.durable_end(); }
   Offset settled_end() const { return flush_.settled_end(); }
@@ -184,6 +184,8 @@ class Log {
   // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
   // (tail_cache.h). Applies until the next call or append_as_follower().
   void expect_reads(Offset from) { tail_.keep_from(from); }
+  // The first gap (gap.h) that ends after both `from` and readable_start().
+  std::optional<Gap> next_gap(Offset from) const;
   // Where the segment that holds `offset` ends; one read goes no further.
   Offset segment_end(Offset offset) const;
   // Size of the batches from the one that holds `from` up to, but excluding, the one that holds
@@ -231,6 +233,8 @@ class Log {
   absl::StatusOr<std::vector<DeletedFile>> take_deleted(size_t at_most, Instant now);
   // True while take_deleted() has files to return, now or later.
   bool has_deletions() const;
+  // Closes the active segment, unless it is empty or has never been flushed.
+  absl::Status roll_now();
   // Rolls the active segment if it is older than segment_age. Cheap enough to call often.
   absl::Status roll_if_old(WallTime now);
   // Frees a large in-memory index if nothing was appended since the last call. The index is written
@@ -241,47 +245,11 @@ class Log {
   absl::Status save_index(uint64_t least_bytes);
   void set_options(const LogOptions& options);
 
-  // ---- Compaction (see compaction.h) ----
-  // The segments to compact below `limit`; nullopt if compaction is not due under `rules`.
-  absl::StatusOr<std::optional<CompactionPlan>> compaction_plan(const CompactionRules& rules,
-                                                                Offset limit, WallTime now);
-  // Replaces the segment's files with those that compaction wrote and synced. False: the log was
-  // truncated or the segment deleted since, so the plan is invalid. If `segment` spans several
-  // segments, they are merged (segment_merge.h), which waits for the disk.
-  absl::StatusOr<bool> replace_segment(const CompactionPlan& plan, const ClosedSegment& segment);
-  // False: the log was truncated or closed. Ignore any error that compaction has met since.
-  bool is_valid(const CompactionPlan& plan) const {
-    return plan.generation == flush_.generation() && !files_.closed();
-  }
-  // Records that the plan has been carried out, durably, up to `to`.
-  void compacted(const CompactionPlan& plan, Offset to);
-  // The offset that compaction has reached since this process started; 0 before the first pass.
-  Offset compacted_to() const { return compacted_to_; }
-
-  // ---- Damage (see gap.h) ----
-  // The segment that holds `offset` or, below local_start(), the first readable one.
-  std::optional<SegmentSnapshot> segment_at(Offset offset) const;
-  // False: the segment was replaced, truncated or deleted since.
-  bool is_current(const SegmentSnapshot& snapshot) const;
-  // Base offsets of the segments in which reads have met unknown damage since the last call.
-  std::vector<Offset> take_suspects();
-  void suspect(Offset base) { segments_.holding(base).suspect(); }
-  // Reads of a gap fail with gap_error(); reads before it stop there. Not stored.
-  void set_gaps(Offset base, std::vector<Gap> gaps);
-  // The first gap that ends after both `from` and local_start().
-  std::optional<Gap> next_gap(Offset from) const;
-  // Closes the active segment, unless it is empty or has never been flushed.
-  absl::Status roll_now();
-  // Reads the suspect segments now and sets their gaps. They stay suspect. True: a gap is new.
-  absl::StatusOr<bool> locate_damage();
-  // Declares that no batch can have `epoch` or a later one. If recovery took such an epoch only
-  // from the last batch's header, where no checksum covers it, that batch becomes a gap.
-  absl::Status reject_epochs_from(LeaderEpoch epoch);
-  // Stores `index`, which is sealed and covers the whole closed segment, if that is still current.
-  absl::Status replace_index(const SegmentSnapshot& snapshot, const SegmentIndex& index);
-  // Removes damaged producer snapshots and brings the epoch checkpoint up to date. Returns the
-  // paths of the damaged files.
-  absl::StatusOr<std::vector<std::string>> restore_side_files();
+  // ---- Compaction and damage ----
+  LogCompaction& compaction() { return compaction_; }
+  const LogCompaction& compaction() const { return compaction_; }
+  LogDamage& damage() { return damage_; }
+  const LogDamage& damage() const { return damage_; }
 
   // ---- Durability (see FlushScheduler) ----
   // Appends of up to `journal_room` bytes may go into the journal, if only records have changed.
@@ -299,6 +267,8 @@ class Log {
   absl::Status close();
 
  private:
+  friend class LogCompaction;
+  friend class LogDamage;
   using Batches = absl::InlinedVector<kafka::BatchView, 4>;
 
   Log(Disk& disk, std::string directory, LogOptions options);
@@ -318,8 +288,9 @@ class Log {
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);
-  // Where truncate(to) cuts its segment: at the batch or the gap that holds `to`.
-  absl::StatusOr<Boundary> find_cut(Segment& segment, Offset to);
+  // Replaces the files of `old` with those that were written and synced under temporary names.
+  // False: the segment was deleted. If `old` spans several, they are merged (segment_merge.h).
+  absl::StatusOr<bool> replace_segment(const ClosedSegment& old);
   void dropped_tail(Offset new_end);
 
   // Position, within its segment, of the batch that holds `offset`.
@@ -337,15 +308,14 @@ class Log {
   FlushState flush_;
   mutable PageCacheAdvice page_cache_;
   TailCache tail_;
+  LogCompaction compaction_{*this};
+  LogDamage damage_{*this};
 
   Offset start_{0};
   Offset end_{0};
-  Offset compacted_to_{0};                // not persisted: one extra pass after a restart is cheap
   std::optional<WallTime> active_since_;  // see active_since()
-  std::optional<Boundary> lone_epoch_;    // see RecoveredLog
   RecoveryReport report_;
-  bool appended_ = false;    // since the last drop_idle_index()
-  bool keeps_gaps_ = false;  // see RecoveryHints
+  bool appended_ = false;  // since the last drop_idle_index()
 };
 
 }  // namespace barnabas::storage

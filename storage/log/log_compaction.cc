@@ -1,4 +1,4 @@
-// The part of a Log that plans compaction and swaps in compacted segments.
+#include "storage/log/log_compaction.h"
 
 #include <glog/logging.h>
 
@@ -11,22 +11,22 @@
 
 namespace barnabas::storage {
 
-absl::StatusOr<std::optional<CompactionPlan>> Log::compaction_plan(const CompactionRules& rules,
-                                                                   Offset limit, WallTime now) {
-  RETURN_IF_ERROR(files_.usable());
+absl::StatusOr<std::optional<CompactionPlan>> LogCompaction::plan(const CompactionRules& rules,
+                                                                  Offset limit, WallTime now) {
+  RETURN_IF_ERROR(log_.files_.usable());
   const int64_t now_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   CompactionPlan plan{.segments = {},
-                      .compacted_to = std::max(compacted_to_, segments_[0].base()),
-                      .generation = flush_.generation(),
-                      .index_interval_bytes = home_.index_interval_bytes};
-  if (!snapshots_.offsets().empty()) plan.oldest_snapshot = snapshots_.offsets().front();
+                      .compacted_to = std::max(compacted_to_, log_.segments_[0].base()),
+                      .generation = log_.flush_.generation(),
+                      .index_interval_bytes = log_.home_.index_interval_bytes};
+  if (!log_.snapshots_.offsets().empty()) plan.oldest_snapshot = log_.snapshots_.offsets().front();
   uint64_t bytes = 0;
   uint64_t dirty = 0;
   bool overdue = false;
-  for (size_t i = 0; i + 1 < segments_.size(); ++i) {
-    Segment& segment = segments_[i];
-    const Offset end = segments_[i + 1].base();
+  for (size_t i = 0; i + 1 < log_.segments_.size(); ++i) {
+    Segment& segment = log_.segments_[i];
+    const Offset end = log_.segments_[i + 1].base();
     if (end > limit || segment.staged()) break;
     if (end > compacted_to_) {
       if (rules.lag_min_ms > 0) {
@@ -53,39 +53,17 @@ absl::StatusOr<std::optional<CompactionPlan>> Log::compaction_plan(const Compact
   return plan;
 }
 
-absl::StatusOr<bool> Log::replace_segment(const CompactionPlan& plan, const ClosedSegment& old) {
+absl::StatusOr<bool> LogCompaction::replace_segment(const CompactionPlan& plan,
+                                                    const ClosedSegment& segment) {
   if (!is_valid(plan)) return false;
-  RETURN_IF_ERROR(files_.usable());
-  const size_t at = segments_.index_of(old.base);
-  if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
-  const size_t behind = segments_.index_of(old.end);
-  CHECK_EQ(segments_[behind].base(), old.end);
-  // Open the new file before renaming anything, because the process may be out of descriptors.
-  ASSIGN_OR_RETURN(const FilePtr file,
-                   home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),
-                                   OpenMode::kRead));
-  // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
-  // index entry is used only if the batch at its position matches.
-  for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
-    const std::string path = segments_[at].path(suffix);
-    const absl::Status renamed = home_.disk.rename(path + std::string(kTemporarySuffix), path);
-    if (!renamed.ok()) return files_.failed_halfway(renamed);
-  }
-  if (behind > at + 1) {
-    // The merged segment must be durable before the segments that it absorbed are deleted.
-    RETURN_IF_ERROR(files_.failed_halfway(files_.sync_directory()));
-    for (size_t i = at + 1; i < behind; ++i) {
-      RETURN_IF_ERROR(files_.failed_halfway(set_aside(segments_[i])));
-    }
-    segments_.erase(at + 1, behind);
-  }
-  segments_.reopen(at, file->size());
-  files_.mark_directory_dirty();
-  tail_.clear();  // in a small log, the cache may include the replaced segment
-  return true;
+  return log_.replace_segment(segment);
 }
 
-void Log::compacted(const CompactionPlan& plan, Offset to) {
+bool LogCompaction::is_valid(const CompactionPlan& plan) const {
+  return plan.generation == log_.generation() && !log_.files_.closed();
+}
+
+void LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
   if (is_valid(plan)) compacted_to_ = std::max(compacted_to_, to);
 }
 

@@ -14,9 +14,9 @@ namespace barnabas::storage {
 absl::StatusOr<Buffer> Log::read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
                                  ColdBytes* cold) const {
   RETURN_IF_ERROR(files_.usable());
-  if (from < local_start() || from > end_) {
+  if (from < readable_start() || from > end_) {
     return absl::OutOfRangeError(absl::StrCat("read of offset ", from.value(), " of ", directory(),
-                                              ", which holds ", local_start().value(), " to ",
+                                              ", which holds ", readable_start().value(), " to ",
                                               end_.value()));
   }
   if (from == end_ || from >= below) return Buffer();
@@ -44,7 +44,7 @@ absl::StatusOr<uint64_t> Log::position_of(Offset offset) const {
 absl::StatusOr<uint64_t> Log::bytes_between(Offset from, Offset to, ColdBytes* cold) const {
   RETURN_IF_ERROR(files_.usable());
   const NonBlockingReads scope(home_, cold);
-  from = std::max(from, local_start());
+  from = std::max(from, readable_start());
   to = std::min(to, end_);
   if (from >= to) return 0;
   ASSIGN_OR_RETURN(const uint64_t first, position_of(from));
@@ -72,8 +72,9 @@ absl::StatusOr<std::optional<TimestampHit>> Log::find_timestamp(int64_t timestam
                        segment.next_sound(batches, expected));
       if (!batch.has_value()) break;
       if (batch->base_offset() >= below) return std::nullopt;
-      if (batch->max_timestamp() < timestamp_ms || batch->last_offset() < local_start()) continue;
-      const std::optional<RecordAt> hit = find_record(*batch, timestamp_ms, local_start());
+      if (batch->max_timestamp() < timestamp_ms || batch->last_offset() < readable_start())
+        continue;
+      const std::optional<RecordAt> hit = find_record(*batch, timestamp_ms, readable_start());
       if (!hit.has_value()) continue;
       if (hit->offset >= below) return std::nullopt;
       return TimestampHit{hit->offset, hit->timestamp, epochs_.cache().epoch_at(hit->offset)};
@@ -90,7 +91,7 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
   // or compaction has emptied it. Then the batches before and after it are searched, too.
   constexpr int kMaxBatchesOpened = 64;
   std::optional<RecordAt> best;
-  std::vector<std::pair<Offset, Offset>> ranges = {{local_start(), below}};
+  std::vector<std::pair<Offset, Offset>> ranges = {{readable_start(), below}};
   for (int opened = 0; !ranges.empty() && opened < kMaxBatchesOpened;) {
     const auto [from, to] = ranges.back();
     ranges.pop_back();
@@ -106,7 +107,7 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
                      segment.next_sound(batch_there, expected));
     if (!batch.has_value()) continue;
     ++opened;
-    const std::optional<RecordAt> hit = newest_record(*batch, local_start());
+    const std::optional<RecordAt> hit = newest_record(*batch, readable_start());
     if (hit.has_value() && hit->timestamp >= 0 &&
         (!best.has_value() || hit->timestamp > best->timestamp ||
          (hit->timestamp == best->timestamp && hit->offset < best->offset))) {
@@ -118,6 +119,16 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
   }
   if (!best.has_value()) return std::nullopt;
   return TimestampHit{best->offset, best->timestamp, epochs_.cache().epoch_at(best->offset)};
+}
+
+std::optional<Gap> Log::next_gap(Offset from) const {
+  from = std::max(from, readable_start());
+  for (size_t i = segments_.index_of(from); i < segments_.size(); ++i) {
+    for (const Gap& gap : segments_[i].gaps()) {
+      if (gap.end.offset > from) return gap;
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace barnabas::storage

@@ -19,7 +19,7 @@ absl::Status Log::truncate(Offset to) {
   if (to < segments_[0].base()) return restart_at(to);
   const size_t keep = segments_.index_of(to);
   Segment& last = segments_[keep];
-  ASSIGN_OR_RETURN(const Boundary at, find_cut(last, to));
+  ASSIGN_OR_RETURN(const Boundary at, damage_.find_cut(last, to));
   // From here on the files change, so any error fails the log.
   RETURN_IF_ERROR(drop_segments_from(keep + 1));
   const Offset new_end = at.offset;
@@ -85,7 +85,7 @@ void Log::dropped_tail(Offset new_end) {
   end_ = new_end;
   flush_.truncated(new_end);
   files_.mark_truncated();
-  compacted_to_ = std::min(compacted_to_, new_end);
+  compaction_.redo_from(new_end);
   files_.mark_directory_dirty();
   tail_.clear();
   segments_.forget_positions();
@@ -212,6 +212,43 @@ absl::Status Log::begin_epoch(LeaderEpoch epoch) {
   }
   epochs_.begin(epoch, end_);
   return absl::OkStatus();
+}
+
+absl::Status Log::roll_now() {
+  RETURN_IF_ERROR(files_.usable());
+  if (active().size() == 0 || !flush_.name_is_durable(active())) return absl::OkStatus();
+  return files_.failed_with(roll());
+}
+
+absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
+  RETURN_IF_ERROR(files_.usable());
+  const size_t at = segments_.index_of(old.base);
+  if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
+  const size_t behind = segments_.index_of(old.end);
+  CHECK_EQ(segments_[behind].base(), old.end);
+  // Open the new file before renaming anything, because the process may be out of descriptors.
+  ASSIGN_OR_RETURN(const FilePtr file,
+                   home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),
+                                   OpenMode::kRead));
+  // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
+  // index entry is used only if the batch at its position matches.
+  for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
+    const std::string path = segments_[at].path(suffix);
+    const absl::Status renamed = home_.disk.rename(path + std::string(kTemporarySuffix), path);
+    if (!renamed.ok()) return files_.failed_halfway(renamed);
+  }
+  if (behind > at + 1) {
+    // The merged segment must be durable before the segments that it absorbed are deleted.
+    RETURN_IF_ERROR(files_.failed_halfway(files_.sync_directory()));
+    for (size_t i = at + 1; i < behind; ++i) {
+      RETURN_IF_ERROR(files_.failed_halfway(set_aside(segments_[i])));
+    }
+    segments_.erase(at + 1, behind);
+  }
+  segments_.reopen(at, file->size());
+  files_.mark_directory_dirty();
+  tail_.clear();  // in a small log, the cache may include the replaced segment
+  return true;
 }
 
 }  // namespace barnabas::storage

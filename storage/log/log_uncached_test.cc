@@ -53,7 +53,7 @@ TEST_F(UncachedLog, ATimestampSearchLoadsEachFileOutsideTheLock) {
     EXPECT_EQ(search().value().value().offset, Offset{13}) << suffix;
     EXPECT_EQ(attempts_, 2U) << suffix;
     EXPECT_EQ(disk_.changes(), changes) << "a miss is no reason to rebuild an index";
-    EXPECT_TRUE(log_->take_suspects().empty());
+    EXPECT_TRUE(log_->damage().take_suspects().empty());
   }
 }
 

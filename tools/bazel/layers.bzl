@@ -59,6 +59,8 @@ _FOLDERS = {
         "partition/producers",
         "partition/replica",
         "partition/shell",
+        "tier/replica",
+        "mirror/replica",
         "partition",
         "directories",
         "guard",

@@ -55,6 +55,7 @@ PRODUCT = {
     "partition": _hot("""
         broker/peer broker/replication broker/tier/objects broker/tier/read broker/partition/core
         broker/partition/producers broker/partition/replica broker/partition/shell broker/partition
+        broker/tier/replica broker/mirror/replica
     """),
     "coordinators": _hot("""
         broker/coordinator broker/share/delivery broker/share/state broker/group/assignment broker/group/state

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -146,7 +145,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   ProduceResponse response_;
   std::deque<std::string> texts_;  // strings that the response borrows
   std::vector<BrokerId> new_leaders_;
-  std::map<Uuid, metadata::Mirror> mirrored_;  // the request's read-only topics
   // The request's partitions of which this broker is a follower in the ISR.
   std::set<metadata::TopicPartition> electable_;
   ErrorCode first_error_ = ErrorCode::kNone;
@@ -182,10 +180,6 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
       !access.super_users.contains(connection_->principal.name)) {
     return refuse(ErrorCode::kTopicAuthorizationFailed,
                   "with security.strict=true, only super.users may write to an internal topic");
-  }
-  // Here too, so that a transactional producer gets the message before any verification.
-  if (const auto mirror = mirrored_.find(id.topic); mirror != mirrored_.end()) {
-    return refuse(ErrorCode::kPolicyViolation, metadata::why_read_only(*mirror->second));
   }
   if (topic.name == metadata::kSchemasTopic && services_.registry != nullptr) {
     std::string why = services_.registry->why_schemas_topic_is_closed();
@@ -227,9 +221,6 @@ std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& mes
       const metadata::TopicImage* known =
           by_id() ? image.topic(topic.topic_id) : image.topic_by_name(topic.name);
       topic.name = texts_.emplace_back(known != nullptr ? known->name : topic.name);
-      if (known != nullptr && known->is_mirrored()) {
-        mirrored_[known->id] = known->partitions[0].mirror;
-      }
       lookups[t].reserve(topic.partition_data.size());
       for (const auto& data : topic.partition_data) {
         ReplicaLookup& at = lookups[t].emplace_back(seek(known, data.index));
@@ -323,6 +314,12 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
       if (denied == ErrorCode::kNone)
         refusal = check(request, message, message.topic_data[t], data, lookups[t][p].id);
       ReplicaLookup& at = lookups[t][p];
+      // The partition would refuse it too, but only after the transaction's verification.
+      if (refusal.error == ErrorCode::kNone && message.transactional_id.has_value() &&
+          at.replica != nullptr) {
+        refusal.message = at.replica->why_read_only();
+        if (!refusal.message.empty()) refusal.error = ErrorCode::kPolicyViolation;
+      }
       if (refusal.error == ErrorCode::kNone) {
         refusal.error = at.error;
         refusal.leader = at.leader;

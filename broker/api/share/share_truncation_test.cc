@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/api/share/testing/share_port.h"
+#include "broker/partition/testing/change_log.h"
 #include "common/sim/missed_bugs.h"
 
 namespace barnabas::api {
@@ -66,7 +67,8 @@ class TruncationHistory {
     undelivered_.erase(undelivered_.lower_bound(end.value()), undelivered_.end());
     const metadata::TopicPartition id = port_.job(0);
     port_.lead(id, -1);
-    port_.partitions.find(id)->change_log([&](storage::Log& log) { return log.truncate(end); });
+    partition::change_log(*port_.partitions.find(id),
+                          [&](storage::Log& log) { return log.truncate(end); });
     proto::PartitionChange change;
     change.set_lineage(port_.session.image.partition(id)->lineage.value() + 1);
     port_.change_partition(id, change);

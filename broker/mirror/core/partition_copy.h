@@ -14,12 +14,10 @@
 
 #include "broker/mirror/core/continuation.h"
 #include "broker/mirror/core/copy_progress.h"
-#include "broker/partition/replica/copy_position.h"
+#include "broker/mirror/replica/copy_position.h"
 #include "kafka/errors.h"
 
 namespace barnabas::mirror {
-
-using partition::CopyPosition;
 
 // One partition of a fetch request.
 struct Ask {

@@ -72,7 +72,7 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
   } else if (!switch_end_.has_value()) {
     switch_end_ = log.end;
   }
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 void PartitionCore::lead(const LogView& log, Effects& effects) {
@@ -84,8 +84,7 @@ void PartitionCore::lead(const LogView& log, Effects& effects) {
     role_ = Role::kIdle;
     return;
   }
-  // The import decides where the log continues, and starts a new epoch.
-  if (state_.tier && state_.tier->awaits_import()) {
+  if (state_.is_being_restored()) {
     role_ = Role::kIdle;
     return;
   }
@@ -150,12 +149,12 @@ std::optional<Offset> PartitionCore::durable_end_of(BrokerId broker) const {
 void PartitionCore::set_min_in_sync(int32_t replicas, const LogView& log, Instant now,
                                     Effects& effects) {
   min_in_sync_setting_ = replicas;
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 void PartitionCore::tick(const LogView& log, Instant now, Effects& effects) {
   if (role_ != Role::kLeading) return;
-  look(now);
+  discount_process_pause(now);
   for (FollowerProgress& follower : followers_) {
     follower.observe(log.end, samples_, durable(), now);
   }
@@ -163,7 +162,7 @@ void PartitionCore::tick(const LogView& log, Instant now, Effects& effects) {
     reached("partition: a proposal is sent again");
     effects.propose = std::move(again);
   }
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 bool PartitionCore::needs_ticks(const LogView& log) const {
@@ -191,7 +190,7 @@ void PartitionCore::answered(const InSyncProposal& proposal, std::optional<kafka
     joined = true;
   }
   if (!joined) hold_proposals_until_ = later;
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 // ---- The log ----
@@ -199,11 +198,11 @@ void PartitionCore::answered(const InSyncProposal& proposal, std::optional<kafka
 void PartitionCore::before_append(Offset end, Instant now) { samples_.note(now, end); }
 
 void PartitionCore::appended(const LogView& log, Instant now, Effects& effects) {
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 void PartitionCore::flushed(const LogView& log, Instant now, Effects& effects) {
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 // ---- Leader ----
@@ -231,12 +230,12 @@ void PartitionCore::follower_fetched(BrokerId from, Offset offset, bool agrees, 
                                      Instant now, Effects& effects, Instant asked) {
   FollowerProgress* follower = progress_of(from);
   if (follower == nullptr || !agrees || offset > log.end) return;
-  look(now);
+  discount_process_pause(now);
   follower->asks(asked);
   follower->fetched(offset, now);
   if (offset >= high_watermark_.value()) follower->caught_up_with(offset);
   follower->observe(log.end, samples_, durable(), now);
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 void PartitionCore::follower_reported(BrokerId from, const DurableReport& report, bool agrees,
@@ -247,13 +246,13 @@ void PartitionCore::follower_reported(BrokerId from, const DurableReport& report
   if (!planted("partition: counts reports of an old epoch") &&
       (!agrees || report.durable_end > log.end))
     return;
-  look(now);
+  discount_process_pause(now);
   if (planted("partition: counts reports of an old epoch"))
     follower->fetched(std::min(report.durable_end, log.end), now);
   follower->asks(asked);
   follower->reported(report.durable_end, now);
   follower->observe(log.end, samples_, durable(), now);
-  consequences(log, now, effects);
+  update_leader_state(log, now, effects);
 }
 
 void PartitionCore::follower_starts_at(BrokerId from, Offset log_start) {
@@ -322,16 +321,16 @@ Offset PartitionCore::counted_end(const LogView& log) const {
 // This process or the whole machine may have been paused (SIGSTOP, a suspended virtual machine).
 // Requests that followers sent meanwhile are still unread, so the pause must not count as lag.
 // Ticks are normally a second apart, or a little more with many thousands of partitions.
-void PartitionCore::look(Instant now) {
+void PartitionCore::discount_process_pause(Instant now) {
   const Duration usual = std::max<Duration>(limits_.flush_lag_max / 2, std::chrono::seconds(2));
   const Duration unseen = now - std::exchange(looked_at_, now) - usual;
   if (unseen <= Duration::zero()) return;
   for (FollowerProgress& follower : followers_) follower.excuse(unseen, now);
 }
 
-void PartitionCore::consequences(const LogView& log, Instant now, Effects& effects) {
+void PartitionCore::update_leader_state(const LogView& log, Instant now, Effects& effects) {
   if (role_ != Role::kLeading) return;
-  look(now);
+  discount_process_pause(now);
   propose_isr_changes(log, now, effects);
   advance_high_watermark(log, effects);
 }
@@ -489,7 +488,7 @@ void PartitionCore::told_high_watermark(LeaderEpoch epoch, Offset told, Effects&
   if (high_watermark_.learn(told, *agreed_end_)) effects.high_watermark_moved = true;
 }
 
-bool PartitionCore::may_truncate(Offset to) {
+bool PartitionCore::may_truncate(Offset to) const {
   if (to >= high_watermark_.value()) return true;
   if (planted("partition: truncates below the high watermark")) return true;
   // After a restart the checkpoint's lineage may be unknown. Committed records are then protected

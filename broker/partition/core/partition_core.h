@@ -91,8 +91,8 @@ class PartitionCore {
   void flushed(const LogView& log, Instant now, Effects& effects);
 
   // ---- Leader ----
-  // The log was started again at `end`, below which the object store has committed records.
-  void continues_tier_at(Offset end) { high_watermark_.learn(end, end); }
+  // The log was restarted at `end`, and the records below it are committed.
+  void restarted_at(Offset end) { high_watermark_.learn(end, end); }
   // Validates a follower's identity and leader epoch. Returns kNone, or the error for the response.
   kafka::ErrorCode check_replica(const ReplicaIdentity& from, LeaderEpoch epoch) const;
   // `agrees`: the log up to `offset` has been found equal to ours, by epoch and end offset.
@@ -128,7 +128,7 @@ class PartitionCore {
   void told_high_watermark(LeaderEpoch epoch, Offset told, Effects& effects);
   // Whether the log may be truncated to `to`. S13: below the high watermark that is legal only if
   // the lineage has changed. On false, the caller fences the replica.
-  bool may_truncate(Offset to);
+  bool may_truncate(Offset to) const;
   void truncated(Offset to);
   bool has_agreed() const { return agreed_end_.has_value(); }
 
@@ -161,9 +161,9 @@ class PartitionCore {
   FollowerProgress* progress_of(BrokerId broker);
   Offset counted_end(const LogView& log) const;
   // Discounts pauses of this process. Call before judging followers by elapsed time.
-  void look(Instant now);
+  void discount_process_pause(Instant now);
   // Runs after any change: proposes ISR changes, then advances the high watermark.
-  void consequences(const LogView& log, Instant now, Effects& effects);
+  void update_leader_state(const LogView& log, Instant now, Effects& effects);
   void advance_high_watermark(const LogView& log, Effects& effects);
   void propose_isr_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;

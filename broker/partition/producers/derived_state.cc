@@ -119,15 +119,15 @@ Offset DerivedState::restore_newest(const storage::Log& log, Offset not_after, W
     }
     const auto& [at, bytes] = **found;
     // The records right after this snapshot are no longer here, so its state may be stale.
-    if (at < log.local_start()) break;
+    if (at < log.readable_start()) break;
     const absl::Status status = restore(log, bytes, now);
     if (status.ok()) return at;
     LOG(WARNING) << log.directory() << ": snapshot at " << at << ": " << status.message();
-    if (at <= log.local_start()) break;
+    if (at <= log.readable_start()) break;
     not_after = Offset(at.value() - 1);
   }
   clear();
-  known_from_ = log.local_start();
+  known_from_ = log.readable_start();
   return known_from_;
 }
 
@@ -152,9 +152,9 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
 absl::StatusOr<DerivedState::Found> DerivedState::look_into(const storage::Log& log,
                                                             const Skipped& range) {
   // The marker of an open transaction may have been deleted unread.
-  if (range.begin < log.local_start() && range.first_open != kNoOffset) return Found::kProducers;
-  Found found = range.begin < log.local_start() ? Found::kGivenUp : Found::kNothing;
-  for (Offset at = std::max(range.begin, log.local_start()); at < range.end;) {
+  if (range.begin < log.readable_start() && range.first_open != kNoOffset) return Found::kProducers;
+  Found found = range.begin < log.readable_start() ? Found::kGivenUp : Found::kNothing;
+  for (Offset at = std::max(range.begin, log.readable_start()); at < range.end;) {
     const absl::StatusOr<Buffer> bytes = log.read(at, kReadBytes, log.end(), true);
     if (absl::IsDataLoss(bytes.status())) {
       found = Found::kDamage;

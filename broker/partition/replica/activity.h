@@ -50,7 +50,7 @@ class Activity {
     const storage::Log& log = replica.log();
     const PartitionCore& core = replica.core();
     return {log.start(),           log.end(),
-            log.settled_end(),     log.compacted_to(),
+            log.settled_end(),     log.compaction().compacted_to(),
             core.high_watermark(), core.partition_epoch(),
             core.lineage(),        replica.settings_version()};
   }

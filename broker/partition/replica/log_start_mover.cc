@@ -58,13 +58,15 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
   return true;
 }
 
-void LogStartMover::settle(Outcome& outcome) {
+void LogStartMover::after_step(Outcome& outcome) {
   if (outcome.effects.role_changed) {
     // A new leader decides for itself, and a follower follows the new leader.
     wanted_start_ = asked_start_ = Offset{0};
-    tier_.reset();
   }
-  if (replica_.tier() && core_.leading()) want(tier_.local_start());
+  if (RemoteLog* remote = replica_.remote()) {
+    if (outcome.effects.role_changed) remote->role_changed();
+    if (core_.leading()) want(remote->allowed_local_start());
+  }
   answer_deletes(outcome);
   if (!replica_.is_out_of_service()) ask_for_start(outcome);
 }
@@ -83,12 +85,11 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
     replica_.log_failed(status, "closing a segment that is not written to", outcome);
   }
   outcome.dirty = true;
-  if (core_.leading() && replica_.tier()) {
-    status = tier_.look();
+  if (core_.leading() && replica_.remote() != nullptr) {
+    status = replica_.remote()->look_at_retention();
     if (!status.ok()) replica_.read_failed(status, "looking for old records", outcome);
-    outcome.tier_start_due = true;
   } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered &&
-             !core_.state().is_mirrored()) {
+             !replica_.write_policy().is_copy) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.expiry_time());
@@ -107,12 +108,11 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
 
 std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Instant deadline,
                                                                  Executor& loop,
-                                                                 DeleteRecordsDone done,
-                                                                 Outcome& outcome) {
+                                                                 DeleteRecordsDone done) {
   DeleteRecordsAnswer answer;
   answer.error = replica_.check_epoch(kNoLeaderEpoch);
   const bool is_only_compacted = replica_.settings().compacted && !replica_.settings().deletes;
-  if (answer.error == ErrorCode::kNone && (is_only_compacted || core_.state().is_mirrored())) {
+  if (answer.error == ErrorCode::kNone && (is_only_compacted || replica_.write_policy().is_copy)) {
     answer.error = ErrorCode::kPolicyViolation;
   }
   if (answer.error != ErrorCode::kNone) return answer;
@@ -121,20 +121,18 @@ std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Inst
     answer.error = ErrorCode::kOffsetOutOfRange;
     return answer;
   }
-  trim(to, outcome);
+  trim(to);
   deletes_.park({to, deadline, &loop, std::move(done)});
   return std::nullopt;
 }
 
-void LogStartMover::trim(Offset to, Outcome& outcome) {
-  if (!replica_.tier()) return want(to);
-  tier_.want_start(to);
-  outcome.tier_start_due = true;
+void LogStartMover::trim(Offset to) {
+  replica_.remote() == nullptr ? want(to) : replica_.remote()->raise_log_start(to);
 }
 
 Offset LogStartMover::low_watermark() const {
   const Offset local = core_.lowest_start(log().start());
-  return replica_.tier() ? std::min(local, replica_.tier()->start) : local;
+  return replica_.remote() == nullptr ? local : std::min(local, replica_.remote()->range().start);
 }
 
 void LogStartMover::answer_deletes(Outcome& outcome) {

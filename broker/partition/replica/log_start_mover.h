@@ -3,7 +3,7 @@
 //
 //   want() --min(.., Replica::committed_end())--> due() --checkpoint--> move()
 //
-// In a tiered partition this is the local start. The log start offset is committed first (S41).
+// With a remote log this is only the local start (remote_log.h).
 //
 // Not thread-safe: the caller holds the partition lock.
 
@@ -18,7 +18,6 @@
 #include "broker/partition/replica/producer_tracker.h"
 #include "broker/partition/replica/recovery_point.h"
 #include "broker/partition/replica/replica.h"
-#include "broker/partition/replica/tier_retention.h"
 
 namespace barnabas::partition {
 
@@ -30,20 +29,17 @@ class LogStartMover {
         core_(replica.core()),
         producers_(producers),
         recovery_point_(recovery_point),
-        waiters_(waiters),
-        tier_(replica, producers) {}
+        waiters_(waiters) {}
 
   void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
   void adopt(Offset start);
   void look_at_retention(Outcome& outcome);
-  // For a leader: deletes the records below `to`, in both tiers.
-  void trim(Offset to, Outcome& outcome);
+  // For a leader: deletes the records below `to`, in the remote log too.
+  void trim(Offset to);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
-                                                    DeleteRecordsDone done, Outcome& outcome);
-
-  const TierRetention& tier() const { return tier_; }
+                                                    DeleteRecordsDone done);
 
   // The offset to checkpoint, if the log start can advance.
   std::optional<Offset> due() const;
@@ -51,7 +47,7 @@ class LogStartMover {
   bool move(Offset to, Outcome& outcome);
 
   // After every step: completes DeleteRecords requests, and asks for a checkpoint if one is due.
-  void settle(Outcome& outcome);
+  void after_step(Outcome& outcome);
   void fail_due(Instant now, Outcome& outcome);
   void tick(Instant now, Outcome& outcome);
 
@@ -67,7 +63,6 @@ class LogStartMover {
   ProducerTracker& producers_;
   RecoveryPoint& recovery_point_;
   FetchWaiters& waiters_;
-  TierRetention tier_;
 
   // The target log start offset, set by retention, DeleteRecords or the leader.
   Offset wanted_start_{0};

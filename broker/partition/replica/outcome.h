@@ -17,11 +17,10 @@ struct Outcome {
   Effects effects;
   std::vector<Delivery> deliveries;
   std::vector<std::weak_ptr<Waiter>> wake;
-  bool dirty = false;           // the log needs a flush
-  bool start_due = false;       // a new log start offset needs a checkpoint
-  bool tier_start_due = false;  // a new log start offset needs a commit
-  bool follower_news = false;   // the fetcher or the reporter may have work
-  bool became_active = false;   // the replica was quiet, and needs its ticks again
+  bool dirty = false;          // the log needs a flush
+  bool start_due = false;      // a new log start offset needs a checkpoint
+  bool follower_news = false;  // the fetcher or the reporter may have work
+  bool became_active = false;  // the replica was quiet, and needs its ticks again
   std::vector<LoopTask> tasks;
   std::shared_ptr<replication::FollowerListener> news;  // the listener, if `follower_news` is set
   // A timer for the earliest deadline is to be set on this loop.

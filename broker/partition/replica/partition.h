@@ -30,7 +30,6 @@
 
 #include "broker/partition/core/replication_types.h"
 #include "broker/partition/producers/transaction_types.h"
-#include "broker/partition/replica/copy_position.h"
 #include "broker/partition/replica/refused_sequences.h"
 #include "broker/partition/replica/traffic.h"
 #include "broker/partition/replica/upkeep_settings.h"
@@ -50,11 +49,11 @@ namespace barnabas::kafka {
 class RecordCheck;
 }
 
-namespace barnabas::tier {
-class Loader;
-}
-
 namespace barnabas::partition {
+
+class PartitionFeature;
+class RemoteReader;
+struct LockedReplica;
 
 // The current leader, for responses that carry a hint (KIP-951). {-1, -1}: unknown.
 struct LeaderHint {
@@ -128,9 +127,9 @@ struct FetchAnswer {
   Buffer records;  // owns its bytes
   // For read_committed: the aborted transactions that have batches in `records`.
   std::vector<storage::AbortedTransaction> aborted;
-  // The offset is in this tier, and not in the local log. Until its block has been read, the answer
-  // is that of a log without new records, and watch() waits for the block.
-  metadata::Tier tier;
+  // The offset is not in the local log. Until `remote` has read its block, the answer is that of a
+  // log without new records, and watch() waits for the block.
+  std::shared_ptr<const RemoteReader> remote;
 };
 
 // A request that waits for records. wake() may be called from any thread, under no lock, and more
@@ -193,7 +192,9 @@ class Proposer {
 struct PartitionView {  // for tools and metrics
   bool leading = false;
   LeaderEpoch leader_epoch;
-  Offset log_start, high_watermark, durable_end, log_end;  // of the local log
+  Offset log_start;    // as clients see it
+  Offset local_start;  // of this replica's files; later if a remote log has the earlier records
+  Offset high_watermark, durable_end, log_end;
   uint64_t size_bytes = 0;
   std::string trouble;  // why the replica is offline or fenced; empty: it is not
   TrafficView traffic;
@@ -207,29 +208,6 @@ struct PartitionView {  // for tools and metrics
   Offset intact_end{0};
   LeaderEpoch intact_epoch = kNoLeaderEpoch;
   metadata::Tier tier = {};
-  Offset tiered_start = kNoOffset;  // with `tier`: the log start offset
-
-  // The log start offset, as clients see it.
-  Offset earliest() const { return tier ? tiered_start : log_start; }
-};
-
-// What a tiered replica needs from the object store and the controller (broker/tier).
-struct TierWork {
-  LeaderEpoch leading_in = kNoLeaderEpoch;
-  // The rest is for a leader. Nothing is due where these are at or below the committed values.
-  Offset start = kNoOffset;  // the log start offset to commit
-  Offset local_start = kNoOffset;
-  Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
-  uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
-  Duration delete_delay{};        // file.delete.delay.ms
-  // In any role: the replica waits for the producer state below this offset (S42).
-  Offset lacks_producers_below = kNoOffset;
-};
-
-// What an object holds besides its batches.
-struct TierFacts {
-  std::vector<storage::AbortedTransaction> aborted;
-  std::string producers;  // a snapshot; empty: there are none
 };
 
 // The checkpointed recovery points (DataDirectory). A log must never be rewritten below its
@@ -258,7 +236,7 @@ class LogStarts {
 // Locates and repairs damage (broker/scrub).
 class DamageListener {
  public:
-  // A read has met damage; Log::take_suspects() says where. Called from any thread under the
+  // A read has met damage; LogDamage::take_suspects() says where. Called from any thread under the
   // partition's lock, so it must only post.
   virtual void read_failed(const metadata::TopicPartition& id) = 0;
 
@@ -302,19 +280,12 @@ struct PartitionEnvironment {
   std::atomic<int64_t>* disk_room = nullptr;
   // For the copies of truncated records (S31). nullptr: none are kept.
   storage::Disk* disk = nullptr;
-  std::atomic<bool>* tail_kept = nullptr;  // set after each copy
-  // Both are needed for tiered topics. The second is told when a new start is to be committed.
-  tier::Loader* tier_loader = nullptr;
-  LogStarts* tier_starts = nullptr;
+  std::atomic<bool>* tail_kept = nullptr;                // set after each copy
+  absl::InlinedVector<PartitionFeature*, 2> features{};  // they outlive the replicas
 };
 
 class Partition : public storage::FlushClient, public std::enable_shared_from_this<Partition> {
  public:
-  // Takes a recovered log. `high_watermark`: from the checkpoint, a lower bound.
-  // Rebuilds the producer state from snapshot and log.
-  static absl::StatusOr<std::shared_ptr<Partition>> open(
-      PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
-      std::unique_ptr<storage::Log> log, Offset high_watermark, metadata::TopicSettings settings);
   ~Partition() override = default;
 
   // ---- Metadata (one thread: the broker's metadata loop) ----
@@ -333,17 +304,22 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // Validates, appends, and for acks=-1 parks until the high watermark passes (S21). `records` is
   // the request's data for this partition, and is not used after the return. Returns the response,
   // or nullopt if the request was parked: `done` is then posted to `loop`.
-  virtual std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks,
-                                               Instant deadline, Executor& loop,
-                                               ProduceDone done) = 0;
+  std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
+                                       Executor& loop, ProduceDone done) {
+    WorkAllowance unlimited;
+    return produce_within(unlimited, records, nullptr, nullptr, acks, deadline, loop,
+                          std::move(done));
+  }
+  // Why the metadata lets no producer write (metadata/write_policy.h); empty: it does.
+  virtual std::string why_read_only() const = 0;
   // `records` was rejected with the transient `error` before it reached the partition. The
   // producer's later batches must not be appended ahead of its retry.
-  virtual void was_refused(const Buffer& /*records*/, kafka::ErrorCode /*error*/) {}
+  virtual void was_refused(const Buffer& records, kafka::ErrorCode error) = 0;
   // The same for a batch that was refused before this replica was open.
-  virtual void note_refused(const RefusedBatch& /*batch*/) {}
+  virtual void note_refused(const RefusedBatch& batch) = 0;
   virtual FetchAnswer fetch(const FetchArgs& args) = 0;
   // Counts the final response to a client in the metrics. A long poll calls fetch() repeatedly.
-  virtual void count_fetch(const FetchAnswer& /*answer*/) {}
+  virtual void count_fetch(const FetchAnswer& answer) = 0;
   // Wakes `waiter` when records may be readable at args.offset (below the high watermark for
   // consumers, the log end for replicas), or the role changes. Returns true, and does not keep the
   // waiter, if the fetch is ready now. A waiter is dropped after one wake or once it has expired.
@@ -352,10 +328,8 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // Here the commit waits for the sync. Returns true if `end` (-1: the end of those records) lies
   // above the high watermark and within them. `done` is then posted to `loop` at the commit, the
   // deadline, or the end of the leadership.
-  virtual bool await_acknowledged(Offset /*end*/, Instant /*deadline*/, Executor& /*loop*/,
-                                  CommitDone /*done*/) {
-    return false;
-  }
+  virtual bool await_acknowledged(Offset end, Instant deadline, Executor& loop,
+                                  CommitDone done) = 0;
   virtual ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) = 0;
   // Deletes the records below `to` (-1: the high watermark). Returns the response, or posts `done`
   // to `loop` once the whole ISR starts there or the deadline has passed.
@@ -365,98 +339,43 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;
 
   // ---- Transactions (see producers/transaction_types.h) ----
-  virtual TransactionGuard guard_transaction(ProducerId /*producer*/, ProducerEpoch /*epoch*/) {
-    return {.error = kafka::ErrorCode::kNotLeaderOrFollower};
-  }
+  virtual TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) = 0;
   // As produce(), which refuses transactional batches. The batch has the guard's producer and
   // epoch. INVALID_PRODUCER_EPOCH: the producer is fenced. CONCURRENT_TRANSACTIONS: the guard is
   // out of date, and a retry needs a new one. Neither has appended anything.
-  virtual std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
-                                                             const TransactionGuard& /*guard*/,
-                                                             int16_t acks, Instant deadline,
-                                                             Executor& loop, ProduceDone done) {
-    return produce(records, acks, deadline, loop, std::move(done));
+  std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
+                                                     const TransactionGuard& guard, int16_t acks,
+                                                     Instant deadline, Executor& loop,
+                                                     ProduceDone done) {
+    WorkAllowance unlimited;
+    return produce_within(unlimited, records, nullptr, &guard, acks, deadline, loop,
+                          std::move(done));
   }
   // As produce(), or produce_transactional() with a guard. If the batch exceeds the allowance, or
   // the optional `check` is undecided, nothing has happened: `is_exceeded` is set, and nullopt is
   // returned without a call of `done`.
-  virtual std::optional<ProduceAnswer> produce_within(WorkAllowance& /*allowance*/,
+  virtual std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance,
                                                       const Buffer& records,
-                                                      kafka::RecordCheck* /*check*/,
+                                                      kafka::RecordCheck* check,
                                                       const TransactionGuard* guard, int16_t acks,
                                                       Instant deadline, Executor& loop,
-                                                      ProduceDone done) {
-    if (guard == nullptr) return produce(records, acks, deadline, loop, std::move(done));
-    return produce_transactional(records, *guard, acks, deadline, loop, std::move(done));
-  }
+                                                      ProduceDone done) = 0;
   // Appends a marker and waits for it like produce() with acks=-1. A stale marker gets
   // INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED, and is not appended.
   virtual std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
-                                                     Executor& loop, ProduceDone done) {
-    return produce(Buffer::own(kafka::marker_batch(args.marker, 0)), -1, deadline, loop,
-                   std::move(done));
-  }
-  // The error that the two above would give now for the guard or the marker. For a coordinator,
-  // which changes its state before it appends, and is the only writer of its partition.
-  virtual kafka::ErrorCode check_guard(const TransactionGuard& guard) { return guard.error; }
-  virtual kafka::ErrorCode check_marker(const MarkerArgs& /*args*/) {
-    return kafka::ErrorCode::kNone;
-  }
+                                                     Executor& loop, ProduceDone done) = 0;
+  // The error that an append with this guard would give now.
+  virtual kafka::ErrorCode check_guard(const TransactionGuard& guard) = 0;
   // Followers respond too.
-  virtual ActiveProducers describe_producers() { return {}; }
+  virtual ActiveProducers describe_producers() = 0;
 
-  // ---- Coordinators ----
+  // ---- Other parts of the broker ----
   // Reads whole batches, at least one, from the one that holds `from` up to `below`, committed or
-  // not and in any role. A coordinator loads up to the log end, and serves once the high watermark
-  // has reached it (S26).
+  // not and in any role.
   virtual absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) = 0;
-
-  // ---- Replication ----
   virtual DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) = 0;
-
-  // ---- Tiered storage ----
-  virtual TierWork tier_work() { return {}; }
-  // For the records [from, to), after they were read. Fails unless this replica has led in `epoch`
-  // all the time, and still holds them.
-  virtual absl::StatusOr<TierFacts> tier_facts(LeaderEpoch /*epoch*/, Offset /*from*/,
-                                               Offset /*to*/) {
-    return absl::FailedPreconditionError("the partition is not tiered");
-  }
-  // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
-  // later.
-  virtual absl::Status inherit_producers(Offset /*below*/, std::string_view /*snapshot*/) {
-    return absl::OkStatus();
-  }
-  // Something has been read from the store for this partition.
-  virtual void wake_consumers() {}
-
-  // ---- Mirrors ----
-
-  // nullopt unless this replica leads a partition that a mirror copies or has copied.
-  virtual std::optional<CopyPosition> copy_position() { return std::nullopt; }
-  // Appends checked batches of the source, and changes only their leader epoch (S53). Fails unless
-  // the partition is still mirrored, in `epoch`, and ends at `at`.
-  virtual absl::Status append_copied(LeaderEpoch /*epoch*/, Offset /*at*/,
-                                     std::string_view /*batches*/) {
-    return absl::FailedPreconditionError("the partition is not mirrored");
-  }
-  // Deletes the records below the source's log start offset, once they are committed.
-  virtual void follow_start(LeaderEpoch /*epoch*/, Offset /*start*/) {}
-
-  // ---- Scrubbing and repair ----
-  // Both run `use` under the partition's lock, unless the replica is out of service.
-  virtual void with_log(absl::FunctionRef<void(storage::Log&)> /*use*/) {}
-  // Also flushes the log afterwards. An error other than a full disk takes the replica offline.
-  virtual void change_log(absl::FunctionRef<absl::Status(storage::Log&)> /*use*/) {}
-  // As change_log(), for a `use` that installs batches of another replica. `transactional`: some of
-  // them belong to transactions.
-  virtual void patch_log(bool /*transactional*/,
-                         absl::FunctionRef<absl::Status(storage::Log&)> use) {
-    change_log(use);
-  }
-  // Checks the segment's `.txnindex` and, with `whole_log`, the snapshots and the epoch checkpoint.
-  // Replaces the damaged ones, and returns their number.
-  virtual uint64_t restore_derived_files(Offset /*segment*/, bool /*whole_log*/) { return 0; }
+  // Only for a class that gives one feature its narrow interface (shell/locked_replica.h).
+  virtual LockedReplica& locked() = 0;
 
   // ---- Stop ----
   // Flushes, writes producer snapshot and indexes; for a clean stop. Waits.
@@ -470,10 +389,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // The first timestamp, in milliseconds since 1970, of the batch that holds `offset`: it tells the
   // age of a consumer's next record. Reads the batch. Returns nullopt if this replica does not have
   // it.
-  virtual std::optional<int64_t> timestamp_near(Offset offset) {
-    static_cast<void>(offset);
-    return std::nullopt;
-  }
+  virtual std::optional<int64_t> timestamp_near(Offset offset) = 0;
 };
 
 }  // namespace barnabas::partition

@@ -38,7 +38,7 @@ absl::Status ProducerTracker::rebuild() {
   // A snapshot may name such damage too, and then nothing else starts its repair.
   while ((absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) &&
          !planted("partition: unknown damage stops the replay") &&
-         log().locate_damage().value_or(false)) {
+         log().damage().locate().value_or(false)) {
     if (DamageListener* listener = replica_.environment().damage) {
       listener->read_failed(replica_.context().id);
     }
@@ -81,7 +81,7 @@ absl::StatusOr<uint64_t> ProducerTracker::restore_files(Offset segment, bool who
   if (rebuild_pending_) return 0;
   std::vector<std::string> damaged;
   if (whole_log) {
-    ASSIGN_OR_RETURN(damaged, log().restore_side_files());
+    ASSIGN_OR_RETURN(damaged, log().damage().restore_side_files());
   }
   const AbortedIndex::FileState index = derived_.aborted().check_file(log(), segment);
   if (index != AbortedIndex::FileState::kSound) {
@@ -104,12 +104,12 @@ absl::Status ProducerTracker::tick() {
   return large ? log().roll_now() : absl::OkStatus();
 }
 
-// ---- Tiered partitions ----
+// ---- With a remote log ----
 
 Offset ProducerTracker::lacks_batches_below() const {
   const Offset known_from = derived_.known_from();
-  const bool lacks = known_from > Offset{0} && replica_.tier() &&
-                     replica_.earliest() < known_from &&
+  const bool lacks = known_from > Offset{0} && replica_.remote() != nullptr &&
+                     replica_.log_start() < known_from &&
                      !planted("tier: a new replica forgets the tiered producers");
   return lacks ? known_from : kNoOffset;
 }
@@ -148,8 +148,8 @@ absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Off
   return storage::AbortedLookup(*std::move(found));
 }
 
-void ProducerTracker::settle() {
-  // Records that are deleted in both tiers need not be known, as in any other log.
+void ProducerTracker::after_step() {
+  // Records that are deleted in both logs need not be known, as in any other log.
   if (derived_.known_from() > Offset{0} && replica_.has_log() &&
       replica_.core().leader_epoch() != kNoLeaderEpoch && lacks_batches_below() == kNoOffset) {
     derived_.set_known_from(Offset{0});
@@ -207,8 +207,9 @@ void ProducerTracker::log_restarted() {
 
 void ProducerTracker::before_log_start_moves(Offset to) {
   // Otherwise a restart would lose the producers whose records are all deleted.
-  // A tiered replica without a snapshot would need the store for its next start.
-  if ((state().size() > 0 || replica_.tier()) && to > newest_snapshot_) snapshot(log().end());
+  // Without a snapshot, a replica would need its remote log for its next start.
+  if ((state().size() > 0 || replica_.remote() != nullptr) && to > newest_snapshot_)
+    snapshot(log().end());
 }
 
 void ProducerTracker::before_close() {
@@ -224,7 +225,7 @@ void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
 }
 
 void ProducerTracker::snapshot(Offset at) {
-  // Before its first metadata, a replica does not know whether it is tiered.
+  // Before its first metadata, a replica does not know whether it has a remote log.
   const bool may_lack = replica_.core().leader_epoch() == kNoLeaderEpoch
                             ? derived_.known_from() > Offset{0}
                             : lacks_batches_below() != kNoOffset;

@@ -43,16 +43,17 @@ class ProducerTracker {
   bool is_affected_by_patch(bool transactional) const;
   // After such a patch, and SnapshotFiles::drop_all(): reads the transactions from the whole log.
   absl::Status reread_transactions();
-  // As Partition::restore_derived_files().
+  // Checks the segment's `.txnindex` and, with `whole_log`, the snapshots and the epoch checkpoint.
+  // Replaces the damaged ones, and returns their number.
   absl::StatusOr<uint64_t> restore_files(Offset segment, bool whole_log);
   // Expires idle producers, and rolls a segment with very many aborted transactions.
   absl::Status tick();
 
-  // ---- Tiered partitions ----
-  // S42: the partition has tiered batches below this offset that the state has not seen; -1: none.
+  // ---- With a remote log ----
+  // S42: it has batches below this offset that the state has not seen; -1: none.
   // No snapshot is written until inherit(), so a restart finds the same need.
   Offset lacks_batches_below() const;
-  // `snapshot` is as in Partition::inherit_producers().
+  // `snapshot` is from that offset or a later one; empty: there are no producers.
   absl::Status inherit(std::string_view snapshot);
 
   // ---- Transactions ----
@@ -66,7 +67,7 @@ class ProducerTracker {
   bool has_aborts_in(Offset segment) const { return derived_.aborted().has_segment(segment); }
   void note_verified(const TransactionGuard& guard) { derived_.producers().note_verified(guard); }
   // After every step.
-  void settle();
+  void after_step();
   // Compaction has left no ABORT marker in the segments with these base offsets.
   void aborts_compacted(const std::vector<Offset>& segments);
   void add_to(PartitionView& view) const;

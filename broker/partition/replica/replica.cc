@@ -35,14 +35,15 @@ WallTime Replica::expiry_time() const {
   return clock().expiry_time().value_or(kBeforeAnyExpiry);
 }
 
-Offset Replica::earliest() const {
-  // A log that was trimmed before it was tiered may start after the end of the empty tier. A
-  // follower cannot tell that from a commit that it has not seen yet. If the tier has records, the
-  // gap is a fault and no trim: the metadata may be older than the store (S63).
-  if (!tier() || (core_.leading() && tier()->is_empty() && tier()->end < log_->start())) {
-    return log_->start();
-  }
-  return tier()->start;
+Offset Replica::log_start() const {
+  if (remote_ == nullptr) return log_->start();
+  // A log that was trimmed before it got a remote log may start after that one's end. A follower
+  // cannot tell that from a commit that it has not seen yet. If the remote log has records, the gap
+  // is a fault and no trim: the metadata may be older than the store (S63).
+  const RemoteRange remote = remote_->range();
+  const bool was_trimmed =
+      core_.leading() && remote.start == remote.end && remote.end < log_->start();
+  return was_trimmed ? log_->start() : remote.start;
 }
 
 Offset Replica::committed_end() const {
@@ -65,6 +66,7 @@ void Replica::update(const metadata::PartitionImage& state, BrokerEpoch own_epoc
   const bool was_leading = core_.leading();
   const bool was_durable = core_.durable();
   core_.commit(state, own_epoch, epochs, log_view(), clock().now(), outcome.effects);
+  write_policy_ = metadata::write_policy(core_.state(), *settings_);
   // In `replicated` mode the follower sent no durable reports, so one is due now.
   if (!was_durable && core_.durable() && core_.role() == Role::kFollowing) {
     outcome.follower_news = true;
@@ -79,6 +81,7 @@ void Replica::update_settings(const metadata::TopicSettings& settings, Outcome& 
   if (settings != *settings_) {
     settings_ = std::make_shared<const metadata::TopicSettings>(settings);
     ++settings_version_;
+    write_policy_ = metadata::write_policy(core_.state(), settings);
   }
   set_log_options();
   core_.set_min_in_sync(settings.min_in_sync_replicas, log_view(), clock().now(), outcome.effects);
@@ -141,14 +144,14 @@ PartitionView Replica::view() const {
   out.high_watermark = core_.high_watermark();
   out.trouble = core_.trouble();
   if (log_ == nullptr) return out;
-  out.log_start = log_->start();
-  out.tier = tier();
-  out.tiered_start = earliest();
+  out.log_start = log_start();
+  out.local_start = log_->start();
+  out.tier = core_.state().tier;
   out.durable_end = log_->durable_end();
   out.log_end = log_->end();
   out.last_epoch = log_->epoch_before(log_->end());
-  const std::optional<storage::Gap> gap = log_->next_gap(out.log_start);
-  out.intact_end = gap.has_value() ? std::max(gap->begin.offset, out.log_start) : out.log_end;
+  const std::optional<storage::Gap> gap = log_->next_gap(out.local_start);
+  out.intact_end = gap.has_value() ? std::max(gap->begin.offset, out.local_start) : out.log_end;
   out.intact_epoch = log_->epoch_before(out.intact_end);
   out.lineage = core_.lineage().value_or(Lineage{0});
   out.size_bytes = log_->size_bytes();

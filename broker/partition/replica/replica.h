@@ -18,6 +18,8 @@
 #include "broker/partition/core/partition_core.h"
 #include "broker/partition/replica/outcome.h"
 #include "broker/partition/replica/partition.h"
+#include "broker/partition/replica/remote_log.h"
+#include "metadata/write_policy.h"
 
 namespace barnabas::partition {
 
@@ -45,6 +47,7 @@ class Replica {
   const metadata::TopicSettings& settings() const { return *settings_; }
   // Stays valid after unlocking.
   std::shared_ptr<const metadata::TopicSettings> share_settings() const { return settings_; }
+  const metadata::WritePolicy& write_policy() const { return write_policy_; }
   uint32_t settings_version() const { return settings_version_; }
 
   // True if the data directory records the feature level that allows transactional batches.
@@ -70,9 +73,14 @@ class Replica {
   LogView log_view() const {
     return {log_->start(), log_->end(), log_->durable_end(), log_->last_epoch()};
   }
-  const metadata::Tier& tier() const { return core_.state().tier; }
-  // The log start offset, as clients see it. In a tiered partition, log().start() is only local.
-  Offset earliest() const;
+  RemoteLog* remote() const { return remote_.get(); }  // nullptr: the partition has none
+  void set_remote(std::unique_ptr<RemoteLog> remote) { remote_ = std::move(remote); }
+  // nullptr: the local log has all records.
+  std::shared_ptr<const RemoteReader> remote_reader() const {
+    return remote_ == nullptr || !has_log() ? nullptr : remote_->reader();
+  }
+  // As clients see it. log().start() is the local start.
+  Offset log_start() const;
   // Retention and compaction stay below this offset: records there are committed and, in durable
   // mode, on this disk.
   Offset committed_end() const;
@@ -116,6 +124,8 @@ class Replica {
   std::unique_ptr<storage::Log> log_;
   PartitionCore core_;
   std::shared_ptr<const metadata::TopicSettings> settings_;
+  metadata::WritePolicy write_policy_;
+  std::unique_ptr<RemoteLog> remote_;
   absl::Status disk_failure_;
   uint32_t settings_version_ = 0;
   bool full_disk_logged_ = false;  // a full disk is logged once until it has space

@@ -35,7 +35,7 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
   if (const auto gap = replica.log().next_gap(Offset{0}))
     limit = std::min(limit, gap->begin.offset);
   absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
-      replica.log().compaction_plan(job.rules_, limit, replica.expiry_time());
+      replica.log().compaction().plan(job.rules_, limit, replica.expiry_time());
   if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
   if (!plan.ok() || !plan->has_value()) return std::nullopt;
   job.plan_ = **std::move(plan);
@@ -91,25 +91,26 @@ absl::StatusOr<storage::CompactionResult> CompactionJob::run(
 absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
                                                     const storage::ClosedSegment& segment) const {
   if (replica.is_out_of_service()) return false;
-  return replica.log().replace_segment(plan_, segment);
+  return replica.log().compaction().replace_segment(plan_, segment);
 }
 
 void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
                               const storage::CompactionResult& result) const {
   CHECK_NE(result.compacted_to, kNoOffset);
-  if (!replica.has_log() || !replica.log().is_valid(plan_)) return;
-  replica.log().compacted(plan_, result.compacted_to);
+  if (!replica.has_log() || !replica.log().compaction().is_valid(plan_)) return;
+  replica.log().compaction().compacted(plan_, result.compacted_to);
   if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
   // Retention, truncation and topic deletion may remove or shorten files during the job.
-  if (replica.is_out_of_service() || !replica.log().is_valid(plan_) || absl::IsNotFound(status)) {
+  if (replica.is_out_of_service() || !replica.log().compaction().is_valid(plan_) ||
+      absl::IsNotFound(status)) {
     return false;
   }
   for (const storage::ClosedSegment& segment : plan_.segments) {
     if (absl::IsDataLoss(status) && absl::StrContains(status.message(), segment.path)) {
-      replica.log().suspect(segment.base);
+      replica.log().damage().suspect(segment.base);
     }
   }
   replica.read_failed(status, "compaction", outcome);

@@ -14,10 +14,6 @@ using kafka::ErrorCode;
 
 namespace {
 
-// A fetch from here always diverges: the leader returns the epoch's end and records no progress.
-constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
-constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
-
 // True for a single small batch, whose producer is probably waiting for the acknowledgement.
 bool is_single_small_batch(std::string_view records) {
   constexpr size_t kSmall = 16 * 1024;
@@ -51,11 +47,11 @@ bool FollowerSync::follows(BrokerId leader) const {
   return replica_.has_log() && core_.role() == Role::kFollowing && core_.leader() == leader;
 }
 
-void FollowerSync::settle(Outcome& outcome) {
+void FollowerSync::after_step(Outcome& outcome) {
   if (outcome.effects.role_changed) {
     reported_.reset();
     reported_compacted_to_ = all_compacted_to_ = Offset{0};
-    discard_pending_ = false;
+    restart_is_due_ = false;
     pace_ = {};
   }
   if (core_.leader_epoch() != kNoLeaderEpoch) {
@@ -92,34 +88,27 @@ bool FollowerSync::yields_to_producers() const {
   return true;
 }
 
-bool FollowerSync::missed_unclean_election() const {
-  return core_.lineage().value_or(Lineage{0}) < core_.state().lineage;
-}
-
-// Whether the log may differ from the leader's although their epochs agree.
-bool FollowerSync::must_discard() const {
-  if (core_.has_agreed() || may_be_elected()) return false;
-  const bool empty = log().start() == log().end();
-  // A log that has just started again has only the producers that it inherited from the tier.
-  if (empty && log().last_epoch() == kNoLeaderEpoch &&
-      (producers_.state().size() == 0 || restarted_in_ == core_.state().lineage)) {
-    return false;
-  }
-  const bool compacted = replica_.settings().compacted || log().compacted_to() > log().start();
-  // An empty log has no record to compare, but it still has producers and transactions.
-  const bool lost_history =
-      missed_unclean_election() &&
-      (compacted || (empty && !planted("partition: a follower never goes below its log start"))) &&
-      !planted("partition: only epochs are compared after an unclean election");
-  // The topic may have been compacted while the replica was away, and its marker removed.
-  const bool may_hang = maybe_added_again_ && producers_.state().transactions().open_count() > 0;
-  return lost_history || may_hang || (compacted && (compaction_in_doubt_ || maybe_added_again_));
-}
-
-// When a log is discarded, only the records that the leader lacks are kept (S31).
-bool FollowerSync::must_find_divergence() const {
-  return (discard_pending_ || must_discard()) && kept_tail_.is_due() &&
-         log().epoch_before(log().end()) != kNoLeaderEpoch;
+FollowerFacts FollowerSync::facts() const {
+  const ProducerState& producers = producers_.state();
+  // A log that has just restarted has only the producers that it inherited from its remote log.
+  const bool has_own_producers = producers.size() > 0 && restarted_in_ != core_.state().lineage;
+  return {.start = log().start(),
+          .end = log().end(),
+          .high_watermark = core_.high_watermark(),
+          .last_record_epoch = log().epoch_before(log().end()),
+          .has_agreed = core_.has_agreed(),
+          .may_be_elected = may_be_elected(),
+          .missed_unclean_election = core_.lineage().value_or(Lineage{0}) < core_.state().lineage,
+          .is_compacted =
+              replica_.settings().compacted || log().compaction().compacted_to() > log().start(),
+          .is_blank = log().start() == log().end() && log().last_epoch() == kNoLeaderEpoch &&
+                      !has_own_producers,
+          .has_open_transactions = producers.transactions().open_count() > 0,
+          .compaction_in_doubt = compaction_in_doubt_,
+          .maybe_added_again = maybe_added_again_,
+          .restart_is_due = restart_is_due_,
+          .restart_is_unsynced = flush_.restart_pending(),
+          .keeps_dropped_records = kept_tail_.is_due()};
 }
 
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
@@ -128,12 +117,12 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
   if (yields_to_producers()) return std::nullopt;
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;  // S42
-  FetchPosition position{
-      core_.leader_epoch(),   log().end(),       log().epoch_before(log().end()), log().start(),
-      core_.high_watermark(), core_.has_agreed()};
-  if (must_find_divergence()) {
+  const FollowerFacts own = facts();
+  FetchPosition position{core_.leader_epoch(), own.end,       own.last_record_epoch, own.start,
+                         own.high_watermark,   own.has_agreed};
+  if (must_find_divergence(own)) {
     position.offset = kBeyondEveryLog;
-  } else if (must_discard()) {
+  } else if (must_restart(own)) {
     // Without an epoch the fetch proves nothing, so the leader cannot add this log to the ISR.
     position.last_epoch = kNoLeaderEpoch;
   }
@@ -146,32 +135,37 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
 std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosition& asked,
                                                 const FetchedData& data, Outcome& outcome) {
   if (!follows(leader) || core_.leader_epoch() != asked.leader_epoch) return std::nullopt;
-  const bool finding = asked.offset == kBeyondEveryLog;
-  const bool fits =
-      finding ? must_find_divergence() && asked.last_epoch == log().epoch_before(log().end())
-              : log().end() == asked.offset;
-  if (!fits) return std::nullopt;
-  const bool beyond = data.error == ErrorCode::kOffsetOutOfRange;
-  if (data.error != ErrorCode::kNone && !beyond) return AfterFetch::kWait;
-  const Offset leader_start = data.log_start != kNoOffset ? data.log_start : log().start();
-  if (finding) {
-    if (!data.diverging.has_value()) {
-      // The leader has deleted the epoch. That trim or retention covers the older records here too.
-      if (const auto later = keep_tail(leader_start, outcome)) return *later;
-    } else if (agreement_end(*data.diverging) < log().end()) {
-      return truncate_to_agreement(data, outcome);
-    }
-    return discard_now(leader_start, kMayDiffer, outcome);
+  const FollowerFacts own = facts();
+  if (!is_current(own, asked)) return std::nullopt;
+  LeaderFacts told{.is_out_of_range = data.error == ErrorCode::kOffsetOutOfRange,
+                   .start = data.log_start};
+  if (data.error != ErrorCode::kNone && !told.is_out_of_range) return AfterFetch::kWait;
+  if (data.diverging.has_value()) told.agreement_end = agreement_end(*data.diverging);
+  if (told.is_out_of_range) told.may_truncate_to_start = core_.may_truncate(data.log_start);
+  const FollowerPlan plan = plan_follower(own, asked, told);
+  switch (plan.action) {
+    case FollowerPlan::Action::kIgnore:
+      break;
+    case FollowerPlan::Action::kWait:
+      return AfterFetch::kWait;
+    case FollowerPlan::Action::kAppend:
+      return append_fetched(asked, data, outcome);
+    case FollowerPlan::Action::kRaiseStart:
+      log_start_.want(plan.offset);
+      return AfterFetch::kWait;
+    case FollowerPlan::Action::kTruncate:
+      return truncate_in_steps(plan.offset, data.log_start, outcome);
+    case FollowerPlan::Action::kFindDivergence:
+      restart_is_due_ = true;
+      return AfterFetch::kGoOn;
+    case FollowerPlan::Action::kRestart:
+      restart_is_due_ |= asked.offset != kBeyondEveryLog;
+      if (const auto later = keep_tail(plan.offset, outcome)) return *later;
+      [[fallthrough]];
+    case FollowerPlan::Action::kRestartCompared:
+      return restart(plan.offset, plan.reason, outcome);
   }
-  if (asked.last_epoch == kNoLeaderEpoch) {
-    if (must_discard()) return discard(leader_start, kMayDiffer, outcome);
-    if (log().epoch_before(log().end()) != kNoLeaderEpoch) return std::nullopt;  // not compared
-  }
-  if (beyond) return out_of_range(asked, data.log_start, outcome);
-  if (data.diverging.has_value()) return truncate_to_agreement(data, outcome);
-  // The checkpoint must not name the new lineage while a crash can bring the old log back.
-  if (flush_.restart_pending() && missed_unclean_election()) return AfterFetch::kWait;
-  return append_fetched(asked, data, outcome);
+  return std::nullopt;
 }
 
 // KIP-101 and KIP-279: `leader_end` is where the last shared epoch ends in the leader's log.
@@ -182,12 +176,11 @@ Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
   return own.end != kNoOffset ? own.end : leader_end.end;
 }
 
-AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome& outcome) {
-  Offset to = agreement_end(*data.diverging);
+AfterFetch FollowerSync::truncate_in_steps(Offset to, Offset leader_start, Outcome& outcome) {
   if (planted("partition: a follower never goes below its log start")) {
     to = std::max(to, log().start());
+    if (to >= log().end()) return AfterFetch::kWait;
   }
-  if (to >= log().end()) return AfterFetch::kWait;
   to = kept_tail_.next_cut(to);
   if (to < core_.high_watermark() &&
       !planted("partition: only epochs are compared after an unclean election")) {
@@ -196,8 +189,8 @@ AfterFetch FollowerSync::truncate_to_agreement(const FetchedData& data, Outcome&
   if (const auto later = keep_tail(to, outcome)) return *later;
   if (to < log().start()) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
-    return discard_now(data.log_start != kNoOffset ? data.log_start : to,
-                       "it diverges below its own log start", outcome);
+    return restart(leader_start != kNoOffset ? leader_start : to,
+                   "it diverges below its own log start", outcome);
   }
   if (absl::Status status = truncate(to, outcome); !status.ok()) {
     if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
@@ -313,36 +306,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
                                                                 : AfterFetch::kGoOn;
 }
 
-// The leader cannot continue this log (must_start_again() in replica_reads.cc).
-AfterFetch FollowerSync::out_of_range(const FetchPosition& asked, Offset leader_start,
-                                      Outcome& outcome) {
-  if (leader_start == kNoOffset) return AfterFetch::kWait;
-  if (leader_start > asked.offset) {
-    return discard(leader_start, "the leader has deleted the records that follow", outcome);
-  }
-  // The leader's log is older than this one, and says nothing about it.
-  if (asked.last_epoch > asked.leader_epoch) return AfterFetch::kWait;
-  if (leader_start < log().start()) {
-    if (may_be_elected() && !core_.may_truncate(leader_start)) return AfterFetch::kWait;
-    return discard(leader_start, "the leader has records that were deleted here", outcome);
-  }
-  if (leader_start < asked.offset || log().start() == log().end()) return AfterFetch::kWait;
-  if (core_.high_watermark() >= log().end() && !missed_unclean_election()) {
-    // Everything here is committed, so its producers and transactions are still the leader's.
-    log_start_.want(leader_start);
-    return AfterFetch::kWait;
-  }
-  return discard(leader_start, "the leader has deleted the records to compare it with", outcome);
-}
-
-AfterFetch FollowerSync::discard(Offset leader_start, const char* why, Outcome& outcome) {
-  discard_pending_ = true;
-  if (must_find_divergence()) return AfterFetch::kGoOn;
-  if (const auto later = keep_tail(leader_start, outcome)) return *later;
-  return discard_now(leader_start, why, outcome);
-}
-
-AfterFetch FollowerSync::discard_now(Offset leader_start, const char* why, Outcome& outcome) {
+AfterFetch FollowerSync::restart(Offset leader_start, const char* why, Outcome& outcome) {
   LOG(INFO) << replica_.context() << ": starting again at " << leader_start
             << ", the leader's log start; this log held " << log().start() << " to " << log().end()
             << ", and " << why;
@@ -361,10 +325,10 @@ absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   core_.truncated(at);
   producers_.log_restarted();
   restarted_in_ = core_.state().lineage;
-  discard_pending_ = false;
+  restart_is_due_ = false;
   reported_.reset();
   flush_.log_restarted(outcome);
-  outcome.tier_start_due = static_cast<bool>(replica_.tier());
+  if (RemoteLog* remote = replica_.remote()) remote->log_restarted();
   return absl::OkStatus();
 }
 
@@ -383,7 +347,8 @@ absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome
 // ---- Reports ----
 
 bool FollowerSync::has_compaction_news() const {
-  return log().compacted_to() != reported_compacted_to_ && replica_.transactions_enabled();
+  return log().compaction().compacted_to() != reported_compacted_to_ &&
+         replica_.transactions_enabled();
 }
 
 void FollowerSync::tick(Outcome& outcome) const {
@@ -400,7 +365,7 @@ std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   const Offset durable_end = log().durable_end();
   DurableReport due{core_.leader_epoch(), durable_end, log().epoch_before(durable_end),
                     log().start()};
-  if (has_compaction_news()) due.compacted_to = log().compacted_to();
+  if (has_compaction_news()) due.compacted_to = log().compaction().compacted_to();
   if (reported_ == due) return std::nullopt;
   return due;
 }

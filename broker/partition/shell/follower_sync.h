@@ -1,8 +1,7 @@
 // The follower's side of replication: appends the leader's records, truncates where the logs
 // diverge, and tracks which durable offset the leader has acknowledged.
 //
-// Where truncation cannot make the log equal to the leader's, the follower discards it and starts
-// again at the leader's log start (S32, docs/internals/decisions/0045).
+// follower_plan.h decides when to truncate the log, and when to restart it.
 //
 // Not thread-safe: the caller holds the partition lock.
 
@@ -13,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/partition/core/follower_plan.h"
 #include "broker/partition/replica/flush_progress.h"
 #include "broker/partition/replica/log_start_mover.h"
 #include "broker/partition/replica/outcome.h"
@@ -53,16 +53,15 @@ class FollowerSync {
 
   // Fences the replica instead if that would drop committed records.
   absl::Status truncate(Offset to, Outcome& outcome);
-  // The same without that check, for the leader of a reversed mirror.
+  // The same without that check. It and restart_log_at() also carry out a LeaderPlan.
   absl::Status cut(Offset to, Outcome& outcome);
-  // Discards the log. Also for a new leader whose log does not continue the tier (S44).
   absl::Status restart_log_at(Offset at, Outcome& outcome);
   // Makes a report due if compaction has advanced.
   void tick(Outcome& outcome) const;
   // According to the leader, every replica has compacted its log up to this offset.
   Offset all_compacted_to() const { return all_compacted_to_; }
   // After every step: handles a role change, and puts the listener into `outcome` if it has news.
-  void settle(Outcome& outcome);
+  void after_step(Outcome& outcome);
 
  private:
   storage::Log& log() const { return replica_.log(); }
@@ -70,19 +69,15 @@ class FollowerSync {
   bool has_compaction_news() const;
   bool may_be_elected() const;
   bool yields_to_producers() const;
-  bool missed_unclean_election() const;
-  bool must_discard() const;
-  bool must_find_divergence() const;
+  FollowerFacts facts() const;
   // nullopt: the records from `from` on may be dropped now (S31).
   std::optional<AfterFetch> keep_tail(Offset from, Outcome& outcome);
   absl::Status check_truncation(Offset to, Outcome& outcome);
   Offset agreement_end(const storage::EpochEnd& leader_end) const;
-  AfterFetch truncate_to_agreement(const FetchedData& data, Outcome& outcome);
+  AfterFetch truncate_in_steps(Offset to, Offset leader_start, Outcome& outcome);
   bool take_room(std::string_view records);
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
-  AfterFetch out_of_range(const FetchPosition& asked, Offset leader_start, Outcome& outcome);
-  AfterFetch discard(Offset leader_start, const char* why, Outcome& outcome);
-  AfterFetch discard_now(Offset leader_start, const char* why, Outcome& outcome);
+  AfterFetch restart(Offset leader_start, const char* why, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);
 
   Replica& replica_;
@@ -102,13 +97,10 @@ class FollowerSync {
 
   std::optional<PartitionEpoch> seen_epoch_;
   std::optional<Lineage> restarted_in_;  // when the log was last discarded
-  // Until the next agreement: compaction, here or on the leader, may have removed records that the
-  // other log needs. The leader epochs do not show that.
+  // As in FollowerFacts.
   bool compaction_in_doubt_ = false;
-  // Until the next agreement: a move may have removed this replica and added it again.
   bool maybe_added_again_ = false;
-  // The log is discarded as soon as the leader has said which records it lacks.
-  bool discard_pending_ = false;
+  bool restart_is_due_ = false;
 };
 
 }  // namespace barnabas::partition

@@ -19,7 +19,7 @@ bool KeptTail::is_due() const {
   const LeaderEpoch uncompared = replica_.core().state().uncompared_epoch;
   // A log with a batch of that epoch or a later one has already followed that leader.
   return replica_.environment().disk != nullptr && uncompared != LeaderEpoch{0} &&
-         log.local_start() < log.end() && log.epoch_before(log.end()) < uncompared &&
+         log.readable_start() < log.end() && log.epoch_before(log.end()) < uncompared &&
          !planted("partition: truncates a longer copy without keeping it");
 }
 
@@ -30,15 +30,15 @@ Offset KeptTail::next_cut(Offset from) const {
   // Ignore errors here: the copy hits and reports the same ones.
   const auto fits = [&](Offset first) {
     return !space.ok() ||
-           log.bytes_between(std::max(first, log.local_start()), log.end()).value_or(0) <=
+           log.bytes_between(std::max(first, log.readable_start()), log.end()).value_or(0) <=
                space->free_bytes / 2;
   };
   const bool under_way = copy_.leader_epoch == replica_.core().leader_epoch() &&
                          copy_.end == log.end() && copy_.from < next_ && next_ < copy_.end;
   if (under_way && fits(next_))
-    return copy_.from > log.local_start() ? std::max(from, copy_.from) : from;
+    return copy_.from > log.readable_start() ? std::max(from, copy_.from) : from;
   while (!fits(from)) {
-    const Offset first = std::max(from, log.local_start());
+    const Offset first = std::max(from, log.readable_start());
     const Offset middle = advance(first, distance(first, log.end()) / 2);
     const Buffer bytes = log.read(middle, 1, log.end(), /*at_least_one=*/true).value_or(Buffer());
     const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(bytes.view());
@@ -54,11 +54,11 @@ absl::StatusOr<bool> KeptTail::keep(Offset from) {
   const storage::Log& log = replica_.log();
   PartitionCore& core = replica_.core();
   const LeaderEpoch uncompared = core.state().uncompared_epoch;
-  const Copy wanted{core.leader_epoch(), std::max(from, log.local_start()), log.end()};
+  const Copy wanted{core.leader_epoch(), std::max(from, log.readable_start()), log.end()};
   if (wanted.from >= wanted.end || !is_due()) return true;
   if (copy_ != wanted) next_ = wanted.from;
   copy_ = wanted;
-  next_ = std::max(next_, log.local_start());
+  next_ = std::max(next_, log.readable_start());
   if (next_ < wanted.end) RETURN_IF_ERROR(copy_step());
   if (next_ < wanted.end) return false;
   LOG(WARNING) << replica_.context() << ": the leader of epoch " << uncompared

@@ -25,23 +25,23 @@ LeaderAppender::LeaderAppender(Replica& replica, ProducerTracker& producers, Flu
 
 std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records, int16_t acks) {
   std::string message;
-  const ErrorCode error = refusal(acks, message);
+  const ErrorCode error = refusal(metadata::Writer::kProducer, acks, message);
   if (error == ErrorCode::kNone) return std::nullopt;
   const absl::StatusOr<kafka::BatchView> batch = kafka::BatchView::parse(records.view());
   if (batch.ok()) remember_refused(*batch, error);
   return failed_produce(error, std::move(message));
 }
 
-// Returns the error that prevents any append now, or kNone.
-ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message, bool is_copy) const {
+ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
+                                  std::string& message) const {
   if (replica_.is_out_of_service()) {
     if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
     message = absl::StrCat("this replica is out of service: ", core_.trouble());
     return ErrorCode::kKafkaStorageError;
   }
   if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
-  if (core_.state().is_mirrored() && !is_copy) {
-    message = metadata::why_read_only(*core_.state().mirror);
+  if (!replica_.write_policy().allows(writer)) {
+    message = replica_.write_policy().refusal;
     return ErrorCode::kPolicyViolation;
   }
   if (acks == -1 && !core_.enough_in_sync()) {
@@ -66,7 +66,7 @@ ErrorCode LeaderAppender::refusal(int16_t acks, std::string& message, bool is_co
 void LeaderAppender::remember_refused(const kafka::BatchView& batch, ErrorCode error) {
   if (error == ErrorCode::kPolicyViolation) return;  // the producer does not retry it
   refused_.note(batch, error,
-                must_end_copy() ? std::nullopt : producers_.state().next_sequence(batch),
+                must_take_over() ? std::nullopt : producers_.state().next_sequence(batch),
                 replica_.clock().now());
 }
 
@@ -84,7 +84,8 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
                                                     ProduceDone& done, Outcome& outcome) {
   std::string message;
   const kafka::BatchView batch = checked.batch();
-  if (ErrorCode error = refusal(acks, message); error != ErrorCode::kNone) {
+  if (ErrorCode error = refusal(metadata::Writer::kProducer, acks, message);
+      error != ErrorCode::kNone) {
     remember_refused(batch, error);
     return failed_produce(error, std::move(message));
   }
@@ -93,7 +94,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
     remember_refused(batch, ErrorCode::kKafkaStorageError);
     return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
   }
-  if (auto error = must_end_copy() ? end_copy(/*for_write=*/true, outcome) : std::nullopt) {
+  if (auto error = take_over(/*for_write=*/true, outcome)) {
     remember_refused(batch, error->error);
     return error;
   }
@@ -104,7 +105,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
   Offset end;
   if (duplicate.has_value()) {
     reached("partition: a duplicate was recognised");
-    answer.log_start = replica_.earliest();
+    answer.log_start = replica_.log_start();
     answer.base_offset = duplicate->first_offset();
     answer.log_append_time_ms = duplicate->timestamp_ms;
     end = duplicate->last_offset.next();
@@ -216,15 +217,15 @@ bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
   return now < repair_awaited_until_ || producers_.expects_repair();
 }
 
-ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome& outcome) {
+ProduceAnswer LeaderAppender::write(std::string_view batches, Offset& end, Outcome& outcome) {
   CHECK(core_.leading()) << "only the leader assigns offsets";
   const Instant now = replica_.clock().now();
   core_.before_append(log().end(), now);
   log().expect_reads(core_.high_watermark());
   absl::StatusOr<storage::Appended> appended =
-      core_.state().is_mirrored() && planted("mirror: keeps the source's leader epochs")
-          ? log().append_as_follower(batch, replica_.clock().wall())
-          : log().append_as_leader(batch, core_.leader_epoch(), replica_.clock().wall());
+      replica_.write_policy().is_copy && planted("mirror: keeps the source's leader epochs")
+          ? log().append_as_follower(batches, replica_.clock().wall())
+          : log().append_as_leader(batches, core_.leader_epoch(), replica_.clock().wall());
   // Client input must never take a replica out of service.
   if (absl::IsInvalidArgument(appended.status())) {
     return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
@@ -234,13 +235,13 @@ ProduceAnswer LeaderAppender::write(std::string_view batch, Offset& end, Outcome
     return failed_produce(ErrorCode::kKafkaStorageError, std::string(appended.status().message()));
   }
   replica_.append_succeeded();
-  const uint64_t bytes = producers_.appended(batch, appended->first, /*copied=*/false);
+  const uint64_t bytes = producers_.appended(batches, appended->first, /*copied=*/false);
   core_.appended(replica_.log_view(), now, outcome.effects);
   waiters_.wake_replicas(outcome);
   flush_.appended(bytes, outcome);
   end = appended->next;
   ProduceAnswer answer;
-  answer.log_start = replica_.earliest();
+  answer.log_start = replica_.log_start();
   answer.base_offset = appended->first;
   return answer;
 }
@@ -293,7 +294,7 @@ bool LeaderAppender::await_acknowledged(Offset end, Instant deadline, Executor& 
   return true;
 }
 
-void LeaderAppender::settle(Outcome& outcome) {
+void LeaderAppender::after_step(Outcome& outcome) {
   Effects& effects = outcome.effects;
   if (core_.leading() && core_.leader_epoch() != led_epoch_) {
     led_epoch_ = core_.leader_epoch();

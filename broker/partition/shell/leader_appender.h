@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,6 +18,7 @@
 #include "broker/partition/replica/refused_sequences.h"
 #include "broker/partition/replica/replica.h"
 #include "broker/partition/shell/produce_validation.h"
+#include "broker/partition/shell/takeover.h"
 
 namespace barnabas::partition {
 
@@ -46,42 +48,37 @@ class LeaderAppender {
   std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
                                              Executor& loop, ProduceDone& done, Outcome& outcome);
 
-  // ---- Mirrors (leader_copies.cc) ----
-
-  // Why no copied batch can be appended now; empty: one can.
-  std::string copy_obstacle() const;
-  absl::Status append_copied(std::string_view batches, Outcome& outcome);
-  // Whether end_copy() may have work.
-  bool must_end_copy() const {
-    return core_.state().mirror && !core_.state().is_mirrored() && core_.leading() &&
-           copy_ended_in_ != core_.leader_epoch();
+  // ---- Other writers ----
+  // The error that prevents any append by `writer` now, or kNone.
+  kafka::ErrorCode refusal(metadata::Writer writer, int16_t acks, std::string& message) const;
+  // Appends one batch or several, without any check. Sets `end` on success.
+  ProduceAnswer write(std::string_view batches, Offset& end, Outcome& outcome);
+  bool has_takeover() const { return takeover_ != nullptr; }
+  void set_takeover(std::unique_ptr<Takeover> takeover) { takeover_ = std::move(takeover); }
+  bool must_take_over() const { return takeover_ != nullptr && takeover_->is_pending(); }
+  // As Takeover::complete().
+  std::optional<ProduceAnswer> take_over(bool for_write, Outcome& outcome) {
+    return must_take_over() ? takeover_->complete(for_write, outcome) : std::nullopt;
   }
-  // S59: aborts the copied transactions of a promoted partition. `for_write`: the copied producers
-  // must be forgotten too. Without an abort that takes an offset, so it waits for the first write.
-  std::optional<ProduceAnswer> end_copy(bool for_write, Outcome& outcome);
 
   // ---- Parked requests ----
   // As Partition::await_acknowledged(). Takes `done` only if it returns true.
   bool await_acknowledged(Offset end, Instant deadline, Executor& loop, CommitDone& done,
                           Outcome& outcome);
   // Completes the parked requests whose records are committed, or whose leadership has ended.
-  void settle(Outcome& outcome);
+  void after_step(Outcome& outcome);
   void fail_due(Instant now, Outcome& outcome);
   // The timer that an Outcome requested for `at` has fired on `loop`.
   void deadline_passed(Executor& loop, Instant at, Outcome& outcome);
 
  private:
   storage::Log& log() const { return replica_.log(); }
-  kafka::ErrorCode refusal(int16_t acks, std::string& message, bool is_copy = false) const;
-  bool is_copied(Offset offset) const;
   ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
-  std::optional<ProduceAnswer> reject_transactions(int16_t acks) const;
+  std::optional<ProduceAnswer> reject_transactions(metadata::Writer writer) const;
   // `duplicate` is set if the batch is in the log already.
   std::optional<ProduceAnswer> reject_batch(const kafka::BatchView& batch,
                                             const TransactionGuard* guard,
                                             std::optional<ProducedBatch>& duplicate);
-  // Appends one batch, or several copied ones. Sets `end` on success.
-  ProduceAnswer write(std::string_view batch, Offset& end, Outcome& outcome);
   // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
   std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
                                            Instant deadline, Executor& loop, ProduceDone& done,
@@ -104,7 +101,7 @@ class LeaderAppender {
   RefusedSequences refused_;
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
-  LeaderEpoch copy_ended_in_ = kNoLeaderEpoch;
+  std::unique_ptr<Takeover> takeover_;  // nullptr: the log never had another writer
   // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;

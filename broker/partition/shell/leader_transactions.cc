@@ -9,9 +9,10 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
-std::optional<ProduceAnswer> LeaderAppender::reject_transactions(int16_t acks) const {
+std::optional<ProduceAnswer> LeaderAppender::reject_transactions(metadata::Writer writer) const {
+  const int16_t acks = writer == metadata::Writer::kCoordinator ? -1 : 0;
   std::string message;
-  if (const ErrorCode error = refusal(acks, message); error != ErrorCode::kNone) {
+  if (const ErrorCode error = refusal(writer, acks, message); error != ErrorCode::kNone) {
     return failed_produce(error, std::move(message));
   }
   if (replica_.transactions_enabled()) return std::nullopt;
@@ -21,7 +22,8 @@ std::optional<ProduceAnswer> LeaderAppender::reject_transactions(int16_t acks) c
 
 TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch) const {
   TransactionGuard guard = producers_.state().guard(producer, epoch);
-  if (const auto error = reject_transactions(/*acks=*/0)) guard.error = error->error;
+  if (const auto error = reject_transactions(metadata::Writer::kProducer))
+    guard.error = error->error;
   if (guard.error != ErrorCode::kNone) return guard;
   guard.leader_epoch = core_.leader_epoch();
   guard.log_end = log().end();
@@ -29,7 +31,7 @@ TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch)
 }
 
 std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guard) const {
-  if (auto error = reject_transactions(/*acks=*/0)) return error;
+  if (auto error = reject_transactions(metadata::Writer::kProducer)) return error;
   SequenceCheck check = producers_.state().check(guard);
   if (check.error != ErrorCode::kInvalidProducerEpoch &&
       guard.leader_epoch != core_.leader_epoch()) {
@@ -41,7 +43,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guar
 }
 
 std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) const {
-  if (auto error = reject_transactions(/*acks=*/-1)) return error;
+  if (auto error = reject_transactions(metadata::Writer::kCoordinator)) return error;
   // Only the leader that requested a transaction's verification knows its stamp.
   if (args.leader_epoch != kNoLeaderEpoch && args.leader_epoch != core_.leader_epoch()) {
     return failed_produce(ErrorCode::kNotLeaderOrFollower,
@@ -61,17 +63,8 @@ std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& arg
       return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
     }
   }
-  if (core_.leading() && core_.state().is_mirrored() && args.stamp.known()) {
-    const metadata::MirrorState& mirror = *core_.state().mirror;
-    if (mirror.kept_end != kNoOffset && log().end() > mirror.kept_end &&
-        log().epoch_before(log().end()) < mirror.first_epoch) {
-      // The transaction's records may still be here. A failover lets the marker in.
-      return failed_produce(ErrorCode::kNotEnoughReplicas,
-                            "the reversal of this log has a conflict");
-    }
-    return ProduceAnswer();  // its batches were refused, or truncated by a reversal
-  }
-  if (auto error = end_copy(/*for_write=*/true, outcome)) return error;
+  if (auto answer = takeover_ == nullptr ? std::nullopt : takeover_->intercept(args)) return answer;
+  if (auto error = take_over(/*for_write=*/true, outcome)) return error;
   if (auto error = reject(args)) return error;
   const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
   Offset end;

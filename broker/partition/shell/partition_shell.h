@@ -1,23 +1,5 @@
-// Implements Partition. The shell takes the lock, calls the collaborator that owns the state,
-// unlocks, and then runs the effects (outcome.h). See partition.h for the contract.
-//
-//   produce()   validate (no lock) | lock: check, append, step | unlock: flush, wake, respond
-//   flushed()                      | lock: complete, step      | unlock: respond, wake, notify
-//
-// A collaborator uses only those listed before it, and never the shell or the lock:
-//
-//   Replica          the log, the replication core, topic settings, fencing
-//   FlushProgress    unflushed bytes and flush rounds
-//   RecoveryPoint    the checkpointed recovery point
-//   ProducerTracker  the state of producers and transactions, and its snapshots
-//   FetchWaiters     fetch requests that wait for records
-//   LeaderAppender   Produce, markers, and the requests that wait for acks=all
-//   LogStartMover    retention and DeleteRecords
-//   FollowerSync     replication from the leader
-//   Activity         whether the replica needs its ticks
-//
-// produce_validation.h, replica_reads.h, tiered_reads.h and compaction_job.h keep no state between
-// calls.
+// Implements Partition, and the calls of replication and upkeep, on the parts in locked_replica.h.
+// produce_validation.h, replica_reads.h and compaction_job.h keep no state between calls.
 
 #pragma once
 
@@ -27,20 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "broker/partition/replica/activity.h"
-#include "broker/partition/replica/fetch_waiters.h"
-#include "broker/partition/replica/flush_progress.h"
-#include "broker/partition/replica/log_start_mover.h"
-#include "broker/partition/replica/outcome.h"
 #include "broker/partition/replica/partition.h"
-#include "broker/partition/replica/producer_tracker.h"
-#include "broker/partition/replica/recovery_point.h"
-#include "broker/partition/replica/replica.h"
-#include "broker/partition/shell/follower_sync.h"
-#include "broker/partition/shell/leader_appender.h"
-#include "broker/partition/shell/tiered_reads.h"
+#include "broker/partition/shell/locked_replica.h"
 #include "broker/replication/follower.h"
-#include "common/mutex.h"
 #include "storage/disk/disk.h"
 
 namespace barnabas::partition {
@@ -49,7 +20,8 @@ using replication::Follower;
 
 class PartitionShell final : public Partition, public Follower {
  public:
-  // As Partition::open(); `lineage`: the one that the checkpointed high watermark belongs to.
+  // Takes a recovered log, and rebuilds the producer state. `high_watermark` is the checkpoint's,
+  // and a lower bound. `lineage` is the one that it belongs to.
   static absl::StatusOr<std::shared_ptr<PartitionShell>> open(
       PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
       std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
@@ -68,8 +40,7 @@ class PartitionShell final : public Partition, public Follower {
   bool remove_deleted();
   void proposal_answered(const InSyncProposal& proposal,
                          std::optional<kafka::ErrorCode> error) override;
-  std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
-                                       Executor& loop, ProduceDone done) override;
+  std::string why_read_only() const override;
   std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance, const Buffer& records,
                                               kafka::RecordCheck* check,
                                               const TransactionGuard* guard, int16_t acks,
@@ -78,14 +49,10 @@ class PartitionShell final : public Partition, public Follower {
   void was_refused(const Buffer& records, kafka::ErrorCode error) override;
   void note_refused(const RefusedBatch& batch) override;
   TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) override;
-  std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
-                                                     const TransactionGuard& guard, int16_t acks,
-                                                     Instant deadline, Executor& loop,
-                                                     ProduceDone done) override;
   std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
                                              Executor& loop, ProduceDone done) override;
   kafka::ErrorCode check_guard(const TransactionGuard& guard) override;
-  kafka::ErrorCode check_marker(const MarkerArgs& args) override;
+  kafka::ErrorCode check_marker(const MarkerArgs& args);
   ActiveProducers describe_producers() override;
   void count_fetch(const FetchAnswer& answer) override;
   FetchAnswer fetch(const FetchArgs& args) override;
@@ -97,25 +64,15 @@ class PartitionShell final : public Partition, public Follower {
   EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) override;
   DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) override;
-  TierWork tier_work() override;
-  absl::StatusOr<TierFacts> tier_facts(LeaderEpoch epoch, Offset from, Offset to) override;
-  absl::Status inherit_producers(Offset below, std::string_view snapshot) override;
-  void wake_consumers() override;
-  std::optional<CopyPosition> copy_position() override;
-  absl::Status append_copied(LeaderEpoch epoch, Offset at, std::string_view batches) override;
-  void follow_start(LeaderEpoch epoch, Offset start) override;
-  void with_log(absl::FunctionRef<void(storage::Log&)> use) override;
-  void change_log(absl::FunctionRef<absl::Status(storage::Log&)> use) override;
-  void patch_log(bool transactional, absl::FunctionRef<absl::Status(storage::Log&)> use) override;
-  uint64_t restore_derived_files(Offset segment, bool whole_log) override;
+  LockedReplica& locked() override { return parts_; }
   absl::Status close() override {
     return close([](const storage::Log&) {});
   }
   // `closed` sees the log's final state, under the lock, if closing has worked.
   absl::Status close(absl::FunctionRef<void(const storage::Log&)> closed);
   void abandon() override;
-  const metadata::TopicPartition& id() const override { return context_.id; }
-  const std::string& topic() const override { return context_.topic; }
+  const metadata::TopicPartition& id() const override { return parts_.context.id; }
+  const std::string& topic() const override { return parts_.context.topic; }
   PartitionView view() const override;
   std::optional<int64_t> timestamp_near(Offset offset) override;
 
@@ -154,6 +111,10 @@ class PartitionShell final : public Partition, public Follower {
   void set_recovery_point(Offset recovery_point);
 
   // ---- For the broker ----
+  // As LogDamage::reject_epochs_from().
+  void reject_epochs_from(LeaderEpoch epoch);
+  // As Log::void_journal().
+  void void_journal();
   // Not OK if a write or an fsync has failed, which affects the whole data directory.
   absl::Status disk_failure() const;
   // True if the replica is out of service because its data on disk is corrupt.
@@ -167,70 +128,22 @@ class PartitionShell final : public Partition, public Follower {
                  std::optional<Lineage> lineage, metadata::TopicSettings settings);
 
  private:
-  // Holds the lock for its scope. Then it unlocks and carries out the outcome.
-  class BARNABAS_THREAD_ANNOTATION(scoped_lockable) Step {
-   public:
-    explicit Step(PartitionShell& shell) ACQUIRE(shell.mutex_) : shell_(shell) {
-      shell.mutex_.lock();
-    }
-    ~Step() RELEASE() {
-      shell_.mutex_.unlock();
-      shell_.carry_out(std::move(outcome));
-    }
-    Step(const Step&) = delete;
-
-    Outcome outcome;
-
-   private:
-    PartitionShell& shell_;
-  };
-
-  // After each step, under the lock: applies the effects to the log, parked requests and waiters.
-  void settle(Outcome& outcome) REQUIRES(mutex_);
-  bool has_upkeep_work() const REQUIRES(mutex_);
-  // After unlocking.
-  void carry_out(Outcome outcome) EXCLUDES(mutex_);
-  void remove(const storage::DeletedFile& file) EXCLUDES(mutex_);
-  void set_deadline_timer(Executor& loop, Instant at);
-  void deadline_passed(Executor& loop, Instant at) EXCLUDES(mutex_);
-  void delete_deadline_passed() EXCLUDES(mutex_);
-
-  // Before `state` makes this replica lead. True: the log now starts at the tiered end.
-  bool restart_at_tier(const metadata::PartitionImage& state, Outcome& outcome) REQUIRES(mutex_);
-  // Before `state` makes this replica lead: drops the records that a reversed mirror's source
-  // lacks.
-  void cut_for_reversal(const metadata::PartitionImage& state, Outcome& outcome) REQUIRES(mutex_);
-  // After a promotion: does the part of LeaderAppender::end_copy() that waits for no write.
-  void end_copy(Outcome& outcome) REQUIRES(mutex_);
-  std::optional<TieredReads> tiered_reads() const EXCLUDES(mutex_);
-
-  // Lets the producer state catch up with damaged batches that have been repaired.
-  void read_repaired(Outcome& outcome) REQUIRES(mutex_);
+  void remove(const storage::DeletedFile& file) EXCLUDES(parts_.mutex);
+  void delete_deadline_passed() EXCLUDES(parts_.mutex);
+  std::shared_ptr<const RemoteReader> remote_reader() const EXCLUDES(parts_.mutex);
   // No replica has a transactional data batch below this offset.
-  Offset all_compacted_to() const REQUIRES(mutex_);
+  Offset all_compacted_to() const REQUIRES(parts_.mutex);
 
-  // produce() without the traffic counters.
-  std::optional<ProduceAnswer> take(WorkAllowance& allowance, const Buffer& records,
-                                    kafka::RecordCheck* check, const TransactionGuard* guard,
-                                    int16_t acks, Instant deadline, Executor& loop,
-                                    ProduceDone done) EXCLUDES(mutex_);
-  void count_failure(const ProduceAnswer& answer);
+  // produce_within() without the traffic counters.
+  std::optional<ProduceAnswer> validate_and_append(WorkAllowance& allowance, const Buffer& records,
+                                                   kafka::RecordCheck* check,
+                                                   const TransactionGuard* guard, int16_t acks,
+                                                   Instant deadline, Executor& loop,
+                                                   ProduceDone done) EXCLUDES(parts_.mutex);
   // fetch() without the traffic counters. `cold`: as in Log::read.
-  FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(mutex_);
+  FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(parts_.mutex);
 
-  const PartitionContext context_;
-  Traffic traffic_;
-
-  mutable Mutex mutex_;
-  Replica replica_ GUARDED_BY(mutex_);
-  FlushProgress flush_ GUARDED_BY(mutex_);
-  RecoveryPoint recovery_point_ GUARDED_BY(mutex_);
-  ProducerTracker producers_ GUARDED_BY(mutex_);
-  FetchWaiters waiters_ GUARDED_BY(mutex_);
-  LeaderAppender appender_ GUARDED_BY(mutex_);
-  LogStartMover log_start_ GUARDED_BY(mutex_);
-  FollowerSync follower_ GUARDED_BY(mutex_);
-  Activity activity_ GUARDED_BY(mutex_);
+  LockedReplica parts_;
 };
 
 }  // namespace barnabas::partition

@@ -18,7 +18,8 @@ namespace {
 
 // Followers and repairs see only the local log.
 Offset start_for(const Replica& replica, const FetchArgs& args) {
-  return args.replica.has_value() || args.with_emptied ? replica.log().start() : replica.earliest();
+  return args.replica.has_value() || args.with_emptied ? replica.log().start()
+                                                       : replica.log_start();
 }
 
 FetchAnswer failed_fetch(const Replica& replica, const FetchArgs& args, ErrorCode error) {
@@ -108,7 +109,7 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
   return absl::OkStatus();
 }
 
-// The epoch of a tiered offset is added later, if it is known.
+// The epoch of a remote offset is added later, if it is known.
 ListOffsetsAnswer offset_with_epoch(const Replica& replica, Offset offset) {
   const storage::Log& log = replica.log();
   return {.offset = offset,
@@ -153,10 +154,10 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     return reject(ErrorCode::kOffsetOutOfRange);
   }
   if (args.offset < log.start()) {
-    // A follower's metadata may not have the manifest yet.
+    // A follower's metadata may not show the remote records yet.
     if (!core.leading()) return reject(ErrorCode::kNotLeaderOrFollower);
     answer.readable_end = args.read_committed ? answer.last_stable_offset : answer.high_watermark;
-    answer.tier = replica.tier();
+    answer.remote = replica.remote_reader();
     return false;
   }
   if (follower) {
@@ -236,7 +237,8 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
     core.follower_compacted_to(from.broker, report.compacted_to);
   }
   // Leave it unset until every follower has reported its progress, which older releases do not.
-  if (const Offset all = core.lowest_compacted_to(replica.log().compacted_to()); all > Offset{0}) {
+  if (const Offset all = core.lowest_compacted_to(replica.log().compaction().compacted_to());
+      all > Offset{0}) {
     answer.all_compacted_to = all;
   }
   core.follower_reported(from.broker, report, same, replica.log_view(), replica.clock().now(),
@@ -258,6 +260,7 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
   const bool known = args.replica || core.high_watermark() >= core.epoch_start();
   Offset below = args.read_committed ? producers.last_stable() : core.high_watermark();
   if (args.replica) below = log.end();
+  const RemoteLog* const remote = replica.remote();
   absl::StatusOr<std::optional<storage::TimestampHit>> hit;
   switch (args.kind) {
     case ListOffsetsKind::kLatest:
@@ -269,17 +272,17 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
       answer.leader_epoch = core.leader_epoch();
       return answer;
     case ListOffsetsKind::kEarliest:
-      return offset_with_epoch(replica, replica.earliest());
+      return offset_with_epoch(replica, replica.log_start());
     case ListOffsetsKind::kEarliestLocal:
-      return offset_with_epoch(replica, std::max(log.local_start(), replica.earliest()));
+      return offset_with_epoch(replica, std::max(log.readable_start(), replica.log_start()));
     case ListOffsetsKind::kLatestTiered:
-      if (!replica.tier() || replica.tier()->end <= replica.earliest()) return answer;
-      answer.offset = advance(replica.tier()->end, int64_t{-1});
-      answer.leader_epoch = replica.tier()->last_epoch;
+      if (remote == nullptr || remote->range().end <= replica.log_start()) return answer;
+      answer.offset = advance(remote->range().end, int64_t{-1});
+      answer.leader_epoch = remote->range().last_epoch;
       return answer;
     case ListOffsetsKind::kEarliestPendingUpload:
-      if (!replica.tier() || replica.earliest() == log.end()) return answer;
-      return offset_with_epoch(replica, std::max(replica.tier()->end, replica.earliest()));
+      if (remote == nullptr || replica.log_start() == log.end()) return answer;
+      return offset_with_epoch(replica, std::max(remote->range().end, replica.log_start()));
     case ListOffsetsKind::kMaxTimestamp:
       // The largest timestamp may be in committed records above the high watermark.
       if (!known) {

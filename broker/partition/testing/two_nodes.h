@@ -80,8 +80,7 @@ class Node {
     environment.verified_data = &verified_data;
     environment.disk = &disk;
     environment.disk_room = &disk_room;
-    environment.tier_loader = tier_loader;
-    environment.tier_starts = tier_starts;
+    if (feature != nullptr) environment.features = {feature};
     auto opened = PartitionShell::open(environment, {}, "topic", *std::move(log), high_watermark,
                                        lineage, settings);
     ASSERT_TRUE(opened.ok()) << opened.status();
@@ -127,8 +126,7 @@ class Node {
   std::atomic<bool> verified_data{true};
   std::atomic<int64_t> disk_room{INT64_MAX};
   LogStarts* log_starts = nullptr;
-  tier::Loader* tier_loader = nullptr;
-  LogStarts* tier_starts = nullptr;
+  PartitionFeature* feature = nullptr;
   DamageListener* damage = nullptr;
   RecoveryPoints* recovery_points = nullptr;
   RecordingProposer proposer;

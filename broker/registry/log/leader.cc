@@ -30,7 +30,7 @@ SchemaLogResponse read_committed_from(partition::Partition& replica, partition::
   if (end.error != ErrorCode::kNone && !planted("registry: a new leader answers at once")) {
     return failed_with(end.error);
   }
-  if (args.offset == Offset{0}) args.offset = replica.view().log_start;
+  if (args.offset == Offset{0}) args.offset = replica.view().local_start;
   const partition::FetchAnswer read = replica.fetch(args);
   const bool diverges = read.diverging.has_value() || read.error == ErrorCode::kOffsetOutOfRange;
   SchemaLogResponse response = failed_with(diverges ? ErrorCode::kNone : read.error);

@@ -29,11 +29,11 @@ struct Attempt {
       const partition::PartitionView log = job.source->view();
       const Offset offset{at};
       if (!log.leading) return absl::UnavailableError("this broker is no longer its leader");
-      if (offset < log.earliest()) return absl::OutOfRangeError("it is below the log start");
+      if (offset < log.log_start) return absl::OutOfRangeError("it is below the log start");
       if (offset >= log.log_end) return Buffer();
       absl::StatusOr<Buffer> bytes = job.source->read_log(offset, kSourceReadBytes, log.log_end);
       if (bytes.ok() || absl::IsDataLoss(bytes.status())) return bytes;
-      local_start = job.source->view().log_start.value();
+      local_start = job.source->view().local_start.value();
       return absl::UnavailableError(bytes.status().message());
     });
   }

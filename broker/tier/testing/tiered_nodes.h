@@ -9,6 +9,7 @@
 #include "broker/partition/testing/transactional_nodes.h"
 #include "broker/tier/jobs.h"
 #include "broker/tier/read/loader.h"
+#include "broker/tier/replica/tiered_log.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
@@ -55,8 +56,7 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
   // Node `a` leads alone, and `b` is an empty replica outside the ISR.
   TieredNodes() {
     for (Node* node : {&a, &b}) {
-      node->tier_loader = &loader;
-      node->tier_starts = this;
+      node->feature = &feature;
       node->close_objects();
       node->reopen();
     }
@@ -98,8 +98,8 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
   }
   absl::StatusOr<Written> write_objects(Node& leader) {
     leader.partition->look_at_retention();
-    return upload(store, limits, *leader.partition, *manifest, next_manifest(),
-                  leader.partition->tier_work().upload_end);
+    return upload(store, limits, TierSource(leader.partition), *manifest, next_manifest(),
+                  TierSource(leader.partition).work().upload_end);
   }
   void commit_manifest(const Written& written) {
     manifest = written.manifest;
@@ -115,7 +115,7 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
       const absl::StatusOr<Written> written = write_objects(leader);
       ASSERT_TRUE(written.ok()) << written.status();
       commit_manifest(*written);
-    } while (leader.partition->tier_work().upload_end > image.tier->end);
+    } while (TierSource(leader.partition).work().upload_end > image.tier->end);
   }
   void commit_start(Offset start) {
     TierState state = *image.tier;
@@ -155,8 +155,9 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
                    a.loop.post(std::move(read));
                    a.loop.post(std::move(then));
                  },
-                 [this](const TopicPartition&) { a.partition->wake_consumers(); },
+                 [this](const TopicPartition&) { TierSource(a.partition).wake_consumers(); },
                  size_t{1} << 20}};
+  TierFeature feature{loader, *this};
   broker::TierSettings limits;
   metadata::TopicSettings topic;
   Uuid topic_id;

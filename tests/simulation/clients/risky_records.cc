@@ -31,11 +31,11 @@ absl::StatusOr<std::string> read_both_tiers(Cluster& cluster, const std::string&
                                             const partition::Partition& replica) {
   const partition::PartitionView view = replica.view();
   ASSIGN_OR_RETURN(std::string local,
-                   cluster.read_log(leader, replica, view.high_watermark, view.log_start));
+                   cluster.read_log(leader, replica, view.high_watermark, view.local_start));
   if (!view.tier) return local;
   ASSIGN_OR_RETURN(const std::string tiered,
-                   read_tiered_batches(cluster.objects().objects(), *view.tier, view.earliest(),
-                                       view.log_start));
+                   read_tiered_batches(cluster.objects().objects(), *view.tier, view.log_start,
+                                       view.local_start));
   return tiered + local;
 }
 
@@ -253,7 +253,7 @@ void RiskyRecords::judge() {
     const auto replica = cluster_.broker(leader)->partitions().find({topic->id, PartitionIndex(i)});
     if (replica == nullptr) continue;
     const Offset end = replica->view().high_watermark;
-    Offset next = replica->view().earliest();
+    Offset next = replica->view().log_start;
     const auto bytes = read_both_tiers(cluster_, leader, *replica);
     if (!served_.readable(name(i), bytes.status())) return;
     std::vector<std::string> values;

@@ -250,8 +250,8 @@ uint64_t DamageTrial::damaged_files() {
 std::string DamageTrial::judge_replica(const std::string& broker,
                                        const std::set<Offset>& may_lose) {
   const Replica here = replica(broker);
-  if (here->view().log_start != kTrimmedTo) {
-    return absl::StrCat(broker, " starts at ", here->view().log_start.value());
+  if (here->view().local_start != kTrimmedTo) {
+    return absl::StrCat(broker, " starts at ", here->view().local_start.value());
   }
   const std::vector<proto::DamagedRange> reported =
       cluster_.broker(broker)->volumes().newest().scrubber()->report().ranges();

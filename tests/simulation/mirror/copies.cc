@@ -67,7 +67,7 @@ std::shared_ptr<partition::Partition> leader_of(Cluster& cluster, const std::str
 absl::StatusOr<SeenRecords> read_records(partition::Partition& leader, bool committed,
                                          Offset from) {
   const partition::PartitionView view = leader.view();
-  from = std::max(from, view.log_start);
+  from = std::max(from, view.local_start);
   SeenRecords records;
   partition::FetchArgs args;
   args.max_bytes = size_t{1} << 20;
@@ -101,17 +101,17 @@ absl::StatusOr<SeenRecords> read_records(partition::Partition& leader, bool comm
 std::string lag_of(partition::Partition& source, partition::Partition& copy) {
   const partition::PartitionView from = source.view(), to = copy.view();
   if (from.high_watermark == from.log_end && to.high_watermark == from.high_watermark &&
-      to.earliest() >= from.earliest()) {
+      to.log_start >= from.log_start) {
     return "";
   }
-  return absl::StrCat("the source has ", from.earliest().value(), " to ",
-                      from.high_watermark.value(), ", and the copy ", to.earliest().value(), " to ",
+  return absl::StrCat("the source has ", from.log_start.value(), " to ",
+                      from.high_watermark.value(), ", and the copy ", to.log_start.value(), " to ",
                       to.high_watermark.value());
 }
 
 std::string difference_of(partition::Partition& source, partition::Partition& copy,
                           bool compacted) {
-  const Offset from = std::max(source.view().log_start, copy.view().log_start);
+  const Offset from = std::max(source.view().local_start, copy.view().local_start);
   for (const bool committed : {false, true}) {
     const auto original = read_records(source, committed, from);
     const auto copied = read_records(copy, committed, from);

@@ -127,7 +127,7 @@ TEST_F(MirrorRules, S56_TheLogStartFollowsWithoutRecordsAndIntoABatch) {
   EXPECT_EQ(b.read("t").begin()->first, 4);
   a.trim("t", 12);
   ASSERT_EQ(difference("t"), "");
-  EXPECT_EQ(b.leader("t")->view().log_start, Offset{12});
+  EXPECT_EQ(b.leader("t")->view().local_start, Offset{12});
 }
 
 TEST_F(MirrorRules, S56_AnEmptyTopicContinuesAtTheSourcesEnd) {

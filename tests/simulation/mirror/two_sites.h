@@ -154,7 +154,7 @@ class Site {
     Executor& loop = *cluster.simulation().node(leader_name(topic));
     leader(topic)->delete_records(Offset{to}, loop.now() + kLimit, loop, [](const auto&) {});
     ASSERT_TRUE(
-        until([&] { return leader_of(cluster, topic, 0)->view().log_start == Offset{to}; }));
+        until([&] { return leader_of(cluster, topic, 0)->view().local_start == Offset{to}; }));
   }
   std::map<int64_t, SeenRecord> read(const std::string& topic, bool committed = true) {
     return read_records(*leader(topic), committed).value();

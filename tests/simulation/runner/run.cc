@@ -318,14 +318,14 @@ void Run::look_at(const std::string& name) {
     const partition::PartitionView view = partitions[i]->view();
     const Place place{partitions[i]->id().topic, partitions[i]->id().index.value()};
     const ReplicaBounds::Replica replica{view.leading,     view.leader_epoch.value(),
-                                         view.log_start,   view.high_watermark,
+                                         view.local_start, view.high_watermark,
                                          view.durable_end, view.log_end};
-    const bool start_moved = std::exchange(shown.earliest[i], view.earliest()) != view.earliest();
+    const bool start_moved = std::exchange(shown.earliest[i], view.log_start) != view.log_start;
     if (shown.replicas[i] == std::pair(place, replica) && !start_moved) continue;
     const ReplicaBounds::Replica before = std::exchange(shown.replicas[i], {place, replica}).second;
     if (view.leading && (!before.leading || start_moved) &&
         partitions[i]->topic() == RiskyRecords::kTopic) {
-      workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.earliest());
+      workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.log_start);
     }
     tiering_.ledger().shows(name, partitions[i]->id(), view,
                             view.leading && (!before.leading || before.epoch != replica.epoch));

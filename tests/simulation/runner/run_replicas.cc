@@ -44,8 +44,8 @@ absl::Status add_tiered_writers(const StoredObjects& objects, const partition::P
                                 ReplicaState& state) {
   ASSIGN_OR_RETURN(
       const std::string bytes,
-      read_tiered_batches(objects, *view.tier, std::max(view.earliest(), view.tier->foreign_end),
-                          view.log_start));
+      read_tiered_batches(objects, *view.tier, std::max(view.log_start, view.tier->foreign_end),
+                          view.local_start));
   for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
     if (!batch->control()) state.writers.insert(batch->producer_id().value());
   }
@@ -56,7 +56,7 @@ absl::Status add_tiered_writers(const StoredObjects& objects, const partition::P
 absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool compacted,
                                           const StoredObjects& objects) {
   const partition::PartitionView view = replica.view();
-  ReplicaState state{view.log_start, view.log_end, view.last_stable_offset};
+  ReplicaState state{view.local_start, view.log_end, view.last_stable_offset};
   for (const partition::ActiveProducer& producer : replica.describe_producers().producers) {
     state.producers[producer.id.value()] = {producer.epoch.value(), producer.last_sequence};
     if (producer.transaction_start == kNoOffset) continue;
@@ -104,7 +104,7 @@ class ReplicaSet {
     // Each replica drops its beginning when it gets to it.
     Offset start(0);
     for (const auto& [name, replica] : replicas_)
-      start = std::max(start, replica->view().log_start);
+      start = std::max(start, replica->view().local_start);
     const Offset end = replicas_.front().second->view().high_watermark;
     ReplicaContents contents(findings_);
     for (const auto& [name, replica] : replicas_) {

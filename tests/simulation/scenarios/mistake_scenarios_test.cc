@@ -87,7 +87,9 @@ class MistakeScenario : public TierScenario {
   void step(const std::string& name, int days) {
     cluster().simulation().node(name)->step_wall(std::chrono::hours(24) * days);
   }
-  Offset start_at(const std::string& broker) { return view_at(broker, Trimmer::kTopic).log_start; }
+  Offset start_at(const std::string& broker) {
+    return view_at(broker, Trimmer::kTopic).local_start;
+  }
 };
 
 TEST_F(MistakeScenario, S63_RunningBrokersRefuseAnOldControllerAndReturnToTheNewest) {

@@ -47,7 +47,8 @@ class TierScenario : public ScenarioTest {
     const Offset wanted = advance(tier_of(topic).end, records);
     return reaches(
         [&] {
-          return !leader_of(topic).empty() && view_at(leader_of(topic), topic).log_start >= wanted;
+          return !leader_of(topic).empty() &&
+                 view_at(leader_of(topic), topic).local_start >= wanted;
         },
         std::chrono::seconds(20));
   }

@@ -118,7 +118,7 @@ TEST_F(TierScenario, S42_ANewReplicaKnowsProducersWhoseBatchesAreOnlyInTheStore)
   run_->workload().finish();
   pass(seconds(4));
   const partition::PartitionView view = view_at(leader_of(topic_), topic_);
-  ASSERT_EQ(view.log_start, view.log_end);
+  ASSERT_EQ(view.local_start, view.log_end);
   const std::string blank = followers_of(topic_).front();
   cluster().cut_power(blank);
   cluster().wipe(blank);

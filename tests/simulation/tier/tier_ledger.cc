@@ -147,10 +147,10 @@ void TierLedger::shows(const std::string& broker, const metadata::TopicPartition
   if (view.tier) highest->second = std::max(highest->second, view.tier->end);
   const auto describe = [&](Offset end) {
     return absl::StrCat(id.topic.text(), "-", id.index.value(), " at ", broker, " holds ",
-                        view.log_start.value(), " to ", view.log_end.value(),
+                        view.local_start.value(), " to ", view.log_end.value(),
                         ", and the tier ends at ", end.value());
   };
-  if (view.log_start > highest->second) {
+  if (view.local_start > highest->second) {
     findings_.report("S41 a replica deletes only below the committed tiered end",
                      describe(highest->second));
   }
@@ -167,7 +167,7 @@ void TierLedger::compare(const std::string& broker, const Partition& known) {
   if (view.leader_epoch != known.epoch || !view.trouble.empty()) return;
   const absl::StatusOr<std::string> bytes =
       cluster_.read_log(broker, *held, std::min(known.state.end, view.log_end),
-                        std::max(known.state.start, view.log_start));
+                        std::max(known.state.start, view.local_start));
   if (!bytes.ok()) return;  // the disk has lost its power
   for (kafka::BatchStream batches(*bytes); const auto batch = batches.next();) {
     const auto stored = known.batches.find(batch->last_offset());

@@ -1,12 +1,11 @@
-#include "broker/partition/replica/tier_retention.h"
+#include "broker/tier/replica/tier_retention.h"
 
 #include <glog/logging.h>
 
-#include "broker/tier/read/loader.h"
 #include "common/probe.h"
 #include "common/status.h"
 
-namespace barnabas::partition {
+namespace barnabas::tier {
 namespace {
 
 storage::RetentionRules total_retention(const metadata::TopicSettings& settings) {
@@ -28,11 +27,11 @@ absl::Status TierRetention::look() {
   const metadata::TopicSettings& settings = replica_.settings();
   const storage::RetentionRules total = total_retention(settings);
   // S56: only the source moves the start of a mirrored log.
-  ASSIGN_OR_RETURN(const Offset start, total_retention_start(replica_.core().state().is_mirrored()
-                                                                 ? storage::RetentionRules()
-                                                                 : total));
-  LOG_IF(INFO, start > std::max(wanted_start_, replica_.earliest()))
-      << replica_.context() << ": tiered records " << replica_.earliest() << " to " << start
+  ASSIGN_OR_RETURN(
+      const Offset start,
+      total_retention_start(replica_.write_policy().is_copy ? storage::RetentionRules() : total));
+  LOG_IF(INFO, start > std::max(wanted_start_, replica_.log_start()))
+      << replica_.context() << ": tiered records " << replica_.log_start() << " to " << start
       << " are no longer kept (retention.ms=" << total.keep_ms
       << ", retention.bytes=" << total.keep_bytes << ")";
   want_start(start);
@@ -77,14 +76,13 @@ uint64_t TierRetention::bytes_after(Offset offset) const {
 
 absl::StatusOr<Offset> TierRetention::total_retention_start(
     const storage::RetentionRules& rules) const {
-  const metadata::TierState& tier = *replica_.tier();
+  const metadata::TierState& tier = committed();
   const WallTime now = replica_.expiry_time();
-  Offset start = replica_.earliest();
+  Offset start = replica_.log_start();
   if (start < tier.end) {
     storage::Retention retention(rules, start, tier.end,
                                  static_cast<uint64_t>(tier.bytes) + bytes_after(tier.end), now);
-    const absl::StatusOr<tier::ManifestPtr> manifest =
-        replica_.environment().tier_loader->manifest(replica_.context().id, tier);
+    const absl::StatusOr<ManifestPtr> manifest = loader_.manifest(replica_.context().id, tier);
     if (!manifest.ok()) {
       // Without the store, the tier can expire only as a whole.
       const storage::SegmentFacts all{start, tier.end, static_cast<uint64_t>(tier.bytes),
@@ -94,7 +92,7 @@ absl::StatusOr<Offset> TierRetention::total_retention_start(
       for (const proto::TierObject& object : (*manifest)->objects()) {
         const Offset end{object.end()};
         if (!retention.may_delete(
-                {Offset{object.first()}, end, object.record_bytes(), tier::newest_ms(object)})) {
+                {Offset{object.first()}, end, object.record_bytes(), newest_ms(object)})) {
           return start;
         }
         start = std::max(start, end);
@@ -111,17 +109,16 @@ Offset TierRetention::wanted_local_start() const {
 }
 
 Offset TierRetention::local_start() const {
-  const metadata::TierState& tier = *replica_.tier();
+  const metadata::TierState& tier = committed();
   if (planted("tier: local retention ignores the upload")) return wanted_local_start();
   return std::max(tier.start, std::min(wanted_local_start(), tier.end));
 }
 
 void TierRetention::add_to(TierWork& work) const {
-  const metadata::TierState& tier = *replica_.tier();
+  const metadata::TierState& tier = committed();
   const metadata::TopicSettings& settings = replica_.settings();
   work.leading_in = replica_.core().leader_epoch();
-  work.start = std::max(wanted_start_, replica_.earliest());
-  work.local_start = log().start();
+  work.start = std::max(wanted_start_, replica_.log_start());
   constexpr int64_t kLongestDelayMs = int64_t{24} * 3600 * 1000;
   work.delete_delay =
       std::chrono::milliseconds(std::min(settings.file_delete_delay_ms, kLongestDelayMs));
@@ -143,11 +140,4 @@ void TierRetention::add_to(TierWork& work) const {
   }
 }
 
-bool continues_tier(const storage::Log& log, const metadata::TierState& tier) {
-  if (log.end() < tier.end) return false;
-  if (tier.last_epoch == kNoLeaderEpoch || log.start() > tier.end) return true;
-  if (log.start() < tier.end) return log.epoch_before(tier.end) == tier.last_epoch;
-  return log.end() == tier.end || log.epoch_before(tier.end.next()) >= tier.last_epoch;
-}
-
-}  // namespace barnabas::partition
+}  // namespace barnabas::tier

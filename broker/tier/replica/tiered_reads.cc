@@ -1,28 +1,18 @@
-#include "broker/partition/shell/tiered_reads.h"
+#include "broker/tier/replica/tiered_reads.h"
 
 #include <limits>
 #include <utility>
 
 #include "broker/partition/shell/aborted_reads.h"
 #include "broker/partition/shell/nonempty_batches.h"
-#include "broker/tier/read/reader.h"
 #include "common/probe.h"
 #include "common/status.h"
 
-namespace barnabas::partition {
+namespace barnabas::tier {
 
 using kafka::ErrorCode;
 
 namespace {
-
-tier::Reader reader_of(const PartitionContext& context, const metadata::Tier& tier) {
-  return {*context.environment.tier_loader, context.id, *tier};
-}
-
-absl::StatusOr<tier::ManifestPtr> manifest_of(const PartitionContext& context,
-                                              const metadata::Tier& tier) {
-  return context.environment.tier_loader->manifest(context.id, *tier);
-}
 
 // S45. Clients retry KAFKA_STORAGE_ERROR silently, and report CORRUPT_MESSAGE.
 ErrorCode error_of_tier(const absl::Status& status) {
@@ -31,32 +21,23 @@ ErrorCode error_of_tier(const absl::Status& status) {
 
 }  // namespace
 
-std::optional<TieredReads> TieredReads::of(const Replica& replica) {
-  if (!replica.tier() || !replica.has_log() || replica.earliest() >= replica.log().start()) {
-    return std::nullopt;
-  }
-  TieredReads out(replica.context(), replica.tier());
-  out.local_start_ = replica.log().start();
-  out.leading_ = replica.core().leading();
-  return out;
-}
-
-void TieredReads::fetch(const FetchArgs& args, FetchAnswer& answer) const {
-  tier::Reader reader = reader_of(*context_, tier_);
+void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchAnswer& answer) const {
+  Reader reader = new_reader();
   absl::Status status;
   if (args.count_from != kNoOffset) {
     status = reader.prepare(args.offset);
     if (status.ok()) answer.counted_bytes = std::numeric_limits<int32_t>::max();
   } else {
-    absl::StatusOr<tier::Reader::Records> read =
+    absl::StatusOr<Reader::Records> read =
         reader.read(args.offset, args.max_bytes, answer.readable_end, args.at_least_one);
     status = read.status();
     if (read.ok()) {
       Offset from = args.offset;
-      answer.records = with_records(read->batches, from);
-      if (answer.records.empty()) answer.records = last_empty_batch(read->batches, from);
+      answer.records = partition::with_records(read->batches, from);
+      if (answer.records.empty()) answer.records = partition::last_empty_batch(read->batches, from);
       if (args.read_committed && !planted("tier: a fetch names no aborted transactions")) {
-        list_aborted_transactions(storage::AbortedLookup(std::move(read->aborted)), answer);
+        partition::list_aborted_transactions(storage::AbortedLookup(std::move(read->aborted)),
+                                             answer);
       }
     }
   }
@@ -68,23 +49,24 @@ void TieredReads::fetch(const FetchArgs& args, FetchAnswer& answer) const {
 }
 
 bool TieredReads::is_ready(Offset offset) const {
-  return !leading_ || !absl::IsUnavailable(reader_of(*context_, tier_).prepare(offset));
+  return !leading_ || !absl::IsUnavailable(new_reader().prepare(offset));
 }
 
 absl::StatusOr<Buffer> TieredReads::read(Offset from, size_t max_bytes, Offset below) const {
   if (!leading_) return absl::UnavailableError("only the leader reads tiered records");
-  ASSIGN_OR_RETURN(tier::Reader::Records read,
-                   reader_of(*context_, tier_).read(from, max_bytes, below, /*at_least_one=*/true));
+  ASSIGN_OR_RETURN(Reader::Records read,
+                   new_reader().read(from, max_bytes, below, /*at_least_one=*/true));
   return std::move(read.batches);
 }
 
-void TieredReads::list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& answer) const {
-  const bool by_time = args.kind == ListOffsetsKind::kTimestamp;
-  if (!by_time && args.kind != ListOffsetsKind::kMaxTimestamp) {
+void TieredReads::list_offsets(const partition::ListOffsetsArgs& args,
+                               partition::ListOffsetsAnswer& answer) const {
+  const bool by_time = args.kind == partition::ListOffsetsKind::kTimestamp;
+  if (!by_time && args.kind != partition::ListOffsetsKind::kMaxTimestamp) {
     if (!holds(answer.offset) || !leading_) return;
     // The offset is right without its epoch, so it does not wait for the store.
-    const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
-    if (manifest.ok()) answer.leader_epoch = tier::epoch_at(**manifest, answer.offset);
+    const absl::StatusOr<ManifestPtr> manifest = loader_.manifest(id_, *tier_);
+    if (manifest.ok()) answer.leader_epoch = epoch_at(**manifest, answer.offset);
     return;
   }
   if (!leading_) {
@@ -92,8 +74,8 @@ void TieredReads::list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& a
     return;
   }
   // Everything below the local start is committed and stable.
-  tier::Reader reader = reader_of(*context_, tier_);
-  const tier::Reader::Hit hit =
+  Reader reader = new_reader();
+  const Reader::Hit hit =
       by_time ? reader.find_timestamp(args.timestamp_ms, local_start_)
               : reader.max_timestamp(std::max<int64_t>(answer.timestamp_ms, 0), local_start_);
   if (!hit.ok()) {
@@ -106,23 +88,23 @@ void TieredReads::list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& a
   }
 }
 
-EpochEndAnswer TieredReads::epoch_end(LeaderEpoch asked) const {
+partition::EpochEndAnswer TieredReads::epoch_end(LeaderEpoch asked) const {
   // A consumer that has read all tiered records must not wait for the store.
   if (tier_->last_epoch != kNoLeaderEpoch && asked >= tier_->last_epoch) {
     return {ErrorCode::kNone, {tier_->last_epoch, local_start_}};
   }
-  const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
+  const absl::StatusOr<ManifestPtr> manifest = loader_.manifest(id_, *tier_);
   if (!manifest.ok()) return {error_of_tier(manifest.status()), {}};
   return {ErrorCode::kNone, tier::epoch_end(**manifest, asked, local_start_)};
 }
 
 std::optional<int64_t> TieredReads::timestamp_near(Offset offset) const {
   if (!leading_) return std::nullopt;
-  const absl::StatusOr<tier::ManifestPtr> manifest = manifest_of(*context_, tier_);
+  const absl::StatusOr<ManifestPtr> manifest = loader_.manifest(id_, *tier_);
   if (!manifest.ok()) return std::nullopt;
-  const int object = tier::object_at(**manifest, offset);
+  const int object = object_at(**manifest, offset);
   if (object == (*manifest)->objects_size()) return std::nullopt;
   return (*manifest)->objects(object).first_timestamp();
 }
 
-}  // namespace barnabas::partition
+}  // namespace barnabas::tier

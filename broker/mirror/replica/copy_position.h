@@ -1,4 +1,4 @@
-// The state of a leader whose partition a mirror copies or has copied (broker/mirror).
+// The state of a leader whose partition a mirror copies or has copied.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 #include "common/ids.h"
 #include "metadata/mirror_state.h"
 
-namespace barnabas::partition {
+namespace barnabas::mirror {
 
 struct CopyPosition {
   metadata::Mirror mirror{};  // never empty
@@ -25,4 +25,4 @@ struct CopyPosition {
   std::string conflict{};  // why a reversed mirror cannot continue this log
 };
 
-}  // namespace barnabas::partition
+}  // namespace barnabas::mirror

@@ -11,18 +11,21 @@
 
 #include "broker/partition/replica/producer_tracker.h"
 #include "broker/partition/replica/replica.h"
+#include "broker/tier/read/loader.h"
+#include "broker/tier/replica/tier_source.h"
 
-namespace barnabas::partition {
+namespace barnabas::tier {
 
 class TierRetention {
  public:
-  TierRetention(const Replica& replica, const ProducerTracker& producers)
-      : replica_(replica), producers_(producers) {}
+  TierRetention(const partition::Replica& replica, const partition::ProducerTracker& producers,
+                Loader& loader)
+      : replica_(replica), producers_(producers), loader_(loader) {}
 
   // Applies the total and the local retention settings.
   absl::Status look();
   void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
-  // Forgets all decisions. Call it when the role changes, tiered or not.
+  // Forgets all decisions. Call it when the role changes.
   void reset() { wanted_start_ = local_start_ = aged_end_ = Offset{0}; }
 
   // How far the local log may be trimmed (S41).
@@ -32,6 +35,7 @@ class TierRetention {
 
  private:
   storage::Log& log() const { return replica_.log(); }
+  const metadata::TierState& committed() const { return *replica_.core().state().tier; }
   // As Log::retention_start(), over both tiers.
   absl::StatusOr<Offset> total_retention_start(const storage::RetentionRules& rules) const;
   uint64_t bytes_after(Offset offset) const;
@@ -42,15 +46,13 @@ class TierRetention {
   // Segments from this offset on are too new to upload.
   Offset upload_limit() const;
 
-  const Replica& replica_;
-  const ProducerTracker& producers_;
+  const partition::Replica& replica_;
+  const partition::ProducerTracker& producers_;
+  Loader& loader_;
   Offset wanted_start_{0};
   Offset local_start_{0};
   Offset aged_end_{0};             // the segments below it have passed copy_lag()
   uint32_t settings_version_ = 0;  // that `local_start_` and `aged_end_` come from
 };
 
-// S44: whether the log holds the same records as the tier, up to the tier's end.
-bool continues_tier(const storage::Log& log, const metadata::TierState& tier);
-
-}  // namespace barnabas::partition
+}  // namespace barnabas::tier

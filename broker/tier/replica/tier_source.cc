@@ -1,0 +1,65 @@
+#include "broker/tier/replica/tier_source.h"
+
+#include "broker/partition/shell/locked_replica.h"
+#include "broker/tier/replica/tiered_log.h"
+#include "common/probe.h"
+#include "common/status.h"
+
+namespace barnabas::tier {
+
+TierWork TierSource::work() const {
+  partition::LockedReplica& parts = replica_->locked();
+  MutexLock lock(parts.mutex);
+  TierWork work;
+  const TieredLog* const tiered = TieredLog::of(parts.replica);
+  if (parts.replica.is_out_of_service() || tiered == nullptr) return work;
+  work.lacks_producers_below = parts.producers.lacks_batches_below();
+  work.local_start = parts.replica.log().start();
+  work.last_epoch = parts.replica.log().last_epoch();
+  if (parts.replica.core().leading()) tiered->retention().add_to(work);
+  return work;
+}
+
+absl::StatusOr<Buffer> TierSource::read(Offset from, size_t max_bytes, Offset below) const {
+  return replica_->read_log(from, max_bytes, below);
+}
+
+absl::StatusOr<TierFacts> TierSource::facts(LeaderEpoch epoch, Offset from, Offset to) const {
+  partition::LockedReplica& parts = replica_->locked();
+  MutexLock lock(parts.mutex);
+  const partition::RemoteLog* const remote = parts.replica.remote();
+  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone || remote == nullptr) {
+    return absl::AbortedError("this broker no longer leads");
+  }
+  // A trim drops the aborted transactions too. If it stays in the range, it keeps those after it.
+  if (parts.replica.log().start() > std::max(from, remote->range().start)) {
+    return absl::AbortedError("the log was trimmed");
+  }
+  ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, parts.producers.aborted(from, to));
+  if (parts.producers.last_stable() < to && !planted("tier: uploads open transactions") &&
+      !planted("tier: uploads uncommitted records")) {
+    return absl::DataLossError("damage hides the outcome of a transaction");
+  }
+  const partition::ProducerState& state = parts.producers.state();
+  return TierFacts{aborted.all(), state.size() > 0 ? state.snapshot() : std::string()};
+}
+
+absl::Status TierSource::inherit_producers(Offset below, std::string_view snapshot) const {
+  partition::LockedReplica& parts = replica_->locked();
+  partition::ReplicaStep step(parts);
+  if (parts.replica.is_out_of_service() || parts.producers.lacks_batches_below() != below) {
+    return absl::OkStatus();
+  }
+  absl::Status status = parts.producers.inherit(snapshot);
+  step.outcome.dirty = step.outcome.follower_news = true;
+  parts.after_step(step.outcome);
+  return status;
+}
+
+void TierSource::wake_consumers() const {
+  partition::LockedReplica& parts = replica_->locked();
+  partition::ReplicaStep step(parts);
+  parts.waiters.wake_consumers(step.outcome);
+}
+
+}  // namespace barnabas::tier

@@ -1,0 +1,59 @@
+// A replica, as the jobs of tiered storage use it. Thread-safe.
+
+#pragma once
+
+#include <absl/status/status.h>
+#include <absl/status/statusor.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "broker/partition/replica/partition.h"
+
+namespace barnabas::tier {
+
+// What a tiered replica needs from the object store and the controller.
+struct TierWork {
+  // In any role: the replica waits for the producer state below this offset (S42).
+  Offset lacks_producers_below = kNoOffset;
+  Offset local_start{0};
+  LeaderEpoch last_epoch = kNoLeaderEpoch;  // that its log has begun
+  LeaderEpoch leading_in = kNoLeaderEpoch;
+  // The rest is for a leader. Nothing is due where these are at or below the committed values.
+  Offset start = kNoOffset;       // the log start offset to commit
+  Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
+  uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
+  Duration delete_delay{};        // file.delete.delay.ms
+};
+
+// What an object holds besides its batches.
+struct TierFacts {
+  std::vector<storage::AbortedTransaction> aborted;
+  std::string producers;  // a snapshot; empty: there are none
+};
+
+class TierSource {
+ public:
+  explicit TierSource(std::shared_ptr<partition::Partition> replica)
+      : replica_(std::move(replica)) {}
+
+  TierWork work() const;
+  // As Partition::read_log().
+  absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below) const;
+  // For the records [from, to), after they were read. Fails unless this replica has led in `epoch`
+  // all the time, and still holds them.
+  absl::StatusOr<TierFacts> facts(LeaderEpoch epoch, Offset from, Offset to) const;
+  // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
+  // later.
+  absl::Status inherit_producers(Offset below, std::string_view snapshot) const;
+  // Something has been read from the store for this partition.
+  void wake_consumers() const;
+
+ private:
+  std::shared_ptr<partition::Partition> replica_;
+};
+
+}  // namespace barnabas::tier

@@ -1,0 +1,68 @@
+// Gives each replica of a tiered partition its RemoteLog.
+
+#pragma once
+
+#include <memory>
+
+#include "broker/partition/shell/locked_replica.h"
+#include "broker/tier/read/loader.h"
+#include "broker/tier/replica/tier_retention.h"
+
+namespace barnabas::tier {
+
+class TieredLog final : public partition::RemoteLog {
+ public:
+  // `service` is told when the replica has work for TierSource::work().
+  TieredLog(const partition::Replica& replica, const partition::ProducerTracker& producers,
+            Loader& loader, partition::LogStarts& service)
+      : replica_(replica),
+        loader_(loader),
+        service_(service),
+        retention_(replica, producers, loader) {}
+  // No other feature has a RemoteLog.
+  static TieredLog* of(const partition::Replica& replica) {
+    return static_cast<TieredLog*>(replica.remote());
+  }
+
+  const metadata::Tier& tier() const { return tier_; }
+  void set_tier(metadata::Tier tier) { tier_ = std::move(tier); }
+  const TierRetention& retention() const { return retention_; }
+
+  partition::RemoteRange range() const override {
+    return {tier_->start, tier_->end, tier_->last_epoch};
+  }
+  std::shared_ptr<const partition::RemoteReader> reader() const override;
+  void role_changed() override { retention_.reset(); }
+  void log_restarted() override { service_.wanted(replica_.context().id); }
+  absl::Status look_at_retention() override;
+  void raise_log_start(Offset to) override;
+  Offset allowed_local_start() const override { return retention_.local_start(); }
+
+ private:
+  const partition::Replica& replica_;
+  Loader& loader_;
+  partition::LogStarts& service_;
+  TierRetention retention_;
+  metadata::Tier tier_;
+};
+
+// S44: the records in the store were committed, and may exist nowhere else. A log that does not
+// continue them restarts at their end.
+partition::LeaderPlan plan_tiered_leadership(const partition::LogHistory& log,
+                                             const metadata::TierState& tier);
+
+class TierFeature final : public partition::PartitionFeature {
+ public:
+  TierFeature(Loader& loader, partition::LogStarts& service) : loader_(loader), service_(service) {}
+
+  partition::LeaderPlan plan_leadership(const partition::LogHistory& log,
+                                        const metadata::PartitionImage& state) const override;
+  void state_changed(partition::LockedReplica& parts, partition::Outcome& outcome) override
+      REQUIRES(parts.mutex);
+
+ private:
+  Loader& loader_;
+  partition::LogStarts& service_;
+};
+
+}  // namespace barnabas::tier

@@ -1,0 +1,32 @@
+// Who may append to a partition, by its committed metadata. A replica computes it when its state or
+// its topic's settings change. To add a reason to refuse writes, add a row in write_policy.cc.
+
+#pragma once
+
+#include <string>
+
+#include "metadata/config_keys.h"
+#include "metadata/partition_image.h"
+
+namespace barnabas::metadata {
+
+enum class Writer {
+  kProducer,
+  kCoordinator,  // ends a producer's transaction with a marker
+  kCopier,       // appends the batches of another cluster
+};
+
+struct WritePolicy {
+  std::string refusal;  // the message of POLICY_VIOLATION; empty: producers may write
+  // The log repeats another cluster's. Its transactions and its log start are the source's too.
+  bool is_copy = false;
+
+  bool allows(Writer writer) const {
+    if (writer == Writer::kProducer) return refusal.empty();
+    return is_copy == (writer == Writer::kCopier);
+  }
+};
+
+WritePolicy write_policy(const PartitionImage& state, const TopicSettings& settings);
+
+}  // namespace barnabas::metadata
