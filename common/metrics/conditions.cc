@@ -8,7 +8,7 @@
 
 namespace barnabas {
 
-static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kTokenKeyDiffers) + 1);
+static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kClockUnconfirmed) + 1);
 
 const ConditionType* find_condition_type(std::string_view name) {
   for (const ConditionType& type : kConditionTypes) {

@@ -7,12 +7,6 @@
 #include "common/checked_clock.h"
 
 namespace barnabas::controller {
-namespace {
-
-constexpr size_t kBrokerVotes = 2;
-constexpr size_t kControllerVotes = 1;
-
-}  // namespace
 
 void ClockMajority::report(BrokerId broker, Offset offset, Offset controller) {
   const auto before = clocks_.find(broker);
@@ -25,19 +19,15 @@ void ClockMajority::report(BrokerId broker, Offset offset, Offset controller) {
 
 std::optional<ClockMajority::Offset> ClockMajority::majority(
     const std::set<BrokerId>& voters) const {
-  std::vector<std::pair<Offset, size_t>> votes = {{controller_, kControllerVotes}};
+  std::vector<Offset> votes;
   for (const auto& [id, clock] : clocks_) {
-    if (clock.is_current && voters.contains(id)) votes.emplace_back(clock.offset, kBrokerVotes);
+    if (clock.is_current && voters.contains(id)) votes.push_back(clock.offset);
   }
+  if (voters.size() == 1) votes.push_back(controller_);
   std::ranges::sort(votes);
-  const size_t all = kControllerVotes + kBrokerVotes * voters.size();
-  // Slides a window of clocks that all agree with each other.
-  size_t inside = 0;
-  for (size_t first = 0, end = 0; first < votes.size(); inside -= votes[first++].second) {
-    while (end < votes.size() && clocks_agree(votes[first].first, votes[end].first)) {
-      inside += votes[end++].second;
-    }
-    if (2 * inside > all && end - first >= 2) return votes[(first + end) / 2].first;
+  const size_t needed = std::max<size_t>(voters.size() / 2 + 1, 2);
+  for (size_t first = 0; first + needed <= votes.size(); ++first) {
+    if (clocks_agree(votes[first], votes[first + needed - 1])) return votes[first + needed / 2];
   }
   return std::nullopt;
 }

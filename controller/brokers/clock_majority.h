@@ -1,8 +1,8 @@
 // Finds the time on which most of the cluster's clocks agree (S64). Pure.
 //
-// The brokers vote, and the active controller breaks a tie. It has less than a broker's vote,
-// because it often shares a machine, and so a clock, with one of them. A majority is more than half
-// of the votes, from at least two nodes: a lone broker cannot outvote its controller.
+// Only brokers vote. The active controller often shares a machine, and so a clock, with one of
+// them, which must not win a tie by that. It counts only for a lone broker, which must agree with
+// it.
 //
 // All times are offsets from the controller's monotonic clock (common/checked_clock.h).
 

@@ -20,11 +20,11 @@ std::optional<int> majority_of(int controller, const std::vector<int>& brokers) 
   return found ? std::optional<int>(*found / std::chrono::hours(1)) : std::nullopt;
 }
 
-TEST(ClockMajority, S64_BrokersVoteAndTheControllerBreaksTies) {
+TEST(ClockMajority, S64_BrokersVoteAndALoneOneNeedsTheController) {
   EXPECT_EQ(majority_of(1, {1}), 1);
   EXPECT_EQ(majority_of(1, {9}), std::nullopt);
-  EXPECT_EQ(majority_of(1, {9, 1}), 1);
-  EXPECT_EQ(majority_of(5, {9, 1}), std::nullopt);
+  EXPECT_EQ(majority_of(9, {1, 1}), 1);
+  EXPECT_EQ(majority_of(9, {9, 1}), std::nullopt);
   EXPECT_EQ(majority_of(1, {9, 1, 1}), 1);
   EXPECT_EQ(majority_of(9, {9, 1, 1}), 1) << "one machine has a broker and the controller";
   EXPECT_EQ(majority_of(9, {9, -1, -1}), std::nullopt);

@@ -35,14 +35,23 @@ Clocks::Clocks(Ledger& ledger, Executor& loop, const Limits& limits, Conditions&
 void Clocks::passive() {
   majority_ = {};
   disagrees_since_.reset();
+  alone_since_.reset();
   conditions_.set(Condition::kClockUnconfirmed, "", "");
 }
 
-std::set<BrokerId> Clocks::voters(BrokerId reporting) const {
+std::set<BrokerId> Clocks::voters(BrokerId reporting) {
   std::set<BrokerId> out = {reporting};
   for (const auto& [id, broker] : ledger_.working().brokers()) {
     if (!broker.fenced || broker.returning) out.insert(id);
   }
+  if (out.size() > 1) {
+    alone_since_.reset();
+    return out;
+  }
+  // The others may be about to start, and this one's machine may be the controller's.
+  if (!alone_since_.has_value()) alone_since_ = loop_.now();
+  if (loop_.now() - *alone_since_ >= kAloneAfter) return out;
+  for (const auto& [id, broker] : ledger_.working().brokers()) out.insert(id);
   return out;
 }
 

@@ -25,6 +25,8 @@ class Clocks {
   // Heartbeats that waited out a pause of this process look like stepped clocks. So this controller
   // acts on a disagreement only once it has lasted this long.
   static constexpr Duration kPatience = std::chrono::seconds(3);
+  // Named limit: how long the first broker to start waits for another one's clock.
+  static constexpr Duration kAloneAfter = std::chrono::minutes(10);
   // Named limit: the other controllers' clocks may be wrong too.
   static constexpr Duration kHandOverEvery = std::chrono::minutes(10);
 
@@ -37,7 +39,7 @@ class Clocks {
   void passive();
 
  private:
-  std::set<BrokerId> voters(BrokerId reporting) const;
+  std::set<BrokerId> voters(BrokerId reporting);
   void check_own_clock(std::optional<WallTime> majority, const std::set<BrokerId>& voters);
 
   Ledger& ledger_;
@@ -48,6 +50,7 @@ class Clocks {
   const std::shared_ptr<CheckedClock> own_;  // shared with `conditions_`, to outlast the tenure
   ClockMajority majority_;
   std::optional<Instant> disagrees_since_;
+  std::optional<Instant> alone_since_;
   std::optional<Instant> handed_over_at_;
 };
 

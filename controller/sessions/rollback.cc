@@ -34,6 +34,11 @@ bool is_ahead_of(const metadata::Image& image, const BrokerHistory& history) {
   if (history.epoch.value() > newest_epoch || history.applied > image.index()) return true;
   // With `quorum recover`, the operator has given up what only the brokers had seen.
   if (metadata::may_hold_unknown_replicas(image, history.broker)) return false;
+  if (metadata::was_recovered(image) &&
+      metadata::predates_recovery(BrokerEpoch{history.seen.last_decision.value()},
+                                  BrokerEpoch{image.index().value()})) {
+    return false;  // an old disk of a broker that has served since
+  }
   return image.history().lacks(history.seen);
 }
 

@@ -125,7 +125,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   ProduceAnswer check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
                       const ProduceRequest::PartitionProduceData& data,
-                      const metadata::TopicPartition& id) const;
+                      const ReplicaLookup& at) const;
   // Tells the replica of batches that were refused with a retriable error before they reached it,
   // so that a pipelined batch does not overtake them. `replica` is null while it is not open.
   void keep_order(const Request& request, const ProduceRequest::TopicProduceData& topic,
@@ -154,7 +154,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
 ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& message,
                                  const ProduceRequest::TopicProduceData& topic,
                                  const ProduceRequest::PartitionProduceData& data,
-                                 const metadata::TopicPartition& id) const {
+                                 const ReplicaLookup& at) const {
   ProduceAnswer answer;
   const auto refuse = [&](ErrorCode error, std::string text) {
     answer.error = error;
@@ -181,6 +181,14 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kTopicAuthorizationFailed,
                   "with security.strict=true, only super.users may write to an internal topic");
   }
+  // The partition applies its write policy itself. Ask first if the batch may not get that far.
+  const DiskState* const disk = services_.log_dirs.full_disk_of(at.id);
+  if (at.replica != nullptr &&
+      (message.transactional_id.has_value() || disk != nullptr || at.error != ErrorCode::kNone ||
+       topic.name == metadata::kSchemasTopic)) {
+    std::string why = at.replica->why_read_only();
+    if (!why.empty()) return refuse(ErrorCode::kPolicyViolation, std::move(why));
+  }
   if (topic.name == metadata::kSchemasTopic && services_.registry != nullptr) {
     std::string why = services_.registry->why_schemas_topic_is_closed();
     if (!why.empty()) return refuse(ErrorCode::kInvalidTopicException, std::move(why));
@@ -199,7 +207,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
                   "the record batch belongs to a transaction, and the request names none");
   }
   // Reject appends before the file system is really full. Acks and reads continue.
-  if (const DiskState* disk = services_.log_dirs.full_disk_of(id)) {
+  if (disk != nullptr) {
     services_.metrics.produce_refused_disk_full.add(1);
     return refuse(
         ErrorCode::kKafkaStorageError,
@@ -312,14 +320,8 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
       ProduceAnswer refusal;
       refusal.error = denied;
       if (denied == ErrorCode::kNone)
-        refusal = check(request, message, message.topic_data[t], data, lookups[t][p].id);
+        refusal = check(request, message, message.topic_data[t], data, lookups[t][p]);
       ReplicaLookup& at = lookups[t][p];
-      // The partition would refuse it too, but only after the transaction's verification.
-      if (refusal.error == ErrorCode::kNone && message.transactional_id.has_value() &&
-          at.replica != nullptr) {
-        refusal.message = at.replica->why_read_only();
-        if (!refusal.message.empty()) refusal.error = ErrorCode::kPolicyViolation;
-      }
       if (refusal.error == ErrorCode::kNone) {
         refusal.error = at.error;
         refusal.leader = at.leader;

@@ -34,16 +34,18 @@ std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records,
 
 ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
                                   std::string& message) const {
+  if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
+  // A producer hears this from any replica, because no retry would help it.
+  if (!replica_.write_policy().allows(writer) &&
+      (writer == metadata::Writer::kProducer || core_.leading())) {
+    message = replica_.write_policy().refusal;
+    return ErrorCode::kPolicyViolation;
+  }
   if (replica_.is_out_of_service()) {
-    if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
     message = absl::StrCat("this replica is out of service: ", core_.trouble());
     return ErrorCode::kKafkaStorageError;
   }
   if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
-  if (!replica_.write_policy().allows(writer)) {
-    message = replica_.write_policy().refusal;
-    return ErrorCode::kPolicyViolation;
-  }
   if (acks == -1 && !core_.enough_in_sync()) {
     reached("partition: too few in sync to accept anything");
     message = absl::StrCat(core_.in_sync_count(), " replicas are in sync, min.insync.replicas is ",

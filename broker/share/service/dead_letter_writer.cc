@@ -114,7 +114,7 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
                           job.source->topic(),
                           job.source->id().index.value(),
                           job.copy,
-                          links->loop().clock().wall().time_since_epoch().count(),
+                          links->services().clock.wall().time_since_epoch().count(),
                           job.source->id().topic,
                           std::move(targets)};
   const auto attempt = std::make_shared<Attempt>(Attempt{std::move(job), std::move(origin)});

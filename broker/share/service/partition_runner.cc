@@ -26,7 +26,7 @@ PartitionRunner::PartitionRunner(Key key, LeaderEpoch epoch,
       random_(std::move(random)),
       used_at_(loop_.now()) {}
 
-Now PartitionRunner::now() const { return {loop_.now(), loop_.clock().wall()}; }
+Now PartitionRunner::now() const { return {loop_.now(), links_->services().clock.wall()}; }
 
 // stop() may drop the state from another thread after this check, so `function` must check again.
 template <class Function>

@@ -11,11 +11,12 @@ TierWork TierSource::work() const {
   partition::LockedReplica& parts = replica_->locked();
   MutexLock lock(parts.mutex);
   TierWork work;
-  const TieredLog* const tiered = TieredLog::of(parts.replica);
-  if (parts.replica.is_out_of_service() || tiered == nullptr) return work;
-  work.lacks_producers_below = parts.producers.lacks_batches_below();
+  if (parts.replica.is_out_of_service()) return work;
   work.local_start = parts.replica.log().start();
   work.last_epoch = parts.replica.log().last_epoch();
+  const TieredLog* const tiered = TieredLog::of(parts.replica);
+  if (tiered == nullptr) return work;
+  work.lacks_producers_below = parts.producers.lacks_batches_below();
   if (parts.replica.core().leading()) tiered->retention().add_to(work);
   return work;
 }
