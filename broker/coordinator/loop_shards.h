@@ -41,7 +41,7 @@ class LoopShards {
   // This broker leads the partition in this epoch: starts a shard and loads it. If the shard exists
   // already, only updates `max_append_bytes`.
   void lead(int32_t partition, LeaderEpoch epoch, const typename Runner::Options& options,
-            size_t max_append_bytes, std::shared_ptr<partition::Partition> replica,
+            size_t max_append_bytes, std::shared_ptr<CoordinatorLog> log,
             std::unique_ptr<Random> random);
   // This broker does not lead the partition: stops its shard, if there is one.
   void resign(int32_t partition);
@@ -68,7 +68,7 @@ class LoopShards {
 template <class Machine>
 void LoopShards<Machine>::lead(int32_t partition, LeaderEpoch epoch,
                                const typename Runner::Options& options, size_t max_append_bytes,
-                               std::shared_ptr<partition::Partition> replica,
+                               std::shared_ptr<CoordinatorLog> log,
                                std::unique_ptr<Random> random) {
   const auto known = shards_.find(partition);
   if (known != shards_.end() && known->second->epoch() == epoch) {
@@ -76,8 +76,7 @@ void LoopShards<Machine>::lead(int32_t partition, LeaderEpoch epoch,
   }
   // If this broker also led the previous epoch, that epoch's open requests fail.
   resign(partition);
-  auto shard = std::make_shared<Runner>(options, coordinator_log_of(std::move(replica)), epoch,
-                                        loop_, std::move(random));
+  auto shard = std::make_shared<Runner>(options, std::move(log), epoch, loop_, std::move(random));
   shards_[partition] = shard;
   shard->limit_appends(max_append_bytes);
   shard->start();

@@ -186,14 +186,13 @@ void Runtime<Machine>::follow(const metadata::Image& image, const metadata::Topi
       metadata::topic_settings(image, topic.name, options_.self).max_message_bytes);
   const size_t max_append_bytes =
       most > 2 * kBatchOverheadBytes ? most - kBatchOverheadBytes : most / 2;
-  shards->loop().post(
-      [shards, partition, epoch = state.leader_epoch, options, max_append_bytes,
-       replica = std::move(replica),
-       random = random_->fork(topic.name + "-" + std::to_string(partition) + "-" +
-                              std::to_string(state.leader_epoch.value()))]() mutable {
-        shards->lead(partition, epoch, options, max_append_bytes, std::move(replica),
-                     std::move(random));
-      });
+  shards->loop().post([shards, partition, epoch = state.leader_epoch, options, max_append_bytes,
+                       log = coordinator_log_of(std::move(replica)),
+                       random =
+                           random_->fork(topic.name + "-" + std::to_string(partition) + "-" +
+                                         std::to_string(state.leader_epoch.value()))]() mutable {
+    shards->lead(partition, epoch, options, max_append_bytes, std::move(log), std::move(random));
+  });
 }
 
 template <class Machine>
