@@ -81,7 +81,7 @@ class UnderStoppedBrokers(Rollback):
         controller = self.roll_back()
         self.cluster.active_controller()
         wait_until("the brokers are fenced",
-                   lambda: all(node["fenced"] for node in self.asked("node", "list")["brokers"]), every=0.2)
+                   lambda: all(node["state"] == "fenced" for node in self.asked("node", "list")["brokers"]), every=0.2)
         for number in range(40):
             self.run_cli("config", "set", "--topic", "older", f"max.message.bytes={2_000_000 + number}")
         for broker in self.cluster.of("broker"):
