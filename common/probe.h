@@ -1,16 +1,14 @@
-// Two words that production code has with the simulator that may be running it.
+// Hooks for the simulator: injected bugs, and branches that its seeds must reach.
 //
-//   if (!planted("raft: old terms committed by counting") && term != own) return;
+//   INJECTED_BUG("raft: old terms committed by counting", return true);
 //   reached("raft: a transfer was given up");
 //
-// planted(): is this known mistake to be made on purpose? A checker that has never seen the mistake
-// that it is there for proves nothing, so the simulator plants each one and must catch it.
-// reached(): a branch that the simulator's seeds must come through, or they prove less than they
-// seem to; tests/simulation/marks.txt lists them.
+// A checker that has never seen the bug it looks for proves nothing. So the tests switch on each
+// injected bug in turn, and must catch it. A broken invariant counts as a catch.
+// tests/simulation/marks.txt lists the branches.
 //
-// What stands here does nothing and says no: a daemon has no way to plant a mistake, because the
-// switches are not linked into it. common/sim/probes.cc takes both names over in whatever
-// links it. Each costs one call of an empty function, so neither belongs into a loop over records.
+// A daemon cannot switch a bug on: only tests link common/sim/probes.cc, which replaces both
+// functions. Each hook costs one call of an empty function, so keep them out of loops over records.
 
 #pragma once
 
@@ -18,7 +16,16 @@
 
 namespace barnabas {
 
-bool planted(std::string_view mistake);
+// For INJECTED_BUG alone.
+bool planted(std::string_view bug);
 void reached(std::string_view branch);
 
 }  // namespace barnabas
+
+// Runs the statements after `name` while that bug is switched on. Write it as a statement of its
+// own, so that the code is correct and complete without it.
+#define INJECTED_BUG(name, ...)    \
+  if (::barnabas::planted(name)) { \
+    __VA_ARGS__;                   \
+  } else                           \
+    static_cast<void>(0)
