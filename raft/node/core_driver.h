@@ -13,8 +13,8 @@
 
 #include "common/executor.h"
 #include "common/random.h"
+#include "common/timer.h"
 #include "raft/core/core.h"
-#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 

@@ -11,7 +11,7 @@
 
 #include "common/executor.h"
 #include "common/ids.h"
-#include "raft/node/timer.h"
+#include "common/timer.h"
 
 namespace barnabas::raft {
 

@@ -7,12 +7,12 @@
 #include <string>
 #include <utility>
 
+#include "common/timer.h"
 #include "raft/formation/formation.h"
 #include "raft/node/core_driver.h"
 #include "raft/node/peer_connections.h"
 #include "raft/node/peer_directory.h"
 #include "raft/node/persistence.h"
-#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 

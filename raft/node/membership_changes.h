@@ -8,11 +8,11 @@
 
 #include <optional>
 
+#include "common/timer.h"
 #include "raft/node/core_driver.h"
 #include "raft/node/leadership.h"
 #include "raft/node/node.h"
 #include "raft/node/peer_directory.h"
-#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "common/timer.h"
 #include "raft/node/node.h"
 #include "raft/node/peer_directory.h"
 #include "raft/node/persistence.h"
-#include "raft/node/timer.h"
 #include "raft/transport/peer_links.h"
 #include "raft/transport/wire.h"
 

@@ -11,11 +11,11 @@
 #include <string>
 #include <utility>
 
+#include "common/timer.h"
 #include "raft/node/core_driver.h"
 #include "raft/node/disk_trouble.h"
 #include "raft/node/node.h"
 #include "raft/node/node_storage.h"
-#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 

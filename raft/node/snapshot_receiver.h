@@ -6,12 +6,12 @@
 #include <optional>
 #include <utility>
 
+#include "common/timer.h"
 #include "raft/node/core_driver.h"
 #include "raft/node/disk_trouble.h"
 #include "raft/node/peer_connections.h"
 #include "raft/node/peer_directory.h"
 #include "raft/node/persistence.h"
-#include "raft/node/timer.h"
 
 namespace barnabas::raft {
 
