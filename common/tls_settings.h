@@ -1,4 +1,4 @@
-// The ssl.* settings of one listener or client. security/tls turns them into a TLS context.
+// The ssl.* settings of one listener or client. common/tls turns them into a TLS context.
 
 #pragma once
 

@@ -3,11 +3,11 @@
 #include <absl/strings/str_cat.h>
 
 #include "common/http/router.h"
+#include "common/tls/context_set.h"
 #include "console/access/credentials.h"
 #include "console/access/site.h"
 #include "console/api_service.h"
 #include "console/static_files.h"
-#include "security/tls/context_set.h"
 
 namespace barnabas::console {
 namespace {

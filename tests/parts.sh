@@ -13,7 +13,7 @@ all_parts=(
 
 # The parsers, storage, Raft and the partition. Tests that take minutes under ASan are left to the part `asan`.
 asan_core=(
-  //{common,security,kafka,schema,storage,raft}/... //broker/{partition,replication}/...
+  //{common,security,monitoring,kafka,schema,storage,raft}/... //broker/{partition,replication}/...
   -//raft/node:node_test -//broker/partition:replication_simulation_test
 )
 asan_core_omits=(
@@ -27,7 +27,7 @@ asan_core_omits=(
 
 # Code that runs on several threads.
 tsan=(
-  //common/... //security/... //storage/disk/... //storage/kv/... //storage/remote/... //tests/s3:web_client_test
+  //{common,security,monitoring}/... //storage/disk/... //storage/kv/... //storage/remote/... //tests/s3:web_client_test
   //raft/node/... //broker/partition:partition_test
   //tests/e2e:{admin,compaction,controller_kill,group_faults,retention,tiered_reads}_test //tests/chaos:restarts_test
   //tests/e2e:{mirror,registry_faults,validation}_test //tests/e2e:registry_faults_test_clients

@@ -15,10 +15,10 @@
 #include "common/config/config_reader.h"
 #include "common/config/foreign_keys.h"
 #include "common/config/shell_paths.h"
+#include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 #include "security/sasl/server_config.h"
-#include "security/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "common/tls/config.h"
 #include "security/sasl/login_config.h"
-#include "security/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "broker/config/listener_security.h"
 #include "common/config/listener_keys.h"
+#include "common/tls/config.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/server_config.h"
-#include "security/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

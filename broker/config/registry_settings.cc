@@ -6,7 +6,7 @@
 
 #include "broker/config/config.h"
 #include "common/config/config_reader.h"
-#include "security/tls/config.h"
+#include "common/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

@@ -8,8 +8,8 @@
 #include "common/config/host_limits.h"
 #include "common/config/listener_keys.h"
 #include "common/status.h"
+#include "common/tls/config.h"
 #include "metadata/runtime_keys.h"
-#include "security/tls/config.h"
 
 namespace barnabas::broker {
 namespace {

@@ -14,8 +14,8 @@
 #include "broker/partition/partitions.h"
 #include "broker/session/controller_session.h"
 #include "broker/transaction/coordinator.h"
-#include "common/http/operations_port.h"
 #include "common/metrics/metrics.h"
+#include "monitoring/operations_port.h"
 #include "storage/journal/flush_scheduler.h"
 
 namespace barnabas::broker {

@@ -19,8 +19,8 @@
 #include "broker/metrics/metrics_partitions.h"
 #include "broker/metrics/remote_offsets.h"
 #include "common/clock.h"
-#include "common/http/operations_port.h"
 #include "common/metrics/metrics.h"
+#include "monitoring/operations_port.h"
 
 namespace barnabas::broker {
 

@@ -8,8 +8,8 @@
 #include "broker/metrics/metrics_traffic.h"
 #include "broker/partition/partitions.h"
 #include "broker/session/controller_session.h"
-#include "common/http/operations_port.h"
 #include "common/metrics/metrics.h"
+#include "monitoring/operations_port.h"
 
 namespace barnabas::broker {
 

@@ -12,7 +12,7 @@
 #include "common/audit_log.h"
 #include "common/grpc/grpc_link.h"
 #include "common/net/tcp.h"
-#include "security/tls/context_set.h"
+#include "common/tls/context_set.h"
 
 namespace barnabas::broker {
 

@@ -6,9 +6,9 @@
 #include "common/config/providers.h"
 #include "common/net/tcp.h"
 #include "common/status.h"
+#include "common/tls/context.h"
 #include "security/sasl/client_config.h"
 #include "security/sasl/client_security.h"
-#include "security/tls/context.h"
 
 namespace barnabas::broker {
 namespace {

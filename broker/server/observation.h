@@ -12,9 +12,9 @@
 
 #include "broker/metrics/metrics.h"
 #include "broker/server/broker.h"
-#include "common/http/operations_port.h"
 #include "common/mutex.h"
 #include "common/net/tcp.h"
+#include "monitoring/operations_port.h"
 
 namespace barnabas::broker {
 

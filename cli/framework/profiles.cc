@@ -14,7 +14,7 @@
 #include "common/config/text_file.h"
 #include "common/escape.h"
 #include "common/status.h"
-#include "security/tls/authority.h"
+#include "common/tls/authority.h"
 
 namespace barnabas::cli {
 namespace {

@@ -8,9 +8,9 @@
 #include "broker/config/config_keys.h"
 #include "broker/config/kafka_keys.h"
 #include "cli/server/kafka_rules.h"
+#include "common/tls/config.h"
 #include "common/tls_settings.h"
 #include "security/sasl/server_config.h"
-#include "security/tls/config.h"
 
 namespace barnabas::cli::server {
 namespace {

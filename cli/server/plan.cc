@@ -14,12 +14,12 @@
 #include "common/config/listener_keys.h"
 #include "common/limits/memory_config.h"
 #include "common/process/cpu_limit.h"
+#include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
 #include "security/sasl/server_config.h"
-#include "security/tls/config.h"
 #include "storage/disk/posix_disk.h"
 
 namespace barnabas::cli::server {

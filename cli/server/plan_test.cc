@@ -11,7 +11,7 @@
 #include "broker/config/config_keys.h"
 #include "cli/server/directories.h"
 #include "cli/server/run_server.h"
-#include "security/tls/testing.h"
+#include "common/tls/testing.h"
 
 namespace barnabas::cli::server {
 namespace {

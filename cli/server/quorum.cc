@@ -9,7 +9,7 @@
 #include "broker/config/host_facts.h"
 #include "client/admin_grpc.h"
 #include "common/net/socket_address.h"
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 namespace barnabas::cli::server {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "common/mutex.h"
 #include "common/status.h"
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas::client {
 namespace {

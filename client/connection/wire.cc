@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas::client {
 namespace {

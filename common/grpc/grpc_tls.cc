@@ -9,7 +9,7 @@
 
 #include "common/mutex.h"
 #include "common/status.h"
-#include "security/tls/openssl.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas {
 namespace {

@@ -9,7 +9,7 @@
 #include <optional>
 
 #include "common/caller.h"
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 namespace barnabas {
 

@@ -9,7 +9,7 @@
 #include "common/http/request_parser.h"
 #include "common/http/server.h"
 #include "common/net/socket_address.h"
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas::http {
 

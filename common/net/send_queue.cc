@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas {
 namespace {

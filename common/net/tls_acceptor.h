@@ -20,7 +20,7 @@
 #include "common/net/admission.h"
 #include "common/net/event_loop.h"
 #include "common/net/socket_address.h"
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas {
 

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "common/status.h"
+#include "common/tls/authority.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
-#include "security/tls/authority.h"
 #include "storage/directory/checkpoint_text.h"
 
 namespace barnabas::controller {

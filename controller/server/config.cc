@@ -12,11 +12,11 @@
 #include "common/config/foreign_keys.h"
 #include "common/config/listener_keys.h"
 #include "common/config/shell_paths.h"
+#include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/server_config.h"
-#include "security/tls/config.h"
 
 namespace barnabas::controller {
 

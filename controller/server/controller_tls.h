@@ -8,9 +8,9 @@
 
 #include "common/audit_log.h"
 #include "common/grpc/grpc_link.h"
+#include "common/tls/context_set.h"
 #include "controller/server/config.h"
 #include "security/acl/authorizer.h"
-#include "security/tls/context_set.h"
 
 namespace barnabas::controller {
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "common/http/operations_port.h"
 #include "common/mutex.h"
 #include "controller/server/controller.h"
 #include "controller/server/metrics.h"
+#include "monitoring/operations_port.h"
 #include "raft/node/node.h"
 
 namespace barnabas::controller {

@@ -11,7 +11,6 @@
 #include <memory>
 
 #include "common/grpc/real_transport.h"
-#include "common/http/operations_port.h"
 #include "common/metrics/conditions.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
@@ -19,6 +18,7 @@
 #include "controller/server/controller.h"
 #include "controller/server/controller_tls.h"
 #include "controller/server/observation.h"
+#include "monitoring/operations_port.h"
 #include "raft/node/node.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator_threads.h"

@@ -1,9 +1,6 @@
 #include "security/sasl/fetch_url.h"
 
-#include <absl/cleanup/cleanup.h>
 #include <absl/strings/str_cat.h>
-#include <curl/curl.h>
-#include <dlfcn.h>
 
 #include <cerrno>
 #include <cstring>
@@ -12,28 +9,13 @@
 #include "common/config/text_file.h"
 #include "common/status.h"
 #include "security/sasl/text.h"
-#include "security/tls/stores.h"
+#include "security/web/client.h"
 
 namespace barnabas::sasl {
 namespace {
 
 constexpr size_t kMaxDocumentBytes = 1 << 20;
-constexpr long kFetchTimeoutMs = 8000;
-
-// libcurl is loaded at first use. Linking it would add some thirty libraries to the start time and
-// memory of every node, and most nodes never fetch a URL.
-struct CurlLibrary {
-  template <class Function>
-  Function* find(const char* name) const {
-    return handle == nullptr ? nullptr : reinterpret_cast<Function*>(::dlsym(handle, name));
-  }
-  void* handle = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
-  decltype(&curl_easy_init) init = find<decltype(curl_easy_init)>("curl_easy_init");
-  decltype(&curl_easy_setopt) set = find<decltype(curl_easy_setopt)>("curl_easy_setopt");
-  decltype(&curl_easy_perform) perform = find<decltype(curl_easy_perform)>("curl_easy_perform");
-  decltype(&curl_easy_getinfo) info = find<decltype(curl_easy_getinfo)>("curl_easy_getinfo");
-  decltype(&curl_easy_cleanup) cleanup = find<decltype(curl_easy_cleanup)>("curl_easy_cleanup");
-};
+constexpr std::chrono::seconds kFetchTimeout{8};
 
 std::string_view url_authority(std::string_view url) {
   url.remove_prefix(url.find("://") + 3);
@@ -54,65 +36,32 @@ absl::StatusOr<std::string> read_file_url(std::string_view url) {
   return decode_text(text);
 }
 
-size_t append_to_document(char* data, size_t size, size_t count, void* document) {
-  std::string& text = *static_cast<std::string*>(document);
-  text.append(data, size * count);
-  return text.size() > kMaxDocumentBytes ? 0 : size * count;
-}
-
-int is_fetch_cancelled(void* options, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  const std::atomic<bool>* cancelled = static_cast<const FetchOptions*>(options)->cancelled;
-  return cancelled != nullptr && cancelled->load() ? 1 : 0;
-}
-
 absl::StatusOr<std::string> read_http_url(const std::string& url, const FetchOptions& options) {
-  static const CurlLibrary curl;
-  ASSIGN_OR_RETURN(tls::Credentials own, tls::load_credentials(options.tls));
-  CURL* const request = curl.init == nullptr ? nullptr : curl.init();
-  if (request == nullptr) {
-    return absl::FailedPreconditionError("libcurl.so.4 cannot be loaded: install libcurl4");
-  }
-  std::string text;
-  char error[CURL_ERROR_SIZE] = "";
-  std::string authorization = absl::StrCat("Authorization: ", options.authorization);
-  curl_slist headers{authorization.data(), nullptr};
-  const absl::Cleanup cleanup = [request] { curl.cleanup(request); };
-  curl.set(request, CURLOPT_URL, url.c_str());
-  curl.set(request, CURLOPT_NOSIGNAL, 1L);
-  curl.set(request, CURLOPT_TIMEOUT_MS, kFetchTimeoutMs);
-  curl.set(request, CURLOPT_USERAGENT, "barnabas");
-  curl.set(request, CURLOPT_ERRORBUFFER, error);
-  curl.set(request, CURLOPT_WRITEFUNCTION, append_to_document);
-  curl.set(request, CURLOPT_WRITEDATA, &text);
-  curl.set(request, CURLOPT_NOPROGRESS, 0L);
-  curl.set(request, CURLOPT_XFERINFOFUNCTION, is_fetch_cancelled);
-  curl.set(request, CURLOPT_XFERINFODATA, &options);
+  const std::string_view authority = url_authority(url);
+  web::Request request{.url = {.secure = url.starts_with("https:"),
+                               .authority = std::string(authority),
+                               .target = url.substr(url.find("://") + 3 + authority.size())},
+                       .max_response_bytes = kMaxDocumentBytes,
+                       .time_limit = kFetchTimeout,
+                       .may_stall = true};
   // A proxy from the environment would see a loopback request in the clear.
-  if (url.starts_with("http:") && !is_unencrypted_remote_url(url)) {
-    curl.set(request, CURLOPT_PROXY, "");
+  request.direct = !request.url.secure && !is_unencrypted_remote_url(url);
+  if (!options.authorization.empty()) request.headers["authorization"] = options.authorization;
+  if (!options.form.empty()) {
+    request.method = "POST";
+    request.headers["content-type"] = "application/x-www-form-urlencoded";
+    request.headers["expect"] = "";  // or libcurl waits for "100 Continue"
+    request.set_body(options.form);
   }
-  const auto set_pem = [&](CURLoption option, std::string& pem) {
-    curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
-    return pem.empty() || curl.set(request, option, &blob) == CURLE_OK;
-  };
-  if (!set_pem(CURLOPT_CAINFO_BLOB, own.trust) || !set_pem(CURLOPT_SSLCERT_BLOB, own.chain) ||
-      !set_pem(CURLOPT_SSLKEY_BLOB, own.key)) {
-    return absl::FailedPreconditionError("a private CA or a key store needs libcurl 7.77 or later");
+  ASSIGN_OR_RETURN(const std::unique_ptr<web::Client> client,
+                   web::make_curl_client({.tls = options.tls, .cancelled = options.cancelled}));
+  absl::StatusOr<web::Response> response = client->send(request);
+  if (absl::IsOutOfRange(response.status())) return document_too_large();
+  if (!response.ok()) return response.status();
+  if (response->status != 200) {
+    return absl::UnavailableError(absl::StrCat("HTTP status ", response->status));
   }
-  if (!own.trust.empty()) {
-    curl.set(request, CURLOPT_CAINFO, static_cast<const char*>(nullptr));
-    curl.set(request, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-  }
-  if (!options.form.empty()) curl.set(request, CURLOPT_POSTFIELDS, options.form.c_str());
-  if (!options.authorization.empty()) curl.set(request, CURLOPT_HTTPHEADER, &headers);
-
-  const CURLcode result = curl.perform(request);
-  if (text.size() > kMaxDocumentBytes) return document_too_large();
-  if (result != CURLE_OK) return absl::UnavailableError(escape_text(error));
-  long status = 0;
-  curl.info(request, CURLINFO_RESPONSE_CODE, &status);
-  if (status != 200) return absl::UnavailableError(absl::StrCat("HTTP status ", status));
-  return text;
+  return std::move(response->body);
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "common/config/config_reader.h"
+#include "common/tls/config.h"
 #include "security/sasl/settings.h"
-#include "security/tls/config.h"
 
 namespace barnabas::sasl {
 

@@ -14,8 +14,8 @@
 #include "common/escape.h"
 #include "common/mutex.h"
 #include "common/status.h"
+#include "common/tls/stores.h"
 #include "common/transport.h"
-#include "security/tls/stores.h"
 
 namespace barnabas::web {
 namespace {

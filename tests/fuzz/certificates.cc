@@ -2,11 +2,11 @@
 
 #include <glog/logging.h>
 
-#include "security/tls/certificate.h"
-#include "security/tls/name_rules.h"
-#include "security/tls/openssl.h"
-#include "security/tls/stores.h"
-#include "security/tls/testing.h"
+#include "common/tls/certificate.h"
+#include "common/tls/name_rules.h"
+#include "common/tls/openssl.h"
+#include "common/tls/stores.h"
+#include "common/tls/testing.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace barnabas::fuzz {

@@ -5,7 +5,7 @@
 
 #include "common/http/server.h"
 #include "common/random.h"
-#include "security/tls/testing.h"
+#include "common/tls/testing.h"
 #include "security/web/client.h"
 
 namespace barnabas::web {

@@ -4,15 +4,16 @@
        ^        ^         ^------ metadata <------ broker <------ cli
        '- proto '-------------------------------- client <------'
 
-security/ builds on common/. The transports in common/ (net, http and grpc) use it.
-schema/ also builds on common/ alone.
+common/ depends on no other component. security/ and schema/ build on common/ alone, and monitoring/ on
+common/ and security/.
 """
 
 # Each component's folders from the bottom up. A folder is visible to the ones after it. A new
 # folder gets a place here; `testing` folders need none.
 _FOLDERS = {
-    "common": ["", "config", "metrics", "limits", "net", "process", "http", "grpc"],
-    "security": ["acl", "tls", "web", "audit", "sasl"],
+    "common": ["", "config", "metrics", "limits", "tls", "net", "process", "http", "grpc"],
+    "security": ["acl", "web", "audit", "sasl"],
+    "monitoring": [""],
     "proto": [""],
     "kafka": ["", "wire", "messages", "records", "extensions", "vectors"],
     "schema": ["", "avro", "protobuf", "json", "formats"],
@@ -163,6 +164,7 @@ _FOLDERS = {
 _USERS = {
     "common": [
         "security",
+        "monitoring",
         "kafka",
         "schema",
         "storage",
@@ -174,9 +176,9 @@ _USERS = {
         "cli",
         "console",
     ],
-    "security": ["common/http", "common/grpc", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
-    "security/tls": ["common/net"],
+    "security": ["monitoring", "raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "security/web": ["storage/remote", "broker/tier/open"],
+    "monitoring": ["controller", "broker"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
     "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
     "schema": ["broker", "client/registry", "cli", "console"],

@@ -26,9 +26,9 @@ _PROTOC = {"join": False, "copts": ["-w"]}
 
 PRODUCT = {
     "base": _hot("common common/limits common/metrics kafka kafka/wire kafka/records security/acl"),
-    "transports": _hot("security/tls common/net common/grpc"),
+    "transports": _hot("common/tls common/net common/grpc"),
     "settings": _cold("common/config"),
-    "services": _cold("common/process common/http security/audit security/sasl"),
+    "services": _cold("common/process common/http security/web security/audit security/sasl monitoring"),
     "protos": _hot("proto:metadata proto:session proto:tier proto:raft", **_PROTOC),
     "admin_protos": _cold("proto:admin proto:admin_service proto:clients", **_PROTOC),
     "grpc_protos": _cold("common/grpc:grpc_tools_proto", **_PROTOC),
@@ -39,7 +39,7 @@ PRODUCT = {
         storage/disk storage/directory storage/journal storage/log/segment storage/log/state storage/log
         storage/format
     """),
-    "object_store": _cold("security/web storage/remote storage/remote/s3"),
+    "object_store": _cold("storage/remote storage/remote/s3"),
     "raft": _hot("storage/kv raft/core raft/formation raft/store raft/transport raft/node"),
     "metadata": _hot("metadata controller/decide/rules"),
     "controller": _hot("""
@@ -133,7 +133,7 @@ FIXTURES = {
 TESTS = {
     "common_tests": _tests("""
         common common/config common/grpc common/http common/limits common/metrics common/net common/process
-        common/sim security/acl security/audit security/sasl security/tls
+        common/sim common/tls security/acl security/audit security/sasl monitoring
     """),
     "formats_tests": _tests("""
         kafka kafka/extensions kafka/messages kafka/records kafka/wire schema schema/avro

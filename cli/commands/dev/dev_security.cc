@@ -10,10 +10,10 @@
 #include "client/connection/security_settings.h"
 #include "client/user_changes.h"
 #include "common/status.h"
+#include "common/tls/authority.h"
 #include "kafka/errors.h"
 #include "kafka/messages/describe_user_scram_credentials.h"
 #include "security/sasl/jaas.h"
-#include "security/tls/authority.h"
 
 namespace barnabas::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <ctime>
 
 #include "client/connection/tls_client.h"
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/kafka_tools/framework/duration_text.h"
 #include "cli/kafka_tools/framework/java_pattern.h"
 #include "client/connection/tls_client.h"
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "security/tls/certificate.h"
+#include "common/tls/certificate.h"
 
 namespace barnabas::tls {
 

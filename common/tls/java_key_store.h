@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "security/tls/openssl.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas::tls {
 

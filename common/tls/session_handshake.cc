@@ -13,8 +13,8 @@
 
 #include "common/escape.h"
 #include "common/log_limit.h"
-#include "security/tls/openssl.h"
-#include "security/tls/session.h"
+#include "common/tls/openssl.h"
+#include "common/tls/session.h"
 
 namespace barnabas::tls {
 namespace {

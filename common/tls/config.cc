@@ -1,4 +1,4 @@
-#include "security/tls/config.h"
+#include "common/tls/config.h"
 
 #include <absl/strings/str_cat.h>
 
@@ -8,8 +8,8 @@
 
 #include "common/config/listener_keys.h"
 #include "common/nearest.h"
-#include "security/tls/name_rules.h"
-#include "security/tls/stores.h"
+#include "common/tls/name_rules.h"
+#include "common/tls/stores.h"
 
 namespace barnabas::tls {
 namespace {

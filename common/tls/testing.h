@@ -10,8 +10,8 @@
 #include <memory>
 #include <string>
 
-#include "security/tls/authority.h"
-#include "security/tls/context.h"
+#include "common/tls/authority.h"
+#include "common/tls/context.h"
 
 namespace barnabas::tls {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "security/tls/certificate.h"
+#include "common/tls/certificate.h"
 
 namespace barnabas::tls {
 

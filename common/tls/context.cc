@@ -1,4 +1,4 @@
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
@@ -11,8 +11,8 @@
 
 #include "common/escape.h"
 #include "common/status.h"
-#include "security/tls/openssl.h"
-#include "security/tls/session.h"
+#include "common/tls/openssl.h"
+#include "common/tls/session.h"
 
 namespace barnabas::tls {
 namespace {

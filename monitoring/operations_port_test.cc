@@ -1,4 +1,4 @@
-#include "common/http/operations_port.h"
+#include "monitoring/operations_port.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

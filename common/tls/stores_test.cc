@@ -1,4 +1,4 @@
-#include "security/tls/stores.h"
+#include "common/tls/stores.h"
 
 #include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <random>
 
-#include "security/tls/openssl.h"
-#include "security/tls/testing.h"
+#include "common/tls/openssl.h"
+#include "common/tls/testing.h"
 
 namespace barnabas::tls {
 namespace {

@@ -16,10 +16,10 @@
 #include "common/audit_log.h"
 #include "common/mutex.h"
 #include "common/principal.h"
+#include "common/tls/certificate.h"
+#include "common/tls/name_rules.h"
+#include "common/tls/stores.h"
 #include "common/transport.h"
-#include "security/tls/certificate.h"
-#include "security/tls/name_rules.h"
-#include "security/tls/stores.h"
 
 namespace barnabas::tls {
 

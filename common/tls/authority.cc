@@ -1,4 +1,4 @@
-#include "security/tls/authority.h"
+#include "common/tls/authority.h"
 
 #include <absl/strings/str_cat.h>
 #include <arpa/inet.h>
@@ -17,8 +17,8 @@
 
 #include "common/escape.h"
 #include "common/status.h"
-#include "security/tls/openssl.h"
-#include "security/tls/stores.h"
+#include "common/tls/openssl.h"
+#include "common/tls/stores.h"
 
 namespace barnabas::tls {
 namespace {

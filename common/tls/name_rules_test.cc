@@ -1,10 +1,10 @@
-#include "security/tls/name_rules.h"
+#include "common/tls/name_rules.h"
 
 #include <gtest/gtest.h>
 
 #include <random>
 
-#include "security/tls/certificate.h"
+#include "common/tls/certificate.h"
 
 namespace barnabas::tls {
 namespace {

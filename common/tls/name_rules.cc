@@ -1,4 +1,4 @@
-#include "security/tls/name_rules.h"
+#include "common/tls/name_rules.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>

@@ -1,4 +1,4 @@
-#include "security/tls/openssl.h"
+#include "common/tls/openssl.h"
 
 #include <openssl/err.h>
 

@@ -1,4 +1,4 @@
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <random>
 
-#include "security/tls/testing.h"
+#include "common/tls/testing.h"
 
 namespace barnabas::tls {
 namespace {

@@ -1,4 +1,4 @@
-#include "common/http/operations_port.h"
+#include "monitoring/operations_port.h"
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -13,9 +13,9 @@
 #include "common/limits/memory_report.h"
 #include "common/process/process_metrics.h"
 #include "common/status.h"
+#include "common/tls/context_set.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator.h"
-#include "security/tls/context_set.h"
 
 namespace barnabas::http {
 namespace {

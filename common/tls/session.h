@@ -15,7 +15,7 @@
 #include <string>
 #include <string_view>
 
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 namespace barnabas::tls {
 

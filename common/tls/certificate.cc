@@ -1,4 +1,4 @@
-#include "security/tls/certificate.h"
+#include "common/tls/certificate.h"
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
@@ -9,7 +9,7 @@
 
 #include <ctime>
 
-#include "security/tls/openssl.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas::tls {
 namespace {

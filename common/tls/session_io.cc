@@ -10,7 +10,7 @@
 #include <cstring>
 #include <utility>
 
-#include "security/tls/session.h"
+#include "common/tls/session.h"
 
 namespace barnabas::tls {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <string>
 
+#include "common/tls/revocations.h"
 #include "common/tls_settings.h"
-#include "security/tls/revocations.h"
 
 namespace barnabas::tls {
 

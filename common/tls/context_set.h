@@ -10,7 +10,7 @@
 
 #include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
-#include "security/tls/context.h"
+#include "common/tls/context.h"
 
 namespace barnabas::tls {
 

@@ -1,4 +1,4 @@
-#include "security/tls/context_set.h"
+#include "common/tls/context_set.h"
 
 #include <glog/logging.h>
 #include <pthread.h>
@@ -9,7 +9,7 @@
 
 #include "common/escape.h"
 #include "common/status.h"
-#include "security/tls/config.h"
+#include "common/tls/config.h"
 
 namespace barnabas::tls {
 namespace {

@@ -1,4 +1,4 @@
-#include "security/tls/revocations.h"
+#include "common/tls/revocations.h"
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "security/tls/openssl.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas::tls {
 namespace {

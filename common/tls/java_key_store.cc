@@ -1,4 +1,4 @@
-#include "security/tls/java_key_store.h"
+#include "common/tls/java_key_store.h"
 
 #include <openssl/err.h>
 #include <openssl/sha.h>

@@ -1,4 +1,4 @@
-#include "security/tls/stores.h"
+#include "common/tls/stores.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
@@ -18,8 +18,8 @@
 #include "common/config/text_file.h"
 #include "common/escape.h"
 #include "common/status.h"
-#include "security/tls/java_key_store.h"
-#include "security/tls/openssl.h"
+#include "common/tls/java_key_store.h"
+#include "common/tls/openssl.h"
 
 namespace barnabas::tls {
 namespace {
