@@ -24,10 +24,8 @@ bool has_setting(const ConfigMap& values, const char* key, const std::string& va
 // An empty `group` stands for any group.
 absl::Status check_dead_letter_size(const Image& image, const std::string& topic,
                                     const ConfigMap& values, const std::string& group) {
-  if (!has_setting(values, kDeadLetterEnableKey, "true") ||
-      planted("share: any topic may take dead letters")) {
-    return absl::OkStatus();
-  }
+  if (!has_setting(values, kDeadLetterEnableKey, "true")) return absl::OkStatus();
+  INJECTED_BUG("share: any topic may take dead letters", return absl::OkStatus());
   const TopicSettings settings = topic_settings(values, cluster_defaults(image.all_configs()));
   const size_t needed = kSmallestDeadLetterBytes + group.size() +
                         (settings.compacted ? kGeneratedKeyBytes + group.size() : 0);

@@ -38,8 +38,7 @@ constexpr std::string_view kMirroredKeys[] = {"cleanup.policy",
                                               "retention.ms",
                                               "segment.bytes",
                                               "segment.jitter.ms",
-                                              "segment.ms",
-                                              "min.insync.replicas"};  // only as an injected bug
+                                              "segment.ms"};
 
 constexpr std::pair<const char*, std::string MirrorLink::*> kMirrorTexts[] = {
     {"bootstrap", &MirrorLink::bootstrap},  {"source_config", &MirrorLink::source_config},
@@ -213,8 +212,15 @@ std::optional<acl::Acl> MirrorSelection::copy_of(acl::Acl acl,
 }
 
 absl::Span<const std::string_view> mirrored_keys() {
-  return {kMirroredKeys,
-          std::size(kMirroredKeys) - (planted("mirror: copies min.insync.replicas") ? 0 : 1)};
+  INJECTED_BUG("mirror: copies min.insync.replicas", {
+    static const auto keys = [] {
+      std::vector<std::string_view> all(std::begin(kMirroredKeys), std::end(kMirroredKeys));
+      all.push_back("min.insync.replicas");
+      return all;
+    }();
+    return keys;
+  });
+  return kMirroredKeys;
 }
 
 bool is_mirrored_key(std::string_view key) { return std::ranges::count(mirrored_keys(), key) > 0; }

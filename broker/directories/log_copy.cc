@@ -13,6 +13,10 @@ namespace barnabas::directories {
 
 uint64_t LogCopyReader::begin_round(const storage::Log& log) {
   const std::map<std::string, File> before = std::exchange(files_, {});
+  const auto is_unchanged = [](const File& copied, const File& current) {
+    INJECTED_BUG("move: trusts a copy of a changed segment", return true);
+    return copied.version == current.version;
+  };
   round_.clear();
   copied_bytes_ = 0;
   uint64_t left = 0;
@@ -24,9 +28,7 @@ uint64_t LogCopyReader::begin_round(const storage::Log& log) {
       const std::string name = segment.path(suffix).substr(directory_.size() + 1);
       File& file = files_[name] = {{log.generation(), segment.id()}, size, 0, end};
       const auto known = before.find(name);
-      const bool valid =
-          known != before.end() && (known->second.version == file.version ||
-                                    planted("move: trusts a copy of a changed segment"));
+      const bool valid = known != before.end() && is_unchanged(known->second, file);
       if (valid) file.copied = std::min(known->second.copied, size);
       if (!valid || (size != kWholeFile && file.copied < size)) round_.push_back(name);
       return file.copied;
@@ -113,8 +115,8 @@ absl::Status write_pieces(storage::Disk& disk, const std::string& directory,
     if (!piece.bytes.empty()) RETURN_IF_ERROR(file->write(piece.at, {piece.bytes}));
     written.files.push_back(std::move(file));
   }
-  if (written.files.empty() || planted("move: commits a copy that is not synced"))
-    return absl::OkStatus();
+  if (written.files.empty()) return absl::OkStatus();
+  INJECTED_BUG("move: commits a copy that is not synced", return absl::OkStatus());
   return disk.sync_and_wait(written);
 }
 

@@ -53,8 +53,10 @@ const metadata::PartitionImage* LogDirectory::assigned(const metadata::Image& im
 // From feature level 8, the controller compares the logs after an unclean stop, so a replica that
 // lacks the records of a damaged round cannot make the others drop them.
 absl::StatusOr<storage::JournaledTails> LogDirectory::read_journals() {
+  INJECTED_BUG("journal: a damaged round stops the broker",
+               return storage::read_journals(disk_, path(), nullptr));
   std::set<std::string> damaged;
-  const bool skip = data_->has_checksums() && !planted("journal: a damaged round stops the broker");
+  const bool skip = data_->has_checksums();
   ASSIGN_OR_RETURN(storage::JournaledTails journaled,
                    storage::read_journals(disk_, path(), skip ? &damaged : nullptr));
   for (const std::string& file : damaged) {
@@ -69,7 +71,7 @@ absl::StatusOr<storage::JournaledTails> LogDirectory::read_journals() {
 // It also lists the sole replicas, which recovery must know before the broker has any metadata.
 absl::StatusOr<std::vector<ReplicaDirectory>> LogDirectory::find_replicas() {
   ASSIGN_OR_RETURN(std::vector<ReplicaDirectory> found, data_->partitions());
-  if (planted("partition: a topic id is believed unverified")) return found;
+  INJECTED_BUG("partition: a topic id is believed unverified", return found);
   std::set<Checkpoints::Name> absent = checkpoints_.with_records();
   for (ReplicaDirectory& directory : found) {
     absent.erase({directory.topic, directory.partition});

@@ -25,10 +25,8 @@ void OfflineReplicas::check_recovered(const metadata::Image& image) {
 void OfflineReplicas::verify_topic_ids(const metadata::Image& image) {
   const auto doubt = [&](ReplicaDirectory directory) {
     const metadata::TopicImage* topic = image.topic_by_name(directory.topic);
-    if (topic == nullptr || !storage::is_damaged_id(directory.topic_id, topic->id) ||
-        planted("partition: a topic id is believed unverified")) {
-      return false;
-    }
+    if (topic == nullptr || !storage::is_damaged_id(directory.topic_id, topic->id)) return false;
+    INJECTED_BUG("partition: a topic id is believed unverified", return false);
     const TopicPartition id{topic->id, PartitionIndex(directory.partition)};
     const metadata::PartitionImage* state = directory_.assigned(image, id);
     if (state == nullptr) return false;

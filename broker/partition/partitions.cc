@@ -143,10 +143,11 @@ std::set<TopicPartition> LocalPartitions::concerned(const metadata::Image& image
 
 void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta& delta,
                             BrokerEpoch own_epoch, bool registered) {
+  INJECTED_BUG("partition: judges replicas by an old image", registered = true);
   // An image from before this registration describes earlier incarnations. It must not mark a
   // replica as stray (S8), and above all must not make one lead (S9): an empty or wiped log cannot
   // show that the leader epoch belonged to another process.
-  if (!registered && !planted("partition: judges replicas by an old image")) return;
+  if (!registered) return;
   upkeep_.invalidate_checkpoints();
   own_epoch_ = own_epoch;
   // The first valid image is applied in full, since all earlier ones were skipped.

@@ -148,7 +148,7 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
     return;
   }
   position->on_disk &= leader_accepts_on_disk_;
-  if (planted("broker: what is flushed is not reported at once")) position->on_disk = false;
+  INJECTED_BUG("broker: what is flushed is not reported at once", position->on_disk = false);
   if (!position->agreed) look.wait = Duration::zero();
   const bool behind = position->high_watermark < position->offset;
   if (behind) look.wait = std::min(look.wait, high_watermark_wait_);

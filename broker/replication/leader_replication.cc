@@ -78,7 +78,7 @@ void LeaderReplication::drain_flushed() {
     posted_ = false;
   }
   if (fetcher_ == nullptr) return;
-  if (planted("broker: what is flushed is not reported at once")) return;
+  INJECTED_BUG("broker: what is flushed is not reported at once", return);
   fetcher_->flushed(news);
   reporter_->due(news);
 }

@@ -29,9 +29,8 @@ void LogReporter::image_changed(const metadata::Image& image, const metadata::De
 
 void LogReporter::add_to(proto::Heartbeat& heartbeat, const metadata::Image& image,
                          const partition::Partitions& partitions) {
-  if (started_ && rescan_ && !planted("broker: reports its logs to one controller only")) {
-    scan(image);
-  }
+  INJECTED_BUG("broker: reports its logs to one controller only", if (started_) rescan_ = false);
+  if (started_ && rescan_) scan(image);
   auto next = unreported_.begin();
   for (; next != unreported_.end() && heartbeat.logs_size() < kLogsPerHeartbeat; ++next) {
     const metadata::PartitionImage* state = image.partition(*next);

@@ -10,6 +10,15 @@
 #include "proto/session.pb.h"
 
 namespace barnabas::broker {
+namespace {
+
+// A lagging controller must hold its feed until it catches up (S8). This guards against a bug.
+bool is_older_image(LogIndex index, LogIndex applied) {
+  INJECTED_BUG("broker: applies an older image", return false);
+  return index < applied;
+}
+
+}  // namespace
 
 void MetadataFollower::with_image(absl::FunctionRef<void(const metadata::Image&)> read) const {
   const ReaderLock lock(mutex_);
@@ -25,8 +34,7 @@ void MetadataFollower::begin_stream() {
 absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
     const proto::ImageChunk& chunk) {
   const LogIndex index{chunk.index()};
-  // A lagging controller must hold its feed until it catches up (S8). This guards against a bug.
-  if (index < applied() && !planted("broker: applies an older image")) {
+  if (is_older_image(index, applied())) {
     reached("broker: an older image was refused");
     return absl::FailedPreconditionError(
         absl::StrCat("the controller sends a snapshot of index ", index.value(),

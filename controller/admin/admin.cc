@@ -220,7 +220,7 @@ AdminAnswer Admin::look_up(const AdminRequest& request) {
 
 Failure Admin::repeated(const AdminRequest& request, const std::string** outcome) const {
   if (request.client().empty()) return {};
-  if (planted("controller: forgets what was asked before")) return {};
+  INJECTED_BUG("controller: forgets what was asked before", return {});
   const absl::StatusOr<Uuid> client = Uuid::from_bytes(request.client());
   if (!client.ok() || client->is_none() || request.sequence() == 0) {
     return {ErrorCode::kInvalidRequest,

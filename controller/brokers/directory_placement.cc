@@ -48,7 +48,7 @@ std::vector<DirectoryLoad> online_directories(const metadata::BrokerImage& broke
 
 // An empty log may replace the replica only while a leader has every committed record.
 bool may_rebuild(const PartitionImage& state, BrokerId broker, const StorageUsage& usage) {
-  if (planted("controller: rebuilds a replica without a leader")) return true;
+  INJECTED_BUG("controller: rebuilds a replica without a leader", return true);
   return state.leader != kNoBroker && !state.is_in_sync(broker) &&
          usage.disk(state.leader).sizes_complete;
 }

@@ -5,6 +5,14 @@
 #include "common/probe.h"
 
 namespace barnabas::controller {
+namespace {
+
+bool is_isolated_refusal(size_t recent_refusals) {
+  INJECTED_BUG("controller: believes every refusal", return true);
+  return recent_refusals == 1;
+}
+
+}  // namespace
 
 void Liveness::reset(const std::vector<Incarnation>& counted, Instant now) {
   entries_.clear();
@@ -94,7 +102,7 @@ bool Liveness::probed(Incarnation who, Probe result, Instant now) {
     return refusal.second + options_.refusal_window < now;
   });
   refused_[who.broker] = now;
-  if (refused_.size() != 1 && !planted("controller: believes every refusal")) return false;
+  if (!is_isolated_refusal(refused_.size())) return false;
   // After a crash of all nodes, the brokers that stay down are fenced together and stay eligible.
   const bool another_is_unheard = std::ranges::any_of(entries_, [&](const auto& other) {
     return other.first != who.broker && other.second.deadline && !other.second.heard;

@@ -39,8 +39,8 @@ Failure check_epochs(const PartitionImage& now, BrokerId broker,
     return {ErrorCode::kInvalidRequest, absl::StrCat("Broker ", broker.value(), " does not lead; ",
                                                      now.leader.value(), " does.")};
   }
-  if (asked.partition_epoch() < now.partition_epoch.value() &&
-      !planted("controller: takes a proposal that is over")) {
+  INJECTED_BUG("controller: takes a proposal that is over", return {});
+  if (asked.partition_epoch() < now.partition_epoch.value()) {
     reached("controller: a proposal was over");
     return {ErrorCode::kInvalidUpdateVersion,
             absl::StrCat("Partition epoch ", asked.partition_epoch(), " is over; it is ",
@@ -73,6 +73,11 @@ Failure check_members(const PartitionImage& now, BrokerId leader,
   return {};
 }
 
+bool has_restarted_since(const BrokerImage& broker, const proto::InSyncMember& member) {
+  INJECTED_BUG("controller: takes a member of an earlier incarnation", return false);
+  return broker.epoch.value() != member.epoch();
+}
+
 Failure check_eligible(const Image& image, const PartitionImage& now,
                        const proto::AlterPartition& asked) {
   for (const proto::InSyncMember& member : asked.in_sync()) {
@@ -87,8 +92,7 @@ Failure check_eligible(const Image& image, const PartitionImage& now,
       why = "has the replica in an offline log directory";
     } else if (broker->in_controlled_shutdown && broker->id != now.leader) {
       why = "is shutting down";
-    } else if (broker->epoch.value() != member.epoch() &&
-               !planted("controller: takes a member of an earlier incarnation")) {
+    } else if (has_restarted_since(*broker, member)) {
       reached("controller: a proposed member had been restarted");
       why = "has been restarted since the leader saw it caught up";
     }

@@ -9,6 +9,14 @@
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {
+namespace {
+
+bool waits_without_deadline(const PartitionRules& rules) {
+  INJECTED_BUG("controller: a timer ends the wait for a log", return false);
+  return requires_comparison(rules);
+}
+
+}  // namespace
 
 void BestCopyElections::report(const metadata::Image& image, Incarnation who,
                                const google::protobuf::RepeatedPtrField<proto::LogReport>& logs) {
@@ -46,9 +54,11 @@ std::vector<BrokerId> BestCopyElections::best_of(const std::vector<Copy>& copies
   const auto best = rank(std::ranges::max(copies, {}, rank));
   std::vector<BrokerId> brokers;
   for (const Copy& copy : copies) {
-    if (rank(copy) == best || planted("controller: takes any two logs for equal")) {
+    INJECTED_BUG("controller: takes any two logs for equal", {
       brokers.push_back(copy.who.broker);
-    }
+      continue;
+    });
+    if (rank(copy) == best) brokers.push_back(copy.who.broker);
   }
   return brokers;
 }
@@ -70,8 +80,7 @@ std::optional<PartitionIntent> BestCopyElections::outcome(const metadata::Image&
     intent.confirmed = best_of(usable);
     return intent;
   }
-  if (usable.empty() ||
-      (requires_comparison(rules) && !planted("controller: a timer ends the wait for a log"))) {
+  if (usable.empty() || waits_without_deadline(rules)) {
     election.deadline.reset();
     return std::nullopt;
   }

@@ -38,7 +38,7 @@ bool is_next_manifest(const metadata::Image& image, const metadata::TopicPartiti
       next.start > next.end) {
     return false;
   }
-  if (planted("tier: the controller takes any manifest")) return true;
+  INJECTED_BUG("tier: the controller takes any manifest", return true);
   return next.version == now.version + 1 &&
          (next.end >= now.end || now.is_empty() || now.awaits_import());
 }
@@ -60,14 +60,19 @@ bool replicas_share_the_store(const metadata::Image& image, const metadata::Part
   });
 }
 
+bool is_from_current_leader(const metadata::PartitionImage& state, BrokerId broker,
+                            const proto::ChangeTiers::Partition& asked) {
+  INJECTED_BUG("tier: an earlier leader commits", return true);
+  return state.leader == broker && state.leader_epoch.value() == asked.leader_epoch();
+}
+
 std::optional<proto::PartitionChange> decide_tier(const metadata::Image& image, BrokerId broker,
                                                   const metadata::TopicPartition& id,
                                                   const proto::ChangeTiers::Partition& asked,
                                                   HasOtherStore has_other_store) {
   const metadata::PartitionImage* state = image.partition(id);
   if (state == nullptr || !state->tier) return std::nullopt;
-  if ((state->leader != broker || state->leader_epoch.value() != asked.leader_epoch()) &&
-      !planted("tier: an earlier leader commits")) {
+  if (!is_from_current_leader(*state, broker, asked)) {
     reached("tier: a change of an earlier leader");
     return std::nullopt;
   }

@@ -19,7 +19,7 @@ namespace {
 const BrokerImage* find(const Image& image, Incarnation who) {
   const BrokerImage* broker = image.broker(who.broker);
   // Callers check the epoch too, but a fence that the quorum refused is retried later.
-  if (planted("controller: fences whatever incarnation")) return broker;
+  INJECTED_BUG("controller: fences whatever incarnation", return broker);
   if (broker == nullptr || broker->epoch != who.epoch) {
     reached("controller: an incarnation that is over is not fenced");
     return nullptr;
@@ -38,7 +38,7 @@ proto::BrokerChange* change_of(const BrokerImage& broker, proto::Decision& decis
 // the decision is still safe, and clients do not wait for the remaining changes.
 void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage*>& changed,
                          BrokerEligibility after, const Limits& limits, proto::Decision& decision) {
-  if (planted("controller: elects in another decision than it fences")) return;
+  INJECTED_BUG("controller: elects in another decision than it fences", return);
   absl::btree_set<BrokerId> ids;
   for (const BrokerImage* broker : changed) ids.insert(broker->id);
   std::vector<TopicPartition> led;

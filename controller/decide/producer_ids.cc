@@ -37,8 +37,8 @@ Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
     return out;
   }
   proto::ProducerIds* record = out.decision.add_records()->mutable_producer_ids();
-  const bool twice = planted("controller: gives producer ids out twice");
-  record->set_next(first + (twice ? 0 : limits.producer_id_block));
+  record->set_next(first + limits.producer_id_block);
+  INJECTED_BUG("controller: gives producer ids out twice", record->set_next(first));
   record->set_broker(broker.value());
   record->set_broker_epoch(command.epoch());
   out.answer.set_first(first);

@@ -64,6 +64,11 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   return {};
 }
 
+bool compares_restarted_replicas(const Image& image) {
+  INJECTED_BUG("controller: elects a restarted replica without a comparison", return false);
+  return metadata::is_finalized(image, metadata::Level::kVerifiedData);
+}
+
 // Decides whether the new incarnation still has the records that the previous one acknowledged.
 class Trust {
  public:
@@ -72,15 +77,14 @@ class Trust {
         before_(before),
         remembers_(before != nullptr &&
                    metadata::is_finalized(image, metadata::Level::kBrokerReports)),
-        compares_(metadata::is_finalized(image, metadata::Level::kVerifiedData) &&
-                  !planted("controller: elects a restarted replica without a comparison")) {
+        compares_(compares_restarted_replicas(image)) {
     for (const std::string& bytes : command.directories()) {
       directories_.push_back(*Uuid::from_bytes(bytes));
     }
   }
 
   PartitionIntent intent(const PartitionImage& partition, BrokerId broker) const {
-    if (planted("controller: trusts a wiped directory")) return {};
+    INJECTED_BUG("controller: trusts a wiped directory", return {});
     const Uuid entry = partition.directory_of(broker);
     const bool had_several = before_ != nullptr && before_->several_directories;
     const bool has_several = !command_.last_stops().empty();
@@ -182,9 +186,9 @@ class Trust {
                              : is_registered(held) ? judge(partition, broker, held)
                                                    : PartitionIntent();
     if (held != partition.directory_of(broker)) intent.placed = {broker, held};
-    if (!is_registered(held) && planted("controller: takes a missing directory for empty")) {
-      intent.placed = {broker, directories_.front()};
-    }
+    INJECTED_BUG("controller: takes a missing directory for empty", {
+      if (!is_registered(held)) intent.placed = {broker, directories_.front()};
+    });
     return intent;
   }
 
@@ -343,11 +347,10 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   record.set_cordoned(before != nullptr && before->cordoned);
   trust.add_absent_directories(image, record);
   const BrokerImage after = metadata::broker_of(record, image.index());
+  BrokerEligibility restarted{.may_lead = false, .may_be_in_sync = true, .broker = &after};
+  INJECTED_BUG("controller: a new incarnation keeps its leaderships", restarted.may_lead = true);
   const auto eligibility = [&](BrokerId broker) {
-    const bool keeps = planted("controller: a new incarnation keeps its leaderships");
-    return broker == id
-               ? BrokerEligibility{.may_lead = keeps, .may_be_in_sync = true, .broker = &after}
-               : eligibility_in(image)(broker);
+    return broker == id ? restarted : eligibility_in(image)(broker);
   };
   PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
   for (const TopicPartition& partition : image.partitions_of(id)) {

@@ -98,9 +98,8 @@ class MirrorChanger {
       ownership_of(acl).set_value("");
     }
     std::set<acl::Acl> owned = metadata::owned_acls(image_, link_.name);
-    if (planted("mirror: deletes ACLs that it has not created")) {
-      for (const acl::Acl* acl : existing->select()) owned.insert(*acl);
-    }
+    INJECTED_BUG("mirror: deletes ACLs that it has not created",
+                 for (const acl::Acl* acl : existing->select()) owned.insert(*acl));
     for (const acl::Acl& acl : owned) {
       if (wanted.contains(acl)) continue;
       ownership_of(acl);

@@ -127,7 +127,8 @@ class Readiness {
         reports_.row(chosen_.link, {topic.id, PartitionIndex{static_cast<int32_t>(index)}});
     if (!reports_.is_current(row, state) || row->promotion != chosen_.link.promotion) {
       wait(place() + (state.leader == kNoBroker ? ": no leader" : ": not checked yet"));
-    } else if (!row->reported.waiting_for().empty() && !planted("mirror: promotes with lag")) {
+    } else if (!row->reported.waiting_for().empty()) {
+      INJECTED_BUG("mirror: promotes with lag", return);
       wait(absl::StrCat(place(), ": ", row->reported.waiting_for()));
     }
   }
@@ -147,7 +148,7 @@ class Readiness {
   }
 
   void check_offsets(const std::string& who, const proto::MirrorReport::Offsets& offsets) {
-    if (planted("mirror: promotes before the offsets are copied")) return;
+    INJECTED_BUG("mirror: promotes before the offsets are copied", return);
     if (offsets.promotion() != chosen_.link.promotion ||
         offsets.coordinator_epochs() != metadata::coordinator_epochs(image_)) {
       return wait(who + " copies the group offsets");

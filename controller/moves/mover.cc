@@ -39,7 +39,7 @@ void Mover::active() {
   }
   if (!moves_.empty()) {
     reached("controller: a new controller takes over moves");
-    if (planted("controller: a new controller forgets queued moves")) moves_.clear();
+    INJECTED_BUG("controller: a new controller forgets queued moves", moves_.clear());
   }
   read_settings();
   evacuate_at_ = balanced_at_ = loop_.now();

@@ -67,7 +67,7 @@ std::optional<metadata::ConfigMap> Catalogs::configs(const Uuid& topic) const {
 }
 
 bool Catalogs::was_deleted(const Uuid& topic) const {
-  if (planted("recovery: revives a deleted topic")) return false;
+  INJECTED_BUG("recovery: revives a deleted topic", return false);
   const Facts& facts = facts_of(topic);
   if (image_.topic(topic) != nullptr)
     return facts.deleted_at > std::max(facts.listed_at, source_index_);

@@ -11,12 +11,10 @@ namespace {
 
 // Offsets of different lineages cannot be compared: an unclean election reuses them.
 bool supersedes(const ReportedLog& emptied, const ReportedLog& other) {
-  if (planted("recovery: an emptied log loses to one that missed the trim")) {
-    return emptied.end > other.end;
-  }
-  if (emptied.lineage == other.lineage || planted("recovery: compares offsets across lineages")) {
-    return emptied.end >= other.end;
-  }
+  INJECTED_BUG("recovery: an emptied log loses to one that missed the trim",
+               return emptied.end > other.end);
+  INJECTED_BUG("recovery: compares offsets across lineages", return emptied.end >= other.end);
+  if (emptied.lineage == other.lineage) return emptied.end >= other.end;
   // With the same start, `other` has followed the trim, and only its checkpoint is behind.
   return emptied.lineage > other.lineage && emptied.start != other.start;
 }

@@ -239,15 +239,18 @@ class ResumePlanner {
     if (is_uncertain(topic.id, reported)) note(topic.name, "uncertain", reported.partitions.size());
   }
 
+  metadata::ConfigMap adopted_configs(const Uuid& id, const std::string& name) const {
+    // The topic's configs are lost, and the default retention could delete its records.
+    metadata::ConfigMap keep_all = {
+        {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
+    if (!is_internal_topic(name)) return keep_all;
+    INJECTED_BUG("recovery: internal topics get the defaults", return keep_all);
+    return catalogs_.configs(id).value_or(metadata::internal_topic_configs(name));
+  }
+
   void adopt_topic(const Uuid& id, const ReportedTopic& reported) {
     const metadata::TopicImage* replaced = image_.topic_by_name(reported.name);
-    // The topic's configs are lost, and the default retention could delete its records.
-    metadata::ConfigMap configs = {
-        {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
-    if (is_internal_topic(reported.name) &&
-        !planted("recovery: internal topics get the defaults")) {
-      configs = catalogs_.configs(id).value_or(metadata::internal_topic_configs(reported.name));
-    }
+    const metadata::ConfigMap configs = adopted_configs(id, reported.name);
     if (has_room()) {
       if (replaced != nullptr) {
         decision_.add_records()->mutable_remove_topic()->set_id(replaced->id.bytes());
@@ -286,10 +289,11 @@ class ResumePlanner {
   // returns their number. One without a log starts empty.
   size_t add_partitions(const Uuid& topic, size_t first, const ReportedTopic& reported,
                         metadata::Durability durability) {
-    int32_t count = reported.partitions.empty() ? 0 : reported.partitions.rbegin()->first + 1;
-    if (!planted("recovery: counts only the partitions that have logs")) {
-      count = std::max(count, std::min(catalogs_.partitions(topic), kMaxAdoptedPartitions));
-    }
+    const int32_t with_logs =
+        reported.partitions.empty() ? 0 : reported.partitions.rbegin()->first + 1;
+    int32_t count =
+        std::max(with_logs, std::min(catalogs_.partitions(topic), kMaxAdoptedPartitions));
+    INJECTED_BUG("recovery: counts only the partitions that have logs", count = with_logs);
     auto index = static_cast<int32_t>(first);
     for (; index < count; ++index) {
       PartitionImage next;

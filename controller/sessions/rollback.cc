@@ -28,7 +28,7 @@ BrokerHistory history_of(const proto::Attach& command) {
 }
 
 bool is_ahead_of(const metadata::Image& image, const BrokerHistory& history) {
-  if (planted("controller: accepts a broker that is ahead")) return false;
+  INJECTED_BUG("controller: accepts a broker that is ahead", return false);
   const metadata::BrokerImage* known = image.broker(history.broker);
   const int64_t newest_epoch = known == nullptr ? image.index().value() : known->epoch.value();
   if (history.epoch.value() > newest_epoch || history.applied > image.index()) return true;

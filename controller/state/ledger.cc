@@ -62,12 +62,11 @@ absl::Status Ledger::load() {
 
 void Ledger::commit(const proto::Decision& decision, Settled settled) {
   CHECK(is_active()) << "a decision of a controller that is not active";
-  if (decision.records().empty() &&
-      planted("controller: answers before what it saw is committed")) {
-    loop_.post([settled = std::move(settled)]() mutable { settled(Fate::kCommitted); });
-    return;
-  }
   if (decision.records().empty()) {
+    INJECTED_BUG("controller: answers before what it saw is committed", {
+      loop_.post([settled = std::move(settled)]() mutable { settled(Fate::kCommitted); });
+      return;
+    });
     waiting_.push_back({node_->last_index(), std::move(settled)});
     release_waiting();
     return;

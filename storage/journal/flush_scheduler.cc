@@ -131,7 +131,7 @@ void FlushScheduler::State::begin_round(Executor& here) {
              begun = loop.now()](absl::Status status) mutable {
               self->statistics.sync.add((self->loop.now() - begun).count());
               if (!status.ok()) self->statistics.failures.add(1);
-              if (planted("storage: a failed sync counts")) status = absl::OkStatus();
+              INJECTED_BUG("storage: a failed sync counts", status = absl::OkStatus());
               self->end_round(std::move(participants), status);
             });
   advise(std::move(round), here);

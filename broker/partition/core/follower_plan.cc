@@ -10,10 +10,10 @@ using FollowerAction = FollowerPlan::Action;
 constexpr char kMayDiffer[] = "it cannot be continued after an unclean election or a move";
 
 bool may_hold_lost_history(const FollowerFacts& log) {
-  if (planted("partition: only epochs are compared after an unclean election")) return false;
+  INJECTED_BUG("partition: only epochs are compared after an unclean election", return false);
   if (!log.missed_unclean_election) return false;
   if (log.is_compacted) return true;
-  if (planted("partition: a follower never goes below its log start")) return false;
+  INJECTED_BUG("partition: a follower never goes below its log start", return false);
   // An empty log has no record to compare, but it still has producers and transactions.
   return log.start == log.end;
 }

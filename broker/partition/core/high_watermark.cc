@@ -33,10 +33,10 @@ bool HighWatermark::advance(const InSyncView& in_sync, absl::Span<const ReplicaP
   std::optional<Offset> slowest;
   for (const ReplicaProgress& p : progress) {
     if (!counts(in_sync, p.replica)) continue;
-    if (slowest.has_value() && planted("partition: the fastest replica is enough")) {
-      slowest = std::max(*slowest, p.end);
+    INJECTED_BUG("partition: the fastest replica is enough", {
+      slowest = std::max(slowest.value_or(p.end), p.end);
       continue;
-    }
+    });
     slowest = slowest.has_value() ? std::min(*slowest, p.end) : p.end;
   }
   if (!slowest.has_value() || *slowest <= value_) return false;

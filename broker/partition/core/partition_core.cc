@@ -9,6 +9,26 @@ namespace barnabas::partition {
 
 using metadata::Durability;
 
+namespace {
+
+bool log_holds_epoch(const LogView& log, LeaderEpoch epoch) {
+  INJECTED_BUG("partition: leads on in an epoch that its log holds", return false);
+  return log.last_epoch >= epoch;
+}
+
+bool is_report_of_this_log(const DurableReport& report, bool agrees, const LogView& log) {
+  INJECTED_BUG("partition: counts reports of an old epoch", return true);
+  return agrees && report.durable_end <= log.end;
+}
+
+// S28: the old replicas are deleted once a new one joins, so its page cache is not enough.
+bool may_replace_old_replicas(const FollowerProgress& follower) {
+  INJECTED_BUG("partition: a new replica joins before its copy is on disk", return true);
+  return follower.has_copy_on_disk();
+}
+
+}  // namespace
+
 PartitionCore::PartitionCore(BrokerId self, metadata::TopicPartition id, Offset high_watermark,
                              std::optional<Lineage> lineage, Limits limits)
     : self_(self),
@@ -78,8 +98,7 @@ void PartitionCore::commit(const metadata::PartitionImage& state, BrokerEpoch ow
 void PartitionCore::lead(const LogView& log, Effects& effects) {
   // S9: leading again in an epoch that the log already holds would silently fork the log. The
   // registration of this incarnation has bumped, or will bump, the epoch.
-  if (log.last_epoch >= leader_epoch_ &&
-      !planted("partition: leads on in an epoch that its log holds")) {
+  if (log_holds_epoch(log, leader_epoch_)) {
     reached("partition: a leader waits for an epoch that its log does not hold");
     role_ = Role::kIdle;
     return;
@@ -211,7 +230,8 @@ kafka::ErrorCode PartitionCore::check_replica(const ReplicaIdentity& from,
                                               LeaderEpoch epoch) const {
   if (role_ == Role::kFenced) return kafka::ErrorCode::kKafkaStorageError;
   if (role_ != Role::kLeading) return kafka::ErrorCode::kNotLeaderOrFollower;
-  if (epoch < leader_epoch_ && !planted("partition: counts reports of an old epoch")) {
+  INJECTED_BUG("partition: counts reports of an old epoch", epoch = std::max(epoch, leader_epoch_));
+  if (epoch < leader_epoch_) {
     reached("partition: a replica spoke of an epoch that is over");
     return kafka::ErrorCode::kFencedLeaderEpoch;
   }
@@ -242,13 +262,10 @@ void PartitionCore::follower_reported(BrokerId from, const DurableReport& report
                                       const LogView& log, Instant now, Effects& effects,
                                       Instant asked) {
   FollowerProgress* follower = progress_of(from);
-  if (follower == nullptr) return;
-  if (!planted("partition: counts reports of an old epoch") &&
-      (!agrees || report.durable_end > log.end))
-    return;
+  if (follower == nullptr || !is_report_of_this_log(report, agrees, log)) return;
   discount_process_pause(now);
-  if (planted("partition: counts reports of an old epoch"))
-    follower->fetched(std::min(report.durable_end, log.end), now);
+  INJECTED_BUG("partition: counts reports of an old epoch",
+               follower->fetched(std::min(report.durable_end, log.end), now));
   follower->asks(asked);
   follower->reported(report.durable_end, now);
   follower->observe(log.end, samples_, durable(), now);
@@ -278,7 +295,7 @@ void PartitionCore::follower_compacted_to(BrokerId from, Offset offset) {
 }
 
 Offset PartitionCore::lowest_compacted_to(Offset own) const {
-  if (planted("transactions: compaction removes a marker that a replica needs")) return own;
+  INJECTED_BUG("transactions: compaction removes a marker that a replica needs", return own);
   Offset lowest = own;
   for (const FollowerProgress& follower : followers_) {
     lowest = std::min(lowest, follower.compacted_to());
@@ -309,9 +326,9 @@ bool PartitionCore::enough_in_sync() const { return in_sync_.committed().size() 
 
 // During a switch to durable mode the stricter mode applies: that costs only time.
 bool PartitionCore::durable() const {
-  return !planted("partition: counts what is not on disk") &&
-         (state_.durability == Durability::kDurable ||
-          state_.durability_wanted == Durability::kDurable);
+  INJECTED_BUG("partition: counts what is not on disk", return false);
+  return state_.durability == Durability::kDurable ||
+         state_.durability_wanted == Durability::kDurable;
 }
 
 Offset PartitionCore::counted_end(const LogView& log) const {
@@ -335,13 +352,16 @@ void PartitionCore::update_leader_state(const LogView& log, Instant now, Effects
   advance_high_watermark(log, effects);
 }
 
-void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects) {
+bool PartitionCore::may_advance_high_watermark() const {
   // After an unclean election, acknowledge nothing until the controller knows that this leader
   // serves: until then it may elect another one.
-  if (state_.recovering) return;
-  if (!enough_in_sync() && !planted("partition: the high watermark moves below min in sync")) {
-    return;  // S19
-  }
+  if (state_.recovering) return false;
+  INJECTED_BUG("partition: the high watermark moves below min in sync", return true);
+  return enough_in_sync();  // S19
+}
+
+void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects) {
+  if (!may_advance_high_watermark()) return;
   absl::InlinedVector<ReplicaProgress, 8> progress;
   progress.push_back({self_, counted_end(log)});
   for (const FollowerProgress& follower : followers_) {
@@ -350,10 +370,10 @@ void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects)
     }
   }
   InSyncView view = in_sync_.view();
-  if (planted("partition: trusts a proposed in-sync set") && view.proposed.has_value()) {
-    view.committed = *view.proposed;
+  INJECTED_BUG("partition: trusts a proposed in-sync set", {
+    if (view.proposed.has_value()) view.committed = *view.proposed;
     view.proposed.reset();
-  }
+  });
   if (high_watermark_.advance(view, progress)) effects.high_watermark_moved = true;
 }
 
@@ -365,9 +385,9 @@ bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& lo
 // S30: a member that restarted uncleanly must meet the same conditions as a joining replica.
 bool PartitionCore::may_confirm(const FollowerProgress& follower, const LogView& log,
                                 Instant now) const {
-  return state_.is_unconfirmed(follower.broker()) &&
-         (has_caught_up(follower, log, now) ||
-          planted("partition: confirms a restarted replica that has not caught up"));
+  if (!state_.is_unconfirmed(follower.broker())) return false;
+  INJECTED_BUG("partition: confirms a restarted replica that has not caught up", return true);
+  return has_caught_up(follower, log, now);
 }
 
 bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogView& log,
@@ -377,13 +397,11 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
   }
   // Otherwise deleted records would reappear if this follower became the leader.
   if (std::max(follower.log_start(), Offset{0}) < log.start) return false;
-  // S28: the old replicas are deleted once a new one joins, so its page cache is not enough.
-  if (!durable() && state_.is_adding(follower.broker()) && !follower.has_copy_on_disk() &&
-      !planted("partition: a new replica joins before its copy is on disk")) {
+  if (!durable() && state_.is_adding(follower.broker()) && !may_replace_old_replicas(follower)) {
     return false;
   }
-  const bool by_disk = durable() && !planted("partition: admits by the end of the log");
-  const std::optional<Offset> end = follower.end(by_disk);
+  std::optional<Offset> end = follower.end(durable());
+  INJECTED_BUG("partition: admits by the end of the log", end = follower.end(false));
   return end.has_value() && *end >= high_watermark_.value() && *end >= epoch_start_ &&
          (!durable() || follower.disk_is_healthy(now));
 }
@@ -391,14 +409,12 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
 bool PartitionCore::must_leave(const FollowerProgress& follower, const LogView& log,
                                Instant now) const {
   if (!in_sync_.is_committed(follower.broker())) return false;
-  // A broker with a stuck disk exits shortly afterwards, unless the whole broker hangs.
-  if (durable() && follower.flush_is_stuck(now) &&
-      !planted("partition: a stuck disk stays in sync")) {
-    return true;
-  }
   const std::optional<Offset> end = follower.end(durable());
-  if (end.has_value() && *end >= log.end) return false;
-  return now - follower.caught_up_at() > limits_.replica_lag_max;
+  const bool is_behind = !end.has_value() || *end < log.end;
+  if (is_behind && now - follower.caught_up_at() > limits_.replica_lag_max) return true;
+  INJECTED_BUG("partition: a stuck disk stays in sync", return false);
+  // A broker with a stuck disk exits shortly afterwards, unless the whole broker hangs.
+  return durable() && follower.flush_is_stuck(now);
 }
 
 // S11: true once the whole ISR has synced the records written in `replicated` mode.
@@ -407,7 +423,7 @@ bool PartitionCore::switch_has_passed(const LogView& log) const {
       state_.durability_wanted != Durability::kDurable || !switch_end_.has_value()) {
     return false;
   }
-  if (planted("partition: durable mode counts at once")) return true;
+  INJECTED_BUG("partition: durable mode counts at once", return true);
   if (log.durable_end < *switch_end_) return false;
   return std::all_of(followers_.begin(), followers_.end(), [&](const FollowerProgress& follower) {
     if (!in_sync_.in_maximal(follower.broker())) return true;
@@ -490,12 +506,11 @@ void PartitionCore::told_high_watermark(LeaderEpoch epoch, Offset told, Effects&
 
 bool PartitionCore::may_truncate(Offset to) const {
   if (to >= high_watermark_.value()) return true;
-  if (planted("partition: truncates below the high watermark")) return true;
+  INJECTED_BUG("partition: truncates below the high watermark", return true);
+  INJECTED_BUG("partition: a new lineage allows no truncation", return false);
   // After a restart the checkpoint's lineage may be unknown. Committed records are then protected
   // only if the partition never had an unclean election.
-  const bool moved = high_watermark_lineage_.has_value() ? *high_watermark_lineage_ < state_.lineage
-                                                         : state_.lineage > Lineage{0};
-  return moved && !planted("partition: a new lineage allows no truncation");
+  return high_watermark_lineage_.value_or(Lineage{0}) < state_.lineage;
 }
 
 void PartitionCore::truncated(Offset to) {

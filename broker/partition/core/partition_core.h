@@ -167,6 +167,7 @@ class PartitionCore {
   void advance_high_watermark(const LogView& log, Effects& effects);
   void propose_isr_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;
+  bool may_advance_high_watermark() const;
   bool has_caught_up(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool may_confirm(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool must_leave(const FollowerProgress& follower, const LogView& log, Instant now) const;

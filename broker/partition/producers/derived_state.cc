@@ -18,8 +18,8 @@ constexpr int16_t kTrailerVersion = 0;
 
 // An idempotent batch counts like a transactional one: it may be its producer's latest.
 bool is_tracked(const kafka::BatchView& batch) {
-  return batch.transactional() ||
-         (batch.has_producer() && !planted("partition: a repair brings no sequence back"));
+  INJECTED_BUG("partition: a repair brings no sequence back", return batch.transactional());
+  return batch.transactional() || batch.has_producer();
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ int64_t DerivedState::lost_offsets_after(Offset offset) const {
 
 Offset DerivedState::last_stable(const storage::Log& log, Offset committed) const {
   if (producers_.transactions().empty() && skipped_.empty()) return committed;
-  if (planted("transactions: the last stable offset ignores open transactions")) return committed;
+  INJECTED_BUG("transactions: the last stable offset ignores open transactions", return committed);
   Offset stable = producers_.transactions().last_stable(committed);
   for (const Skipped& range : skipped_) {
     if (range.first_open != kNoOffset) stable = std::min(stable, range.first_open);
@@ -74,7 +74,7 @@ Offset DerivedState::last_stable(const storage::Log& log, Offset committed) cons
 // ---- Recovery ----
 
 absl::Status DerivedState::recover(storage::Log& log, WallTime now, bool transactions) {
-  if (planted("partition: forgets its producers at a restart")) return absl::OkStatus();
+  INJECTED_BUG("partition: forgets its producers at a restart", return absl::OkStatus());
   RETURN_IF_ERROR(replay(log, log.end(), now, transactions));
   RETURN_IF_ERROR(read_repaired(log, now));
   // The files may list entries lost to truncation or a crash. The next snapshot retries on error.
@@ -215,9 +215,8 @@ absl::Status DerivedState::restore(const storage::Log& log, std::string_view byt
   clear();
   std::string_view rest;
   RETURN_IF_ERROR(producers_.restore(bytes, now, &rest));
-  if (rest.empty() || planted("transactions: a snapshot forgets aborted transactions")) {
-    return absl::OkStatus();
-  }
+  if (rest.empty()) return absl::OkStatus();
+  INJECTED_BUG("transactions: a snapshot forgets aborted transactions", return absl::OkStatus());
   ByteReader in(rest);
   if (in.read_int16() != kTrailerVersion) in.fail("unknown version");
   const auto offset = [&] { return Offset{in.read_int64()}; };

@@ -34,6 +34,11 @@ bool same_sequences(const ProducedBatch& known, const kafka::BatchView& batch) {
          known.last_sequence == batch.last_sequence();
 }
 
+bool forgets_copied_producers(const kafka::TransactionMarker& marker) {
+  INJECTED_BUG("mirror: keeps the copied producers", return false);
+  return marker.ends_copy();
+}
+
 }  // namespace
 
 SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
@@ -45,7 +50,7 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
   const Producer& producer = found->second;
 
   if (batch.producer_epoch() < producer.epoch) {
-    if (planted("partition: forgets the producer's epoch")) return out;
+    INJECTED_BUG("partition: forgets the producer's epoch", return out);
     out.error = kafka::ErrorCode::kInvalidProducerEpoch;
     out.message = absl::StrCat("producer ", batch.producer_id().value(), " is at epoch ",
                                producer.epoch.value(), ", the batch has the older epoch ",
@@ -70,7 +75,7 @@ SequenceCheck ProducerState::check(const kafka::BatchView& batch) const {
                                " must begin with sequence 0, not ", batch.base_sequence());
     return out;
   }
-  if (planted("partition: takes any sequence")) return out;
+  INJECTED_BUG("partition: takes any sequence", return out);
   for (const ProducedBatch& known : producer.history) {
     if (same_sequences(known, batch)) {
       out.duplicate = known;
@@ -129,7 +134,7 @@ std::optional<storage::AbortedTransaction> ProducerState::apply(
   if (batch.control()) {
     if (const auto marker = kafka::read_marker(batch)) {
       aborted = end_transaction(producer, *marker, base);
-      if (marker->ends_copy() && !planted("mirror: keeps the copied producers")) {
+      if (forgets_copied_producers(*marker)) {
         absl::erase_if(producers_, [](const auto& one) { return !one.second.in_transaction(); });
         has_ended_copy_ = true;
         return aborted;
@@ -172,10 +177,8 @@ std::optional<storage::AbortedTransaction> ProducerState::end_transaction(
 }
 
 void ProducerState::forget_deleted_transactions(Offset log_start) {
-  if (transactions_.first_open().value_or(log_start) >= log_start ||
-      planted("transactions: a transaction stays open after its batches are deleted")) {
-    return;
-  }
+  if (transactions_.first_open().value_or(log_start) >= log_start) return;
+  INJECTED_BUG("transactions: a transaction stays open after its batches are deleted", return);
   for (auto& [id, producer] : producers_) {
     if (!producer.in_transaction() || producer.newest >= log_start) continue;
     transactions_.forget(std::exchange(producer.transaction_start, kNoOffset));
@@ -344,6 +347,9 @@ absl::Status ProducerState::restore(std::string_view bytes, WallTime now,
   if (message.crc != crc32c(bytes.substr(kCoveredFrom))) {
     return absl::DataLossError("producer snapshot: the checksum does not match");
   }
+  INJECTED_BUG("transactions: a snapshot forgets open transactions", {
+    for (auto& entry : message.producer_entries) entry.current_txn_first_offset = -1;
+  });
   for (const auto& entry : message.producer_entries) {
     Producer& producer = producers_[entry.producer_id];
     if (producer.epoch.value() != entry.epoch) {
@@ -354,8 +360,7 @@ absl::Status ProducerState::restore(std::string_view bytes, WallTime now,
     producer.coordinator_epoch = entry.coordinator_epoch;
     producer.newest = Offset(entry.last_offset);
     producer.timestamp_ms = entry.timestamp;
-    if (entry.current_txn_first_offset >= 0 && !producer.in_transaction() &&
-        !planted("transactions: a snapshot forgets open transactions")) {
+    if (entry.current_txn_first_offset >= 0 && !producer.in_transaction()) {
       producer.transaction_start = Offset(entry.current_txn_first_offset);
       transactions_.begin(producer.transaction_start, now);
     }

@@ -89,10 +89,8 @@ SequenceCheck ProducerState::check(const MarkerArgs& args) const {
   const bool by_epoch = args.transaction_version >= 2 && marker.epoch.value() < INT16_MAX;
   const bool by_stamp =
       args.stamp.known() && args.stamp < transactions_.at(producer->transaction_start).verified;
-  if ((!by_epoch && !by_stamp) ||
-      planted("transactions: a late marker ends the next transaction")) {
-    return {};
-  }
+  if (!by_epoch && !by_stamp) return {};
+  INJECTED_BUG("transactions: a late marker ends the next transaction", return {});
   reached("transactions: a late marker was refused");
   return rejection(ErrorCode::kInvalidProducerEpoch,
                    "the marker belongs to an earlier transaction than the open one");

@@ -10,6 +10,16 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
+namespace {
+
+// The active segment is never deleted, so it must roll to free its space.
+absl::Status free_active_segment(storage::Log& log) {
+  INJECTED_BUG("partition: a trim keeps the active segment", return absl::OkStatus());
+  return log.roll_if_all_deleted();
+}
+
+}  // namespace
+
 Offset LogStartMover::wanted_start() const {
   return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
 }
@@ -18,9 +28,8 @@ Offset LogStartMover::wanted_start() const {
 // or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
 void LogStartMover::adopt(Offset start) {
   if (start <= log().start() || !core_.leading() || start > core_.epoch_start()) return;
-  if (replica_.verified_data() && !planted("partition: a leader keeps what its ISR has deleted")) {
-    want(start);
-  }
+  INJECTED_BUG("partition: a leader keeps what its ISR has deleted", return);
+  if (replica_.verified_data()) want(start);
 }
 
 void LogStartMover::ask_for_start(Outcome& outcome) {
@@ -48,8 +57,7 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
   producers_.before_log_start_moves(to);
   absl::Status status = log().advance_start(to);
   producers_.log_start_moved();
-  if (status.ok() && !planted("partition: a trim keeps the active segment"))
-    status = log().roll_if_all_deleted();
+  if (status.ok()) status = free_active_segment(log());
   outcome.dirty = true;
   if (!status.ok()) replica_.log_failed(status, "dropping old records", outcome);
   // Consumers below the new start get an error, and followers learn the new start.

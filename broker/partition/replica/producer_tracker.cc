@@ -36,9 +36,9 @@ absl::Status ProducerTracker::rebuild() {
   absl::Status rebuilt = recover();
   // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.
   // A snapshot may name such damage too, and then nothing else starts its repair.
-  while ((absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) &&
-         !planted("partition: unknown damage stops the replay") &&
-         log().damage().locate().value_or(false)) {
+  while (absl::IsDataLoss(rebuilt) || (rebuilt.ok() && has_skipped_damage())) {
+    INJECTED_BUG("partition: unknown damage stops the replay", break);
+    if (!log().damage().locate().value_or(false)) break;
     if (DamageListener* listener = replica_.environment().damage) {
       listener->read_failed(replica_.context().id);
     }
@@ -61,9 +61,8 @@ absl::StatusOr<bool> ProducerTracker::read_repaired() {
 }
 
 bool ProducerTracker::is_affected_by_patch(bool transactional) const {
-  if (!replica_.settings().compacted || planted("transactions: a repair keeps the old state")) {
-    return false;
-  }
+  if (!replica_.settings().compacted) return false;
+  INJECTED_BUG("transactions: a repair keeps the old state", return false);
   return transactional || state().has_transactional_producer();
 }
 
@@ -108,10 +107,9 @@ absl::Status ProducerTracker::tick() {
 
 Offset ProducerTracker::lacks_batches_below() const {
   const Offset known_from = derived_.known_from();
-  const bool lacks = known_from > Offset{0} && replica_.remote() != nullptr &&
-                     replica_.log_start() < known_from &&
-                     !planted("tier: a new replica forgets the tiered producers");
-  return lacks ? known_from : kNoOffset;
+  if (known_from <= Offset{0} || replica_.remote() == nullptr) return kNoOffset;
+  INJECTED_BUG("tier: a new replica forgets the tiered producers", return kNoOffset);
+  return replica_.log_start() < known_from ? known_from : kNoOffset;
 }
 
 absl::Status ProducerTracker::inherit(std::string_view snapshot) {

@@ -31,7 +31,7 @@ Replica::Replica(const PartitionContext& context, std::unique_ptr<storage::Log> 
 }
 
 WallTime Replica::expiry_time() const {
-  if (planted("partition: expires by an unchecked clock")) return clock().wall();
+  INJECTED_BUG("partition: expires by an unchecked clock", return clock().wall());
   return clock().expiry_time().value_or(kBeforeAnyExpiry);
 }
 

@@ -17,9 +17,8 @@ absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& 
     if (from == kNoOffset) from = batch->base_offset();
     to = batch->next_offset();
   }
-  if (from == kNoOffset || planted("transactions: a fetch names no aborted transactions")) {
-    return absl::OkStatus();
-  }
+  if (from == kNoOffset) return absl::OkStatus();
+  INJECTED_BUG("transactions: a fetch names no aborted transactions", return absl::OkStatus());
   ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, producers.aborted(from, to, cold));
   // Rebuilding the index may have met damage that holds the last stable offset back.
   if (producers.last_stable() < to) answer.records = Buffer();

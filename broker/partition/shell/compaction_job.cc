@@ -27,10 +27,9 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
       settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
   // A record must not replace older values while it may still be truncated (uncommitted) or aborted
   // (in an open transaction).
-  Offset limit = replica.committed_end();
-  if (!planted("transactions: compaction passes the last stable offset")) {
-    limit = producers.last_stable(limit);
-  }
+  Offset limit = producers.last_stable(replica.committed_end());
+  INJECTED_BUG("transactions: compaction passes the last stable offset",
+               limit = replica.committed_end());
   // A damaged record may be the one that a later tombstone has to remove.
   if (const auto gap = replica.log().next_gap(Offset{0}))
     limit = std::min(limit, gap->begin.offset);
@@ -52,10 +51,9 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
   job.all_compacted_to_ = all_compacted_to;
   // A replica that misses a tombstone would keep the deleted value. Followers report their
   // compaction progress only from the feature level that enables transactions.
-  if (replica.transactions_enabled() &&
-      !planted("partition: compaction removes a tombstone that a replica needs")) {
-    job.tombstones_go_below_ = all_compacted_to;
-  }
+  if (replica.transactions_enabled()) job.tombstones_go_below_ = all_compacted_to;
+  INJECTED_BUG("partition: compaction removes a tombstone that a replica needs",
+               job.tombstones_go_below_ = Offset{INT64_MAX});
   job.now_ = replica.expiry_time();
   // Tombstones and markers expire by time (S64). New ones still get their delete horizon.
   if (job.now_ == kBeforeAnyExpiry) {

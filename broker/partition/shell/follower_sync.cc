@@ -41,6 +41,16 @@ bool has_only_markers(std::string_view records) {
   return true;
 }
 
+bool has_missed_states(std::optional<PartitionEpoch> seen, PartitionEpoch current) {
+  INJECTED_BUG("partition: a replica that is added again keeps its log", return false);
+  return !seen.has_value() || current > seen->next();
+}
+
+bool cuts_committed_records(const PartitionCore& core, Offset to) {
+  INJECTED_BUG("partition: only epochs are compared after an unclean election", return false);
+  return to < core.high_watermark();
+}
+
 }  // namespace
 
 bool FollowerSync::follows(BrokerId leader) const {
@@ -55,13 +65,11 @@ void FollowerSync::after_step(Outcome& outcome) {
     pace_ = {};
   }
   if (core_.leader_epoch() != kNoLeaderEpoch) {
-    const bool missed_states =
-        !seen_epoch_.has_value() || core_.partition_epoch() > seen_epoch_->next();
+    const bool missed_states = has_missed_states(seen_epoch_, core_.partition_epoch());
     seen_epoch_ = core_.partition_epoch();
     // The replica may have been removed and added again. Compaction did not wait for it meanwhile.
     if (outcome.effects.role_changed && missed_states &&
-        core_.state().is_adding(replica_.environment().self) &&
-        !planted("partition: a replica that is added again keeps its log")) {
+        core_.state().is_adding(replica_.environment().self)) {
       maybe_added_again_ = true;
     }
   }
@@ -177,15 +185,12 @@ Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
 }
 
 AfterFetch FollowerSync::truncate_in_steps(Offset to, Offset leader_start, Outcome& outcome) {
-  if (planted("partition: a follower never goes below its log start")) {
+  INJECTED_BUG("partition: a follower never goes below its log start", {
     to = std::max(to, log().start());
     if (to >= log().end()) return AfterFetch::kWait;
-  }
+  });
   to = kept_tail_.next_cut(to);
-  if (to < core_.high_watermark() &&
-      !planted("partition: only epochs are compared after an unclean election")) {
-    compaction_in_doubt_ = true;
-  }
+  if (cuts_committed_records(core_, to)) compaction_in_doubt_ = true;
   if (const auto later = keep_tail(to, outcome)) return *later;
   if (to < log().start()) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
@@ -235,9 +240,8 @@ absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
   reported_.reset();
   producers_.log_truncated();
   outcome.dirty = true;
-  if (planted("partition: remembers what producers wrote and truncation took")) {
-    return absl::OkStatus();
-  }
+  INJECTED_BUG("partition: remembers what producers wrote and truncation took",
+               return absl::OkStatus());
   return producers_.rebuild();
 }
 
@@ -245,7 +249,8 @@ absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
 // they do on a leader.
 bool FollowerSync::take_room(std::string_view records) {
   std::atomic<int64_t>* const room = replica_.environment().disk_room;
-  if (room == nullptr || planted("partition: a follower ignores the free-space floor")) return true;
+  if (room == nullptr) return true;
+  INJECTED_BUG("partition: a follower ignores the free-space floor", return true);
   if (room->load(std::memory_order_relaxed) <= 0) {
     return is_coordinator_topic(replica_.context().topic) || has_only_markers(records);
   }

@@ -17,10 +17,10 @@ namespace barnabas::partition {
 bool KeptTail::is_due() const {
   const storage::Log& log = replica_.log();
   const LeaderEpoch uncompared = replica_.core().state().uncompared_epoch;
+  if (replica_.environment().disk == nullptr || uncompared == LeaderEpoch{0}) return false;
+  INJECTED_BUG("partition: truncates a longer copy without keeping it", return false);
   // A log with a batch of that epoch or a later one has already followed that leader.
-  return replica_.environment().disk != nullptr && uncompared != LeaderEpoch{0} &&
-         log.readable_start() < log.end() && log.epoch_before(log.end()) < uncompared &&
-         !planted("partition: truncates a longer copy without keeping it");
+  return log.readable_start() < log.end() && log.epoch_before(log.end()) < uncompared;
 }
 
 Offset KeptTail::next_cut(Offset from) const {

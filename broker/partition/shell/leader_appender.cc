@@ -12,6 +12,24 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
+namespace {
+
+absl::StatusOr<storage::Appended> append_in_own_epoch(Replica& replica, std::string_view batches) {
+  const WallTime now = replica.clock().wall();
+  INJECTED_BUG("mirror: keeps the source's leader epochs", {
+    if (replica.write_policy().is_copy) return replica.log().append_as_follower(batches, now);
+  });
+  return replica.log().append_as_leader(batches, replica.core().leader_epoch(), now);
+}
+
+// True once for each end of a leadership.
+bool consume_leadership_ended(Effects& effects) {
+  INJECTED_BUG("partition: a parked produce outlives its epoch", return false);
+  return std::exchange(effects.leadership_ended, false);
+}
+
+}  // namespace
+
 LeaderAppender::LeaderAppender(Replica& replica, ProducerTracker& producers, FlushProgress& flush,
                                FetchWaiters& waiters, Traffic& traffic)
     : replica_(replica),
@@ -111,7 +129,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
     answer.base_offset = duplicate->first_offset();
     answer.log_append_time_ms = duplicate->timestamp_ms;
     end = duplicate->last_offset.next();
-    if (planted("partition: a duplicate is answered at once")) return answer;
+    INJECTED_BUG("partition: a duplicate is answered at once", return answer);
   } else {
     answer = write(checked.bytes, end, outcome);
     if (answer.error == ErrorCode::kKafkaStorageError) remember_refused(batch, answer.error);
@@ -208,10 +226,10 @@ void LeaderAppender::remember_invalid_batch(ProducerId producer, bool is_corrupt
 bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
   constexpr Duration kRepairWaitMin = std::chrono::seconds(15);
   if (!producers_.has_skipped_damage() || !batch.has_producer() ||
-      core_.state().in_sync.size() < 2 ||
-      planted("partition: a leader trusts sequences beside unread damage")) {
+      core_.state().in_sync.size() < 2) {
     return false;
   }
+  INJECTED_BUG("partition: a leader trusts sequences beside unread damage", return false);
   const Instant now = replica_.clock().now();
   if (std::exchange(repair_awaited_in_, core_.leader_epoch()) != core_.leader_epoch()) {
     repair_awaited_until_ = now + kRepairWaitMin;
@@ -224,10 +242,7 @@ ProduceAnswer LeaderAppender::write(std::string_view batches, Offset& end, Outco
   const Instant now = replica_.clock().now();
   core_.before_append(log().end(), now);
   log().expect_reads(core_.high_watermark());
-  absl::StatusOr<storage::Appended> appended =
-      replica_.write_policy().is_copy && planted("mirror: keeps the source's leader epochs")
-          ? log().append_as_follower(batches, replica_.clock().wall())
-          : log().append_as_leader(batches, core_.leader_epoch(), replica_.clock().wall());
+  absl::StatusOr<storage::Appended> appended = append_in_own_epoch(replica_, batches);
   // Client input must never take a replica out of service.
   if (absl::IsInvalidArgument(appended.status())) {
     return failed_produce(ErrorCode::kInvalidRecord, std::string(appended.status().message()));
@@ -254,7 +269,7 @@ std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, O
                                                          Outcome& outcome) {
   if (acks == 1) acknowledged_end_ = std::max(acknowledged_end_, end);
   if (acks == 0 || flush_limited(acks == -1 ? core_.high_watermark() : end) >= end) return answer;
-  if (planted("partition: answers when the leader has it")) return answer;
+  INJECTED_BUG("partition: answers when the leader has it", return answer);
   park(acks == -1 ? parked_ : unflushed_,
        {end, deadline, &loop, std::move(done), std::move(answer)}, outcome);
   return std::nullopt;
@@ -302,8 +317,7 @@ void LeaderAppender::after_step(Outcome& outcome) {
     led_epoch_ = core_.leader_epoch();
     led_since_ = replica_.clock().now();
   }
-  if (effects.leadership_ended && !planted("partition: a parked produce outlives its epoch")) {
-    effects.leadership_ended = false;
+  if (consume_leadership_ended(effects)) {
     const ProduceAnswer ended = failed_produce(
         ErrorCode::kNotLeaderOrFollower, "the leadership ended before the records were committed");
     parked_.fail_all(ended, outcome.deliveries);

@@ -70,7 +70,7 @@ std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& arg
   Offset end;
   ProduceAnswer answer = write(kafka::marker_batch(args.marker, now_ms), end, outcome);
   if (answer.error != ErrorCode::kNone) return answer;
-  if (planted("transactions: a marker is acknowledged before it is replicated")) return answer;
+  INJECTED_BUG("transactions: a marker is acknowledged before it is replicated", return answer);
   return acknowledge(std::move(answer), end, /*acks=*/-1, deadline, loop, done, outcome);
 }
 

@@ -38,10 +38,11 @@ void LockedReplica::update(const metadata::PartitionImage& state, BrokerEpoch ow
   }
   // A follower that has left the ISR must send a new request before it may rejoin.
   if (state.in_sync.size() < state.replicas.size()) waiters.wake_replicas(outcome);
-  if (planted("partition: truncates to the high watermark") && outcome.effects.role_changed &&
-      replica.core().role() == Role::kFollowing) {
-    follower.truncate(replica.core().high_watermark(), outcome).IgnoreError();
-  }
+  INJECTED_BUG("partition: truncates to the high watermark", {
+    if (outcome.effects.role_changed && replica.core().role() == Role::kFollowing) {
+      follower.truncate(replica.core().high_watermark(), outcome).IgnoreError();
+    }
+  });
   after_step(outcome);
   take_over(outcome);
 }

@@ -35,7 +35,7 @@ FetchAnswer failed_fetch(const Replica& replica, const FetchArgs& args, ErrorCod
 // Where the sender must truncate first, if the record before its fetch offset differs from ours.
 std::optional<storage::EpochEnd> divergence(const storage::Log& log, const FetchArgs& args) {
   if (args.last_fetched_epoch == kNoLeaderEpoch) return std::nullopt;
-  if (planted("partition: a follower never hears that it diverges")) return std::nullopt;
+  INJECTED_BUG("partition: a follower never hears that it diverges", return std::nullopt);
   const storage::EpochEnd ours = log.epoch_end(args.last_fetched_epoch);
   // This log has deleted the earlier records and their epochs, so there is nothing to compare.
   if (ours.end == kNoOffset && args.offset == log.start()) return std::nullopt;
@@ -71,11 +71,12 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
   if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
     return false;
   if (args.log_start > log.start()) {
-    return !planted("partition: a follower never goes below its log start");
+    INJECTED_BUG("partition: a follower never goes below its log start", return false);
+    return true;
   }
   if (args.offset != log.start() || args.last_fetched_epoch == kNoLeaderEpoch) return false;
-  return (args.last_fetched_epoch < log.first_epoch() || divergence(log, args).has_value()) &&
-         !planted("partition: a follower continues a log that cannot be compared");
+  INJECTED_BUG("partition: a follower continues a log that cannot be compared", return false);
+  return args.last_fetched_epoch < log.first_epoch() || divergence(log, args).has_value();
 }
 
 // As Log::read(), without the batches that have no records (nonempty_batches.h).
@@ -119,6 +120,11 @@ ListOffsetsAnswer offset_with_epoch(const Replica& replica, Offset offset) {
 bool starts_in_gap(const storage::Log& log, Offset offset) {
   const std::optional<storage::Gap> gap = log.next_gap(offset);
   return gap.has_value() && gap->begin.offset <= offset;
+}
+
+bool may_read_above_high_watermark(const FetchArgs& args) {
+  INJECTED_BUG("partition: consumers read beyond the high watermark", return true);
+  return args.replica.has_value();
 }
 
 }  // namespace
@@ -171,7 +177,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     answer.preferred = core.best_follower(args.nearby, args.offset);
     if (answer.preferred != kNoBroker) return false;
   }
-  const bool all = follower || planted("partition: consumers read beyond the high watermark");
+  const bool all = may_read_above_high_watermark(args);
   const bool read_committed = args.read_committed && !all;
   answer.readable_end = all ? log.end() : core.high_watermark();
   if (read_committed) answer.readable_end = answer.last_stable_offset;

@@ -39,10 +39,10 @@ void finish_move(PartitionImage& partition) {
 void drop_abandoned_replicas(PartitionImage& partition) {
   std::vector<BrokerId> kept = partition.replicas;
   const size_t dropped = std::erase_if(kept, [&](BrokerId id) {
-    const bool counted = partition.is_in_sync(id) || absl::c_linear_search(partition.eligible, id);
-    return partition.is_adding(id) && absl::c_linear_search(partition.removing, id) &&
-           (!counted || (id != partition.leader &&
-                         planted("controller: a cancelled move drops in-sync replicas")));
+    if (!partition.is_adding(id) || !absl::c_linear_search(partition.removing, id)) return false;
+    INJECTED_BUG("controller: a cancelled move drops in-sync replicas",
+                 if (id != partition.leader) return true);
+    return !partition.is_in_sync(id) && !absl::c_linear_search(partition.eligible, id);
   });
   if (dropped == 0) return;
   reached("controller: a move drops a replica that it had added");
@@ -58,13 +58,14 @@ bool may_complete(const PartitionImage& partition, int32_t min_in_sync_setting,
       if (partition.is_unconfirmed(id)) return false;  // it may lack what a removed replica holds
       ++in_sync;
       has_leader |= may_lead(id);
-    } else if (partition.is_adding(id) && !planted("controller: a move completes too early")) {
+    } else if (partition.is_adding(id)) {
+      INJECTED_BUG("controller: a move completes too early", continue);
       return false;
     }
   }
-  return has_leader && !partition.recovering &&
-         (in_sync >= in_sync_needed(partition, min_in_sync_setting) ||
-          planted("controller: a move completes too early"));
+  if (!has_leader || partition.recovering) return false;
+  INJECTED_BUG("controller: a move completes too early", return true);
+  return in_sync >= in_sync_needed(partition, min_in_sync_setting);
 }
 
 }  // namespace

@@ -35,9 +35,7 @@ class Builder {
     update_unconfirmed();
     elect();
     keep_eligible();
-    const bool reopened = intent_.placed && intent_.placed->reopened && next_.leader != kNoBroker &&
-                          !planted("controller: replaces a log within a leader epoch");
-    if (next_.leader != now_.leader || unclean_ || reopened)
+    if (next_.leader != now_.leader || unclean_ || replaces_log_under_leader())
       next_.leader_epoch = now_.leader_epoch.next();
     if (uncompared_) next_.uncompared_epoch = next_.leader_epoch;
     remember_absent();
@@ -118,16 +116,21 @@ class Builder {
     }
   }
 
+  bool replaces_log_under_leader() const {
+    if (!intent_.placed || !intent_.placed->reopened) return false;
+    INJECTED_BUG("controller: replaces a log within a leader epoch", return false);
+    return next_.leader != kNoBroker;
+  }
+
   void advance() {
     const size_t replicas = next_.replicas.size();
     advance_move(next_, rules_.min_in_sync_setting, [this](BrokerId id) { return may_lead(id); });
     if (next_.replicas.size() == replicas) return;
     if (!next_.has_replica(next_.leader)) next_.leader = first_that_may_lead(next_.in_sync);
+    INJECTED_BUG("controller: removes a replica in the same epoch",
+                 if (next_.leader == now_.leader) return);
     // S27: the leader must forget what a removed replica has proved. It may be added again, empty.
-    if (next_.leader != now_.leader ||
-        !planted("controller: removes a replica in the same epoch")) {
-      next_.leader_epoch = now_.leader_epoch.next();
-    }
+    next_.leader_epoch = now_.leader_epoch.next();
   }
 
   // A switch to replicated mode is immediate. Durable mode waits for the whole ISR to sync (S11).
@@ -223,10 +226,12 @@ class Builder {
       elect_unconfirmed(restarted);
     } else if (!next_.in_sync.empty() && !intent_.unclean) {
       reached("controller: nobody may lead for now");
-      const bool outside = planted("controller: elects outside the in-sync set");
-      next_.leader = outside ? first_that_may_lead(next_.replicas) : kNoBroker;
-      if (next_.leader != kNoBroker) next_.in_sync = {next_.leader};
       // The remaining ISR members will soon be unfenced, or else fenced and removed from the ISR.
+      next_.leader = kNoBroker;
+      INJECTED_BUG("controller: elects outside the in-sync set", {
+        next_.leader = first_that_may_lead(next_.replicas);
+        if (next_.leader != kNoBroker) next_.in_sync = {next_.leader};
+      });
     } else {
       elect_uncleanly();
     }
@@ -259,16 +264,19 @@ class Builder {
     return kNoBroker;
   }
 
+  // The leader confirms durable mode only for the ISR. Without a leader the high watermark cannot
+  // advance, so the ELR stays valid under a new min ISR (decision 0004).
+  bool is_eligible_in_doubt() const {
+    if (became_durable_) return true;
+    INJECTED_BUG("controller: keeps the eligible when min in sync changes", return false);
+    return intent_.min_in_sync_changed && next_.leader != kNoBroker;
+  }
+
   void keep_eligible() {
     // While an election waits, every member that leaves the ISR may have the second log.
     const bool enough = static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync &&
                         !next_.awaits_comparison();
-    // The leader confirms durable mode only for the ISR. Without a leader the high watermark cannot
-    // advance, so the ELR stays valid under a new min ISR (decision 0004).
-    const bool doubtful =
-        became_durable_ || (intent_.min_in_sync_changed && next_.leader != kNoBroker &&
-                            !planted("controller: keeps the eligible when min in sync changes"));
-    if (unclean_ || enough || doubtful) {
+    if (unclean_ || enough || is_eligible_in_doubt()) {
       next_.eligible.clear();
       next_.last_known_eligible.clear();
       return;

@@ -53,9 +53,8 @@ void switch_tier(const metadata::TopicImage& topic, size_t index, bool enable,
   }
   if (!enable) return change.set_remove_tier(true);
   // Each switch raises this epoch, so no generation comes twice.
-  const int32_t generation = planted("tier: a topic that is enabled again keeps its folder")
-                                 ? 0
-                                 : topic.partitions[0].leader_epoch.next().value();
+  int32_t generation = topic.partitions[0].leader_epoch.next().value();
+  INJECTED_BUG("tier: a topic that is enabled again keeps its folder", generation = 0);
   *change.mutable_tier() = metadata::tier_record({.generation = generation});
 }
 
