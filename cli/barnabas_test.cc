@@ -128,7 +128,7 @@ TEST(Barnabas, ExitsWith6WhereNoBrokerListens) {
   dead.server.reset();
   const Ran ran = run("consume board --timeout 300ms --bootstrap " + endpoint + " 2>&1");
   EXPECT_EQ(ran.exit, 6) << ran.out;
-  EXPECT_NE(ran.out.find("no broker answers at " + endpoint), std::string::npos) << ran.out;
+  EXPECT_NE(ran.out.find("no broker responds at " + endpoint), std::string::npos) << ran.out;
 }
 
 TEST(Barnabas, SaysItsVersion) {

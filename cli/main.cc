@@ -78,9 +78,8 @@ int told(int code, int argc, char** argv) {
   }
   const int failed =
       terminal_output(format_wanted(argc, argv), false)
-          .fail({ExitCode::kFailed, "print all of the answer",
-                 "stdout did not take what was written to it",
-                 "it goes to a disk that is full, or it is closed", "df, then the same again"});
+          .fail({ExitCode::kFailed, "print the whole output", "a write to stdout failed",
+                 "stdout is closed, or its disk is full", "check df, then retry"});
   return code == 0 ? failed : code;
 }
 

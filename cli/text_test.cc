@@ -121,7 +121,7 @@ TEST(InputLayout, RefusesALineThatDoesNotFit) {
 }
 
 TEST(InputLayout, NamesItsFirstMistake) {
-  EXPECT_NE(check_input_layout("%k%v").find("nothing stands before %v"), std::string::npos);
+  EXPECT_NE(check_input_layout("%k%v").find("there is no separator before %v"), std::string::npos);
   EXPECT_NE(check_input_layout("%k %k").find("twice"), std::string::npos);
   EXPECT_NE(check_input_layout("%o").find("cannot be read"), std::string::npos);
   EXPECT_NE(check_input_layout("none").find("no field"), std::string::npos);

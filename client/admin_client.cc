@@ -72,13 +72,14 @@ Problem AdminClient::unreachable(const std::string& tried) const {
 Problem AdminClient::timed_out(const std::string& tried, const std::string& last, bool reached,
                                Milliseconds limit) const {
   Problem problem{ExitCode::kTimedOut, tried,
-                  absl::StrCat("nothing within ", limit.count(), " ms; last: ", last),
+                  absl::StrCat("no response within ", limit.count(), " ms; last: ", last),
                   "no controller is active: a majority of them must run and reach each other",
                   "barnabas quorum status"};
   if (reached) {
     problem.cause =
-        "a controller took the request and did not answer: it may have been done or not";
-    problem.next = "barnabas status, then look before doing it again; --timeout gives more time";
+        "a controller received the request and did not respond: it may have taken effect";
+    problem.next =
+        "check the result with barnabas status before retrying; --timeout gives more time";
   }
   return problem;
 }

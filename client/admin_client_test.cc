@@ -88,7 +88,7 @@ TEST_F(AdminClientTest, ALimitOfItsOwnEndsACallBeforeTheTimeout) {
   EXPECT_EQ(ended.problem().exit, ExitCode::kTimedOut);
   EXPECT_GE(now, Milliseconds(3'000));
   EXPECT_LT(now, Milliseconds(3'500));
-  EXPECT_NE(ended.problem().came_back.find("nothing within 3000 ms"), std::string::npos);
+  EXPECT_NE(ended.problem().came_back.find("no response within 3000 ms"), std::string::npos);
 }
 
 TEST_F(AdminClientTest, FollowsTheHintToTheActiveController) {
@@ -169,7 +169,7 @@ TEST_F(AdminClientTest, SaysThatItMayHaveBeenDoneWhereSomebodyTookItAndDidNotAns
   const auto result = call();
   ASSERT_FALSE(result.ok());
   EXPECT_EQ(result.problem().exit, ExitCode::kTimedOut);
-  EXPECT_NE(result.problem().cause.find("may have been done or not"), std::string::npos);
+  EXPECT_NE(result.problem().cause.find("may have taken effect"), std::string::npos);
 }
 
 TEST_F(AdminClientTest, S3_AnOutcomeThatIsNotKnownIsAskedForAtTheNextActiveController) {

@@ -173,8 +173,8 @@ class BrokerRelay final : public Relay {
         absl::StrCat("no active controller responded in time through ", settings_.bootstrap);
     if (has_controller_) {
       return {ExitCode::kTimedOut, tried, what,
-              "a broker took the request: it may have been done or not",
-              "barnabas status, then look before doing it again; --timeout gives more time"};
+              "a broker received the request: it may have taken effect",
+              "check the result with barnabas status before retrying; --timeout gives more time"};
     }
     return {ExitCode::kUnreachable, tried, what,
             "a majority of the controllers must run, and the brokers must reach them",

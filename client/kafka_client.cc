@@ -118,7 +118,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
         RD_KAFKA_CONF_OK) {
       rd_kafka_conf_destroy(conf);
       return Problem{ExitCode::kUsage, absl::StrCat("set ", key, "=", value), error,
-                     "-X takes librdkafka's properties, written as it writes them",
+                     "-X takes librdkafka's property names and values",
                      "https://github.com/confluentinc/librdkafka/blob/master/CONFIGURATION.md"};
     }
   }
@@ -137,7 +137,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
     rd_kafka_conf_destroy(conf);
     return Problem{ExitCode::kUsage, "start the Kafka client", error,
                    "two of the properties given with -X contradict each other",
-                   "the same without -X"};
+                   "repeat the command without -X"};
   }
   KafkaHandle owned(handle);
   if (auto problem = check_kerberos_module(stream.connection)) return *std::move(problem);
@@ -161,17 +161,16 @@ Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
         return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, stream);
       }
       return {ExitCode::kUnreachable, tried,
-              absl::StrCat(code, ": no broker answers at ", stream.connection.bootstrap),
+              absl::StrCat(code, ": no broker responds at ", stream.connection.bootstrap),
               "the brokers are not running, or listen elsewhere",
               "--bootstrap HOST:PORT,... (or BARNABAS_BROKERS); barnabas status"};
     case RD_KAFKA_RESP_ERR__TIMED_OUT:
     case RD_KAFKA_RESP_ERR__MSG_TIMED_OUT:
     case RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE:
-      return {
-          ExitCode::kTimedOut, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
-          "no broker answered in time, too few replicas are in sync for acks=all, or the leader's "
-          "disk is full",
-          absl::StrCat("barnabas status   and   barnabas topic describe ", stream.topic)};
+      return {ExitCode::kTimedOut, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
+              "no broker responded in time, too few replicas are in sync for acks=all, or the "
+              "leader's disk is full",
+              absl::StrCat("barnabas status   and   barnabas topic describe ", stream.topic)};
     case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
       return problem_of(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, rd_kafka_err2str(error), tried,
@@ -182,9 +181,10 @@ Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
   if (error > 0) {
     return problem_of(static_cast<int>(error), rd_kafka_err2str(error), tried, stream.topic);
   }
-  return {ExitCode::kFailed, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
-          "the client library says so, and no broker: often it is a property given with -X",
-          "barnabas status"};
+  return {
+      ExitCode::kFailed, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
+      "the error comes from the client library, not from a broker; often a -X property is wrong",
+      "barnabas status"};
 }
 
 Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptions& stream,
@@ -220,8 +220,8 @@ Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptio
     Problem problem = kafka_problem(error, tried, stream);
     if (problem.exit != ExitCode::kTimedOut) return problem;
     // Nobody has said a word yet: that is not about records.
-    problem.came_back = absl::StrCat("no answer from ", stream.connection.bootstrap, " in time");
-    problem.cause = "no broker is behind that address (a controller, another program), or it hangs";
+    problem.came_back = absl::StrCat("no response from ", stream.connection.bootstrap, " in time");
+    problem.cause = "that address is a controller's or another program's, or the broker hangs";
     problem.next = absl::StrCat("barnabas doctor ", stream.connection.bootstrap.substr(
                                                         0, stream.connection.bootstrap.find(',')));
     return problem;

@@ -253,7 +253,7 @@ TEST_F(WireClusterTest, SomethingElseThanABrokerIsNamedAsSuch) {
   const auto groups = cluster().list_groups();
   ASSERT_FALSE(groups.ok());
   EXPECT_EQ(groups.problem().exit, ExitCode::kFailed);
-  EXPECT_NE(groups.problem().cause.find("something else than a Kafka broker"), std::string::npos);
+  EXPECT_NE(groups.problem().cause.find("a program other than a Kafka broker"), std::string::npos);
 }
 
 TEST_F(WireClusterTest, WhereNobodyListensItIsUnreachable) {

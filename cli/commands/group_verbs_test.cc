@@ -140,7 +140,7 @@ TEST_F(GroupVerbs, SeekRefusesAGroupWithMembersAndSaysWhoTheyAre) {
   });
   EXPECT_EQ((brokers.offsets_of["readers"][{"board", 0}].offset), 40);
   EXPECT_EQ(group_seek(brokers, output(), seek("readers", {Position::Kind::kStart, 0}, false)), 0);
-  EXPECT_NE(err.str().find("nothing was changed, and would not be"), std::string::npos);
+  EXPECT_NE(err.str().find("nothing was changed, and --execute would fail"), std::string::npos);
 }
 
 TEST_F(GroupVerbs, SeekTellsWhatCannotBeDone) {

@@ -208,7 +208,7 @@ TEST_F(QuorumVerbs, AddGoesOnWithTheNextLeaderWhereTheOutcomeIsUnknown) {
   };
   EXPECT_EQ(add(output(), 4), 0);
   EXPECT_EQ(asked[Request::kAddVoter], 2);
-  EXPECT_NE(err.str().find("the active controller changed meanwhile"), std::string::npos);
+  EXPECT_NE(err.str().find("the active controller has changed"), std::string::npos);
   EXPECT_NE(out.str().find("controller 4 votes"), std::string::npos);
 }
 
@@ -249,7 +249,7 @@ TEST_F(QuorumVerbs, RemoveThatLeavesNoMajorityIsRefused) {
         "from; silent: controller 1.' }");
   EXPECT_EQ(remove(output(), of(3)), code(ExitCode::kPrecondition));
   EXPECT_NE(err.str().find("silent: controller 1."), std::string::npos);
-  EXPECT_NE(err.str().find("start the controllers that are silent"), std::string::npos);
+  EXPECT_NE(err.str().find("start the controllers that do not respond"), std::string::npos);
 }
 
 TEST_F(QuorumVerbs, RemoveOfOneThatDoesNotVoteIsNotFound) {
@@ -276,7 +276,7 @@ TEST_F(QuorumVerbs, TransferNeedsSomebodyWhoIsThere) {
   EXPECT_EQ(transfer(output(), std::nullopt), code(ExitCode::kPrecondition));
   given(Request::kTransferLeadership, "error { code: 7 message: 'It did not take over.' }");
   EXPECT_EQ(transfer(output(), 3), code(ExitCode::kTimedOut));
-  EXPECT_NE(err.str().find("without --to somebody who is able is chosen"), std::string::npos);
+  EXPECT_NE(err.str().find("without --to, the most up-to-date voter is chosen"), std::string::npos);
 }
 
 TEST_F(QuorumVerbs, ReplaceAddsTheNewOneBeforeTheOldOneGoes) {
@@ -312,10 +312,9 @@ TEST_F(QuorumVerbs, ReplaceGoesOnWhereItWasInterrupted) {
   // And once more there is nothing left to do.
   out.str("");
   EXPECT_EQ(replace(output(), 3), 0);
-  EXPECT_EQ(
-      out.str(),
-      "controller 3 votes and is heard from: nothing to replace; the voters are 1, 2, 3: 1 of "
-      "them may be lost\n");
+  EXPECT_EQ(out.str(),
+            "controller 3 is a voter and responds: nothing to replace; the voters are 1, 2, 3: 1 "
+            "of them may be lost\n");
 }
 
 TEST_F(QuorumVerbs, ReplaceDoesNotGuessWhichOfTwoIsGone) {

@@ -33,8 +33,8 @@ void Command::duration(const char* flag, std::optional<Milliseconds>& target, co
     if (!word.has_value()) return std::nullopt;
     target = parse_duration(*word);
     if (target.value_or(Milliseconds::zero()) > Milliseconds::zero()) return std::nullopt;
-    return usage_problem(flag + (" " + *word) + " is not a time", "a number with a unit is wanted",
-                         flag + std::string(" 30s"));
+    return usage_problem(flag + (" " + *word) + " is not a time",
+                         "a number with a unit is expected", flag + std::string(" 30s"));
   });
 }
 

@@ -98,7 +98,7 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
     parsed.problem = !word.empty()
                          ? unknown_word(app, word)
                          : usage_problem(absl::StrReplaceAll(error.what(), {{"\x01", ""}}),
-                                         "a word is missing, or a value is not allowed there",
+                                         "an argument is missing, or a value is not allowed there",
                                          path_of(app) + " --help");
     return parsed;
   }

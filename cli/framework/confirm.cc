@@ -18,7 +18,8 @@ std::string in_cluster(const Output& output) {
 
 std::optional<Problem> confirm(const Output& output, const std::string& action) {
   Problem refusal{client::ExitCode::kPrecondition, action, "not confirmed; nothing was changed",
-                  "this cannot be undone, and stdin is not a terminal", "the same with --yes"};
+                  "this cannot be undone, and stdin is not a terminal",
+                  "repeat the command with --yes"};
   if (isatty(STDIN_FILENO) != 1) return refusal;
   output.out.flush();
   output.err << "Type yes to " << action << in_cluster(output) << ": " << std::flush;

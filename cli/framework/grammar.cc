@@ -254,7 +254,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
     const auto timeout = parse_duration(raw_.timeout);
     if (!timeout.has_value() || timeout->count() == 0) {
       return usage_problem(absl::StrCat("--timeout ", raw_.timeout, " is not a time"),
-                           "a number with a unit is wanted",
+                           "a number with a unit is expected",
                            "--timeout 500ms, --timeout 10s, --timeout 2m");
     }
     line_.common.timeout = *timeout;

@@ -35,10 +35,10 @@ std::optional<Problem> check_properties(const CommandLine& line) {
   for (const auto& [key, value] : line.common.properties) {
     if (key == "client.id") continue;
     return Problem{ExitCode::kUsage, absl::StrCat("set ", key, "=", value),
-                   "this verb does not move records",
+                   "this subcommand does not produce or consume records",
                    "only produce, consume and bench take librdkafka's properties; all others take "
                    "client.id, TLS and SASL",
-                   "the same without -X"};
+                   "repeat the command without -X"};
   }
   return std::nullopt;
 }

@@ -93,7 +93,7 @@ int leader_election(const std::vector<std::string>& words, Streams streams) {
   }
   const std::string type = absl::AsciiStrToLower(call.value_or("election-type", ""));
   if (type != "preferred" && type != "unclean") {
-    return call.misuse(absl::StrCat(type, " is no election type: preferred or unclean"));
+    return call.misuse(absl::StrCat(type, " is not an election type: preferred or unclean"));
   }
   const int64_t scopes = call.count({"all-topic-partitions", "topic", "path-to-json-file"});
   if (scopes != 1 || call.has("topic") != call.has("partition")) {

@@ -34,7 +34,7 @@ absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluste
   const DescribeQuorumResponse& body = answer.body;
   RETURN_IF_ERROR(error_status(body.error_code, body.error_message));
   if (body.topics.size() != 1 || body.topics[0].partitions.size() != 1) {
-    return absl::DataLossError("the answer is not about one partition of one topic");
+    return absl::DataLossError("the response does not describe exactly one partition");
   }
   const QuorumPartition& quorum = body.topics[0].partitions[0];
   RETURN_IF_ERROR(error_status(quorum.error_code, quorum.error_message));

@@ -103,7 +103,7 @@ absl::Status add_settings(WireCluster& cluster, bool required,
       const std::string value(config.value.value_or(""));
       if (config.name == "min.insync.replicas" &&
           !absl::SimpleAtoi(value, &found->second.min_in_sync)) {
-        return absl::DataLossError("min.insync.replicas is not a number in the broker's answer");
+        return absl::DataLossError("min.insync.replicas is not a number in the broker's response");
       }
       if (config.config_source == kDefaultConfig) continue;
       found->second.settings.emplace_back(std::string(config.name), value);

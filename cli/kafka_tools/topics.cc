@@ -195,8 +195,8 @@ std::string topic_flags_conflict(const Arguments& arguments) {
            "kafka-configs --alter --topic NAME --add-config key=value";
   }
   if (arguments.has("delete-config")) {
-    return "Option \"[delete-config]\" is kafka-configs' business: "
-           "kafka-configs --alter --topic NAME --delete-config key";
+    return "Option \"[delete-config]\" has moved to kafka-configs: kafka-configs --alter --topic "
+           "NAME --delete-config key";
   }
   // An ignored filter would widen a change.
   for (const char* change : {"alter", "delete"}) {

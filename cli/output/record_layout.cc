@@ -136,13 +136,14 @@ std::string check_layout(std::string_view layout) {
     if (++i == layout.size())
       return absl::StrCat("it ends in the middle of a ", std::string(1, kind));
     if (kind == '%' && kFields.find(layout[i]) == std::string_view::npos) {
-      return absl::StrCat("%", std::string(1, layout[i]),
-                          " is nothing; %t topic, %p partition, %o offset, %k key, %v value, "
-                          "%h headers, %T time in ms, %d date, %K and %V sizes of key and value, "
-                          "%% a percent sign");
+      return absl::StrCat(
+          "%", std::string(1, layout[i]),
+          " is not a field; %t topic, %p partition, %o offset, %k key, %v value, %h headers, %T "
+          "time in ms, %d date, %K and %V sizes of key and value, %% a percent sign");
     }
     if (kind == '\\' && !unescaped(layout[i]).has_value()) {
-      return absl::StrCat("\\", std::string(1, layout[i]), " is nothing; \\n \\t \\r \\0 \\\\ are");
+      return absl::StrCat("\\", std::string(1, layout[i]),
+                          " is not a valid escape; \\n \\t \\r \\0 \\\\ are");
     }
   }
   return "";

@@ -62,7 +62,7 @@ Result<AccessTest> test_access(AdminClient& client, ClusterPort& cluster, const 
   // A controller without an authorizer says nothing about the brokers.
   if (stored.value().controller.enabled) {
     if (!brokers.ok())
-      notes.emplace_back("no broker told its settings; this uses the controller's");
+      notes.emplace_back("no broker reported its settings; using the controller's");
     add_outcome(stored.value().controller, acls, action, as_node, "the controller", outcomes);
   } else if (outcomes.empty()) {
     return brokers.ok() ? Problem{ExitCode::kPrecondition, "test the ACLs", "no broker is running",

@@ -109,8 +109,9 @@ Result<ClientList> ask_for_clients(BrokerPool& pool, const ClientQuery& query) {
     answers.emplace(node.id, std::move(answer.value()));
   }
   if (answers.empty()) {
-    return first_problem.value_or(Problem{ExitCode::kUnreachable, kListClients, "no broker runs",
-                                          "all brokers are fenced", "barnabas status"});
+    return first_problem.value_or(Problem{ExitCode::kUnreachable, kListClients,
+                                          "no broker is running", "all brokers are fenced",
+                                          "barnabas status"});
   }
   add_fenced_brokers(pool, answers.begin()->first, list);
   list.clients = merge_clients(std::move(answers));

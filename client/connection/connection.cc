@@ -115,8 +115,8 @@ absl::StatusOr<int16_t> Connection::version_of(int16_t api_key, Versions ours) c
   }
   const int16_t version = std::min(ours.max, found->second.max);
   if (version < std::max(ours.min, found->second.min)) {
-    return absl::UnimplementedError(absl::StrCat(to_string(peer_), " has ", name,
-                                                 " in versions that this command does not speak"));
+    return absl::UnimplementedError(absl::StrCat(
+        to_string(peer_), " has ", name, " in versions that this command does not support"));
   }
   return version;
 }
@@ -151,7 +151,7 @@ absl::Status Connection::skip_header(ByteReader& in, int16_t api_key, int16_t ve
   kafka::ResponseHeader header;
   absl::Status status = header.read(in, kafka::response_header_version(api_key, version));
   if (status.ok() && header.correlation_id != correlation_) {
-    status = absl::DataLossError("the answer to another request");
+    status = absl::DataLossError("the response to another request");
   }
   return status;
 }
@@ -160,7 +160,7 @@ absl::Status Connection::malformed(const absl::Status& why) {
   reach_ = Reach::kNotKafka;
   RETURN_IF_ERROR(tls_error(wire_, peer_));
   return absl::DataLossError(absl::StrCat("what ", to_string(peer_),
-                                          " sent is not an answer of the Kafka protocol (",
+                                          " sent is not a Kafka response (",
                                           std::string(why.message()), ")"));
 }
 
@@ -172,7 +172,7 @@ absl::Status Connection::transfer_error(const char* step) const {
   }
   if (reach_ == Reach::kTimedOut) return late(peer_, step);
   return absl::UnavailableError(
-      absl::StrCat(to_string(peer_), " closed the connection instead of answering"));
+      absl::StrCat(to_string(peer_), " closed the connection without a response"));
 }
 
 }  // namespace barnabas::client

@@ -35,7 +35,7 @@ Problem problem_of(int code, std::string_view message, std::string_view tried,
     problem.next = absl::StrReplaceAll(advice->next,
                                        {{"%s", shell_quote(subject.empty() ? "NAME" : subject)}});
   } else {
-    problem.cause = "the other side is newer than this command, which does not know the code";
+    problem.cause = "the server is newer than this command, which does not know the error code";
     problem.next = "barnabas status, then the log of the active controller";
   }
   if (code == static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition)) {

@@ -22,7 +22,7 @@ std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
   request.mutable_describe_quorum();
   for (const proto::VoterView& voter : quorum.voters()) {
     if (voter.id() == quorum.answered_by() || !is_heard(voter)) continue;
-    const auto answer = client.call_any(request, "ask for its conditions", voter.endpoint());
+    const auto answer = client.call_any(request, "read its conditions", voter.endpoint());
     if (answer.ok() && answer.value().describe_quorum().answered_by() == voter.id()) {
       out.push_back(answer.value().describe_quorum());
     }

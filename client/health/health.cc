@@ -28,7 +28,7 @@ Result<proto::DescribeClusterAnswer> describe_settled_cluster(AdminClient& clien
   constexpr Milliseconds kInterval{100};
   constexpr int kMaxWaits = 10;
   for (int waits = 0;; ++waits) {
-    auto cluster = client.describe_cluster("ask for the state of the cluster");
+    auto cluster = client.describe_cluster("read the state of the cluster");
     if (!cluster.ok() || waits == kMaxWaits ||
         std::ranges::none_of(cluster.value().brokers(), is_unconfirmed)) {
       return cluster;
@@ -61,10 +61,9 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
              absl::StrCat("broker ", broker.id(), " has not contacted the active controller"));
     }
     if (broker.disk_full()) {
-      reason(kStatusDegraded,
-             absl::StrCat("the disk of broker ", broker.id(),
-                          " is full: what it leads takes no records until there is room "
-                          "(log.dirs.free.min.bytes)"));
+      reason(kStatusDegraded, absl::StrCat("the disk of broker ", broker.id(),
+                                           " is full: the partitions that it leads reject writes "
+                                           "until space is freed (log.dirs.free.min.bytes)"));
     }
   }
   for (const Advice& damage : advise_damage(cluster)) {
@@ -107,13 +106,14 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
       const auto& observers = quorum->observers();
       if (std::any_of(observers.begin(), observers.end(),
                       [&](const auto& observer) { return observer.id() == voter.id(); })) {
-        reason(kStatusDegraded,
-               absl::StrCat("controller ", voter.id(), " has come back with another directory and ",
-                            "does not vote: barnabas quorum replace ", voter.id()));
+        reason(
+            kStatusDegraded,
+            absl::StrCat("controller ", voter.id(), " has restarted with a new directory id and ",
+                         "does not vote: barnabas quorum replace ", voter.id()));
         continue;
       }
       reason(kStatusDegraded, absl::StrCat("controller ", voter.id(), " (", voter.endpoint(),
-                                           ") is not heard from"));
+                                           ") is not responding"));
     }
   }
   return health;

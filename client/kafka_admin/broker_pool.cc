@@ -110,13 +110,13 @@ Problem BrokerPool::broken(const absl::Status& status, const std::string& tried)
               "--bootstrap HOST:PORT,... (or BARNABAS_BROKERS); barnabas status"};
     case absl::StatusCode::kDeadlineExceeded:
       return {ExitCode::kTimedOut, tried, text,
-              "the broker is stopped, overloaded, or behind something that swallows packets",
+              "the broker is stopped, overloaded, or behind a firewall that drops packets",
               "barnabas status; --timeout gives more time"};
     case absl::StatusCode::kUnimplemented:
-      return {ExitCode::kPrecondition, tried, text, "the brokers are of another version",
+      return {ExitCode::kPrecondition, tried, text, "the brokers run an incompatible version",
               "barnabas version   and   barnabas status"};
     default:
-      return {ExitCode::kFailed, tried, text, "something else than a Kafka broker listens there",
+      return {ExitCode::kFailed, tried, text, "a program other than a Kafka broker listens there",
               "barnabas doctor HOST:PORT"};
   }
 }
@@ -216,7 +216,7 @@ Result<Connection*> BrokerPool::node(int32_t id, const std::string& tried) {
   if (!nodes_.contains(id)) {
     return Problem{ExitCode::kNotFound, tried,
                    absl::StrCat("no broker with id ", id, " is running"),
-                   "it is stopped or fenced, or has never been there", "barnabas node list"};
+                   "it is stopped or fenced, or was never registered", "barnabas node list"};
   }
   const auto link = broker(id);
   if (!link.ok()) return broken(link.status(), tried);

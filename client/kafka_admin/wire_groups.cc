@@ -131,14 +131,14 @@ Result<std::map<TopicPartition, CommittedOffset>> WireCluster::committed(const s
 }
 
 Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::string>& names) {
-  constexpr const char* kTried = "ask for the offsets of group ";
+  constexpr const char* kTried = "fetch the offsets of group ";
   OffsetsByGroup found;
   std::optional<Problem> refused;
   const auto refuse = [&](const std::string& group, int code, const std::string& message) {
     if (!refused.has_value()) refused = problem_of(code, message, kTried + group, group);
   };
   const auto problem = pool_.ask_coordinators(
-      names, names.size() == 1 ? kTried + *names.begin() : "ask for the offsets of groups",
+      names, names.size() == 1 ? kTried + *names.begin() : "fetch the offsets of groups",
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
         ASSIGN_OR_RETURN(auto answer, fetch_committed(link, groups, pool_.deadline()));

@@ -144,8 +144,8 @@ Result<std::map<std::string, std::vector<int32_t>>> WireCluster::partitions(
       if (passes(code) && std::chrono::steady_clock::now() < until) {
         again = true;
       } else if (code != 0) {
-        return problem_of(code, absl::StrCat("no topic is called ", name),
-                          absl::StrCat("ask for the partitions of ", name), name);
+        return problem_of(code, absl::StrCat("there is no topic ", name),
+                          absl::StrCat("list the partitions of ", name), name);
       } else {
         auto& list = found[name];
         list.clear();
@@ -218,7 +218,7 @@ Result<ReplicaRecords> WireCluster::read_replica(int32_t node, const TopicPartit
 }
 
 Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
-  const std::string tried = "ask what lies on the brokers' disks";
+  const std::string tried = "describe the brokers' log directories";
   if (auto problem = pool_.refresh(topics, tried)) return *problem;
   kafka::DescribeLogDirsRequest request;
   if (topics.empty()) request.topics.reset();  // all

@@ -63,7 +63,7 @@ std::optional<Problem> parse_pairs(const char* flag, const std::vector<std::stri
     auto pair = key_value(word);
     if (!pair) {
       return usage_problem(absl::StrCat(flag, *flag == '\0' ? "" : " ", word, " is not key=value"),
-                           "a key and its value are one word, with = between them",
+                           "a key and its value form one argument, joined by =",
                            absl::StrCat(flag, *flag == '\0' ? "" : " ", "key=value"));
     }
     out.push_back(std::move(*pair));
@@ -75,8 +75,8 @@ std::optional<Problem> parse_place(const char* flag, const std::string& word, in
                                    bool shifts, Position& out) {
   auto found = parse_position(word, now_ms);
   if (!found.has_value()) {
-    return usage_problem(absl::StrCat(flag, " ", word, " is not a place in a topic"),
-                         "a place is one of the ends, an offset, so many records, or a time",
+    return usage_problem(absl::StrCat(flag, " ", word, " is not a position in a topic"),
+                         "a position is start, end, an offset, a number of records, or a time",
                          absl::StrCat(flag, " start, ", flag, " end, ", flag, " -10, ", flag,
                                       " 1200, ", flag, " @2026-11-20T14:00, ", flag, " @-5m"));
   }
@@ -93,7 +93,7 @@ std::optional<Problem> parse_choice(const std::string& word, TopicChoice& out) {
   auto choice = choice_of(word);
   if (!choice.has_value()) {
     return usage_problem(absl::StrCat(word, " is neither TOPIC nor TOPIC:PARTITION,..."),
-                         "a topic has a name, its partitions are numbers from 0 on",
+                         "a topic is given by name, and its partitions by numbers from 0",
                          "--topic board   or   --topic board:0,3");
   }
   out = std::move(*choice);

@@ -129,14 +129,14 @@ std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_
   }
   if (count >= min && count <= max) return std::nullopt;
   return usage_problem(
-      count == 0 ? "whose settings is not said" : "more is named than this verb takes",
+      count == 0 ? "no topic, group or broker is named" : "too many resources are named",
       "settings belong to a topic, to a group, to a broker, or to all brokers",
       "--topic NAME   or   --group ID   or   --node ID   or   --cluster");
 }
 
 std::optional<Problem> check_config_changes(ConfigOptions& options) {
   if (options.changes.empty() && options.unset.empty()) {
-    return usage_problem("nothing to set", "neither key=value nor --unset is there",
+    return usage_problem("nothing to set", "neither key=value nor --unset is given",
                          "barnabas config set --topic NAME retention.ms=86400000");
   }
   for (auto& [key, value] : options.changes) {

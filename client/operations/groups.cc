@@ -59,7 +59,7 @@ Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& o
   if (wanted.empty()) {
     return Problem{
         ExitCode::kNotFound, tried, absl::StrCat("group ", options.group, " has committed nothing"),
-        "without --topic its own partitions are meant, and it has none yet",
+        "without --topic the group's committed partitions are used, and it has none yet",
         absl::StrCat("barnabas group seek ", shell_quote(options.group), " --topic NAME --to ...")};
   }
   auto plan = places_of(brokers, wanted, options.to, from);
@@ -85,9 +85,9 @@ Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& o
         code == kNonEmptyGroup ? options.group : one.topic);
   }
   if (!options.execute) {
-    changes.note = refusal.has_value()
-                       ? "nothing was changed, and would not be: " + escape_text(refusal->came_back)
-                       : "nothing was changed; --execute does it";
+    changes.note = refusal.has_value() ? "nothing was changed, and --execute would fail: " +
+                                             escape_text(refusal->came_back)
+                                       : "nothing was changed; --execute does it";
   }
   if (from.empty() && group.members.empty() && (group.code != 0 || group.state == "Dead")) {
     absl::StrAppend(&changes.note, options.execute ? "created" : ", and creates", " group ",

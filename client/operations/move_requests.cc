@@ -35,7 +35,7 @@ Result<proto::AdminAnswer> MoveRequests::call_when_ready(const proto::AdminReque
     if (patience_.now() - start >= limit) {
       problem.exit = ExitCode::kTimedOut;
       problem.cause = "a broker or the active controller has just started, or is overloaded";
-      problem.next = "barnabas status, then the same again";
+      problem.next = "barnabas status, then retry";
       return problem;
     }
     patience_.wait(kBusyPause);
@@ -80,7 +80,8 @@ SubmittedMoves MoveRequests::submit(std::vector<proto::Reassignment> moves,
                                    absl::StrCat("move ", refused.topic(), ":", refused.partition()),
                                    refused.topic());
       if (problem.error_code == kInvalidAssignmentCode) {
-        problem.cause = "replicas need different brokers that are registered and stay";
+        problem.cause =
+            "replicas need distinct, registered brokers that are not being decommissioned";
         problem.next = "barnabas node list";
       }
       out.problems.push_back(problem);

@@ -120,7 +120,7 @@ std::optional<Problem> check_arrival(const MoveRequests& requests, const TopicCh
     return Problem{ExitCode::kFailed, tried,
                    absl::StrCat("partition ", moves[i].partition(), " is on brokers ",
                                 absl::StrJoin(replicas, ",")),
-                   "its move was cancelled or replaced", "the same command again"};
+                   "its move was cancelled or replaced", "repeat the command"};
   }
   return std::nullopt;
 }

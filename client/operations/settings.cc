@@ -205,7 +205,7 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
   if (brokers != nullptr) {
     auto told = brokers->node_config(std::atoi(target.name.c_str()));
     if (told.ok()) return settings_from_broker(target, told.value());
-    note = absl::StrCat("what stands in the file of ", name_of(target),
+    note = absl::StrCat("the properties file of ", name_of(target),
                         " is not shown: ", told.problem().came_back);
   }
   auto values = ask_configs(client, {{kBroker, target.name}, {kBroker, ""}, {kFiles, target.name}},

@@ -90,8 +90,8 @@ Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
 
 std::optional<Problem> check_partition_count(const AddPartitionsOptions& options) {
   if ((options.total < 0) != (options.more < 0)) return std::nullopt;
-  return usage_problem("how many partitions is not said, or said twice",
-                       "--partitions is how many there are then, --add how many more",
+  return usage_problem("exactly one of --partitions and --add is needed",
+                       "--partitions is the new total, and --add the increase",
                        "barnabas topic add-partitions NAME --add 3");
 }
 

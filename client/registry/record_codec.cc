@@ -106,7 +106,7 @@ Result<SchemaEncoder> SchemaEncoder::create(RegistryClient& registry, const Vers
   if (!message.empty() && version.value().type != schema::SchemaType::kProtobuf) {
     return Problem{ExitCode::kUsage, "select the message " + message,
                    encoder.name_ + " is not a Protobuf schema", "only Protobuf has messages",
-                   "the same without the message"};
+                   "repeat the command without the message"};
   }
   const auto loaded = load_schema(version.value(), versions_of(registry));
   if (!loaded.ok()) return loaded.problem();

@@ -83,7 +83,7 @@ void block_stop_signals() {
 StopSignals::StopSignals(EventLoop& loop, Task stop) : loop_(loop), stop_(std::move(stop)) {
   const sigset_t set = stop_signals();
   fd_ = ::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-  PCHECK(fd_ >= 0) << "cannot listen to signals";
+  PCHECK(fd_ >= 0) << "cannot install the signal handlers";
   watch_ = loop_.watch(fd_, *this);
 }
 

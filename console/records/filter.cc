@@ -41,7 +41,7 @@ absl::StatusOr<RecordFilter> RecordFilter::create(const std::string& text, bool 
   options.set_max_mem(kMaxPatternMemory);
   filter.pattern_ = std::make_shared<const re2::RE2>(text, options);
   if (filter.pattern_->ok()) return filter;
-  return absl::InvalidArgumentError("the filter is no regular expression: " +
+  return absl::InvalidArgumentError("the filter is not a valid regular expression: " +
                                     filter.pattern_->error());
 }
 

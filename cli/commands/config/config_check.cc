@@ -137,14 +137,15 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   const std::string text = options.file.empty() ? "" : read_whole_file(options.file, unread);
   if (!unread.empty()) {
     return output.fail({ExitCode::kNotFound, absl::StrCat("check ", options.file), unread[0].text,
-                        "it is elsewhere, or this user may not read it", "ls -l " + options.file});
+                        "the path is wrong, or this user may not read the file",
+                        "ls -l " + options.file});
   }
   const std::string source = options.file.empty() ? "the environment" : options.file;
   auto [role, settings, findings] = check_settings(text, source, options);
   if (const std::string decoded = decode_text(text);
       !decoded.empty() && decoded.back() != '\n' && decoded.back() != '\r') {
     findings.push_back(
-        {0, "", options.file + ": the last line has no end: is the file complete?", false});
+        {0, "", options.file + ": the last line has no newline: is the file complete?", false});
   }
   std::stable_sort(findings.begin(), findings.end(),
                    [](const ConfigFinding& a, const ConfigFinding& b) {

@@ -98,7 +98,7 @@ void define_topic_alter(Command& command) {
                  "Validate the request without applying it");
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (!options.configs.empty() || !options.unset.empty()) return std::nullopt;
-    return usage_problem("nothing to change", "neither -c nor --unset is there",
+    return usage_problem("nothing to change", "neither -c nor --unset is given",
                          "barnabas topic alter NAME -c retention.ms=86400000");
   });
   command.destroys([&](const Context& context) {

@@ -29,19 +29,19 @@ struct ExitMeaning {
 
 constexpr ExitMeaning kExits[] = {
     {0, "done", "nothing"},
-    {1, "failed, and none of the other codes says it better", "what stands on stderr"},
+    {1, "failed, and no other exit code applies", "read the error on stderr"},
     {2, "the command line was not understood (status: 64, because its 2 is \"down\")",
-     "barnabas VERB --help"},
-    {3, "what was named does not exist", "barnabas topic list, group list, node list"},
-    {4, "what was to be made exists already", "--if-not-exists makes this a success"},
-    {5, "not authorised", "ask whoever administers the cluster"},
-    {6, "nobody listens where the cluster should be",
+     "barnabas SUBCOMMAND --help"},
+    {3, "the named resource does not exist", "barnabas topic list, group list, node list"},
+    {4, "the resource already exists", "--if-not-exists makes this a success"},
+    {5, "not authorised", "ask the cluster's administrator"},
+    {6, "the cluster cannot be reached at its address",
      "--controllers or --bootstrap (BARNABAS_CONTROLLERS, BARNABAS_BROKERS); barnabas doctor"},
-    {7, "no answer in time; what was asked may have been done",
-     "look before doing it again; --timeout gives more time"},
-    {8, "refused because it would lose availability, or because too little of the cluster runs",
+    {7, "timed out; the request may have taken effect",
+     "check the result before retrying; --timeout gives more time"},
+    {8, "refused because it would lose availability, or because too few nodes are running",
      "barnabas status"},
-    {9, "some of what was asked was done", "what stands on stderr says which part was not"},
+    {9, "the request succeeded in part", "stderr names the part that failed"},
     {10, "the schema is not compatible with an earlier version",
      "barnabas schema check SUBJECT FILE explains each break"},
     {64, "status: the command line was not understood", "barnabas status --help"},
@@ -117,7 +117,7 @@ int print_error(const Output& output, const client::ErrorAdvice& advice) {
     return 0;
   }
   output.out << name << ' ' << static_cast<int>(advice.code)
-             << (retriable ? "   (clients try again by themselves)" : "") << '\n';
+             << (retriable ? "   (clients retry automatically)" : "") << '\n';
   line(output, "cause:  ", advice.cause);
   line(output, "next:   ", next);
   line(output, "exit:   ", absl::StrCat(static_cast<int>(advice.exit)));
@@ -161,7 +161,7 @@ std::string how(const ConfigKey& key, bool of_topic) {
                           "=VALUE   (or --node ID, or in the broker's properties file)");
     case metadata::KeyChange::kFile:
       return metadata::find_controller_key(key.name) != nullptr
-                 ? "in the controllers' properties files, then restart one after the other"
+                 ? "in the controllers' properties files, then restart them one at a time"
                  : "in the broker's properties file, then restart it";
     case metadata::KeyChange::kBroker:
       if (metadata::find_static_broker_key(key.name) != nullptr) {
@@ -219,7 +219,7 @@ int unknown(const Output& output, const std::string& what, const std::string& ki
             const std::vector<std::string>& candidates, const char* next) {
   const std::string meant = client::nearest(what, candidates);
   return output.fail({ExitCode::kNotFound, absl::StrCat("explain ", what),
-                      absl::StrCat(what, " is no ", kind), client::cause_of_unknown(meant),
+                      absl::StrCat(what, " is not ", kind), client::cause_of_unknown(meant),
                       meant.empty() ? next : absl::StrCat("barnabas explain ", meant)});
 }
 
@@ -235,12 +235,12 @@ int explain(const Output& output, const std::string& what) {
     for (const ExitMeaning& exit : kExits) {
       if (is_number && exit.code == number) return print_exit(output, exit);
     }
-    return unknown(output, what, "exit code of this command", {}, "barnabas explain exit:8");
+    return unknown(output, what, "an exit code of this command", {}, "barnabas explain exit:8");
   }
   if (absl::SimpleAtoi(what, &number)) {
     if (const client::ErrorAdvice* advice = client::error_advice(number))
       return print_error(output, *advice);
-    return unknown(output, what, "error code of Kafka's", {}, "a number from -1 to 136");
+    return unknown(output, what, "a Kafka error code", {}, "a number from -1 to 136");
   }
   if (const client::ErrorAdvice* advice = advice_by_name(what)) return print_error(output, *advice);
   if (const ConfigKey* key = client::find_key(what)) return print_key(output, *key);
@@ -248,7 +248,7 @@ int explain(const Output& output, const std::string& what) {
   for (std::string& key : client::all_keys()) candidates.push_back(std::move(key));
   const bool like_error = what.find('.') == std::string::npos;
   return unknown(output, like_error && client::nearest(what, candidates).empty() ? upper : what,
-                 "error of Kafka's and no setting", candidates,
+                 "a Kafka error or a setting", candidates,
                  "barnabas config list   or a number from -1 to 136");
 }
 

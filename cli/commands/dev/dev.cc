@@ -93,7 +93,7 @@ class DevRun {
     if (command_->status().ok()) return;
     code_ = output_.fail({ExitCode::kFailed, absl::StrCat("run ", *options_.command),
                           std::string(command_->status().message()),
-                          "there is no /bin/sh, or no room for another process", "ulimit -u"});
+                          "there is no /bin/sh, or the process limit is reached", "ulimit -u"});
     stop();
   }
 

@@ -15,7 +15,7 @@ constexpr Duration kLook = std::chrono::milliseconds(2);
 
 [[noreturn]] void leave(const std::string& node, const absl::Status& status) {
   LOG(ERROR) << node << ": " << status;
-  std::fprintf(stderr, "barnabas: %s cannot go on: %s\n", node.c_str(),
+  std::fprintf(stderr, "barnabas: %s cannot continue: %s\n", node.c_str(),
                std::string(status.message()).c_str());
   _exit(1);
 }

@@ -44,8 +44,8 @@ Result<uint16_t> choose_port(const char* flag, std::optional<int> asked, uint16_
   if (!asked.has_value() && options.command.has_value()) {
     if (block.first == 0) block = reserve_ports(plan.reserved.first);
     if (block.first != 0) return static_cast<uint16_t>(block.first + offset);
-    return problem(ExitCode::kFailed, "no ports in a row are free from 20000 on",
-                   "other programs have them", absl::StrCat(flag, " PORT"));
+    return problem(ExitCode::kFailed, "no consecutive ports from 20000 up are free",
+                   "other programs use them", absl::StrCat(flag, " PORT"));
   }
   const auto first = static_cast<uint16_t>(asked.value_or(usual));
   const uint16_t busy = first_busy_port(first, plan.nodes);
@@ -68,7 +68,7 @@ Result<Fd> lock_directory(const std::string& directory) {
   if (fd < 0) {
     const int why = errno;
     return problem(ExitCode::kFailed, absl::StrCat(path, ": ", std::strerror(why)),
-                   why == ENOTDIR  ? "a file stands where the directory should be"
+                   why == ENOTDIR  ? "the path is a file, not a directory"
                    : why == ENOSPC ? "the disk is full"
                                    : "this user may not write there",
                    "barnabas dev --dir DIRECTORY");
@@ -80,7 +80,7 @@ Result<Fd> lock_directory(const std::string& directory) {
     return problem(ExitCode::kFailed,
                    absl::StrCat(directory, " is in use by process ", pid, " (barnabas dev)"),
                    "two clusters cannot share their data",
-                   "use the one that runs (barnabas status), or barnabas dev --dir DIRECTORY");
+                   "use the running cluster (barnabas status), or barnabas dev --dir DIRECTORY");
   }
   const std::string pid = std::to_string(getpid());
   if (ftruncate(fd, 0) != 0 || pwrite(fd, pid.data(), pid.size(), 0) < 0) {
@@ -236,10 +236,9 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
   // What has no such file was made by somebody else, who may have a folder "logs", too.
   if (options.fresh && fs::exists(absl::StrCat(plan.directory, "/", kAbout))) {
     if (const std::error_code error = empty(plan.directory); error) {
-      return problem(ExitCode::kFailed,
-                     absl::StrCat("cannot empty ", plan.directory, ": ", error.message()),
-                     "what is in there belongs to another user",
-                     "delete it by hand, or barnabas dev --dir DIRECTORY");
+      return problem(
+          ExitCode::kFailed, absl::StrCat("cannot empty ", plan.directory, ": ", error.message()),
+          "its files belong to another user", "delete it by hand, or barnabas dev --dir DIRECTORY");
     }
   }
   auto there = nodes_of_data(plan.directory);
@@ -252,7 +251,7 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
   plan.nodes = options.nodes.value_or(plan.had_data ? there.value() : 1);
   if (plan.nodes < 1 || plan.nodes > kNodesMax) {
     return problem(ExitCode::kUsage, absl::StrCat("--nodes ", plan.nodes),
-                   absl::StrCat("1 to ", kNodesMax, " nodes fit into one process sensibly"),
+                   absl::StrCat("1 to ", kNodesMax, " nodes can run in one process"),
                    "barnabas dev --nodes 3");
   }
   if (plan.had_data && plan.nodes != there.value()) {
@@ -260,7 +259,7 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
                    absl::StrCat("--nodes ", plan.nodes, ", but the data in ", plan.directory,
                                 " is of ", counted(there.value(), "node", "nodes")),
                    "it was made with that number",
-                   "without --nodes to use it, --fresh to begin anew, or --dir DIRECTORY");
+                   "without --nodes to use it, --fresh to start over, or --dir DIRECTORY");
   }
   return std::nullopt;
 }

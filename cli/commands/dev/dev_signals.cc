@@ -15,7 +15,7 @@ DevSignals::DevSignals(EventLoop& loop, Heard heard) : loop_(loop), heard_(std::
   sigaddset(&set, SIGINT);
   sigaddset(&set, SIGTERM);
   fd_ = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-  PCHECK(fd_ >= 0) << "cannot listen to signals";
+  PCHECK(fd_ >= 0) << "cannot install the signal handlers";
   watch_ = loop_.watch(fd_, *this);
 }
 

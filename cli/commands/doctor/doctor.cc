@@ -208,16 +208,17 @@ class Doctor {
            advise_unanswered(attempt, answered.reach, speaker_of(broker.wire().first_bytes()),
                              answered.error));
       return end(code(answered.reach == Reach::kTimedOut ? ExitCode::kTimedOut : ExitCode::kFailed),
-                 "the broker does not tell where the cluster is");
+                 "the broker does not return the cluster's metadata");
     }
     report_.ok("metadata",
                absl::StrCat("Metadata: cluster ", view.cluster_id, ", ",
                             counted(std::ssize(view.nodes), "node", "nodes"), ", ",
                             counted(static_cast<int64_t>(view.topics), "topic", "topics")));
     if (view.nodes.empty()) {
-      report_.fail("metadata", "",
-                   {"the cluster has no node that lives",
-                    "all brokers are fenced: no controller hears of them", "barnabas status"});
+      report_.fail(
+          "metadata", "",
+          {"the cluster has no live broker",
+           "all brokers are fenced: no controller receives their heartbeats", "barnabas status"});
     }
     size_t unreachable = 0;
     for (const AdvertisedNode& node : view.nodes) {
@@ -235,7 +236,7 @@ class Doctor {
     if (unreachable > 0) {
       return end(code(ExitCode::kPartial),
                  absl::StrCat(unreachable, " of ", counted(std::ssize(view.nodes), "node", "nodes"),
-                              " cannot be reached from here where they say they are"));
+                              " cannot be reached from here at their advertised addresses"));
     }
     if (!works || view.nodes.empty()) {
       return end(code(ExitCode::kPrecondition), "reachable, but not able to work");
@@ -243,7 +244,7 @@ class Doctor {
     if (!intact) return end(code(ExitCode::kPrecondition), "some records are damaged");
     const auto warnings = static_cast<int64_t>(report_.warnings());
     return end(0, warnings == 0
-                      ? "all is well, seen from here"
+                      ? "no problems found from this machine"
                       : "clients can work, but see " + counted(warnings, "warning", "warnings"));
   }
 
@@ -291,8 +292,8 @@ class Doctor {
       report_.fail("leaders", "",
                    {absl::StrCat(counted(std::ssize(view.leaderless), "partition", "partitions"),
                                  " without a leader (LEADER_NOT_AVAILABLE 5): ", shown),
-                    "the brokers that hold the newest records do not run, or their log directories "
-                    "are offline",
+                    "the brokers that hold the newest records are not running, or their log "
+                    "directories are offline",
                     "barnabas status names them; start them with their disks"});
     }
     bool offered = false;
@@ -308,10 +309,10 @@ class Doctor {
     if (!answered.ok() || leader < 0) {
       report_.fail(
           "quorum", "",
-          {absl::StrCat("the controllers do not answer", answered.error.empty() ? "" : " (",
+          {absl::StrCat("the controllers do not respond", answered.error.empty() ? "" : " (",
                         answered.error, answered.error.empty() ? "" : ")"),
-           "most of the controllers are down: what exists goes on being served, but "
-           "nothing can be created, changed or failed over",
+           "most of the controllers are down: existing partitions are still served, but nothing "
+           "can be created, changed or failed over",
            "barnabas quorum status; start the controllers that are missing; if a majority is lost, "
            "barnabas quorum recover"});
       return false;
@@ -369,7 +370,7 @@ class Doctor {
     const auto described = admin.describe_cluster("ask for damage");
     if (!described.ok() || described.value().cluster_id() != view.cluster_id) {
       report_.warn("damage",
-                   {"damaged records were not looked for",
+                   {"the check for damaged records was skipped",
                     "the controllers cannot be reached from here; clients do not need them",
                     "run barnabas status where they can be reached"});
       return true;

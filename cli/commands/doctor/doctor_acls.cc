@@ -32,7 +32,7 @@ void advise_stored_acls(const client::StoredAcls& stored, bool enforced, std::ve
       stored.acls, [](const acl::Acl& one) { return !acl::can_match_an_address(one.host); });
   if (named != stored.acls.end()) {
     out.push_back({absl::StrCat("this ACL never matches: ", to_string(*named)),
-                   "its host is no IP address or network, and names are not resolved",
+                   "its host is not an IP address or network, and names are not resolved",
                    "replace it; barnabas acl list shows all hosts"});
   }
 }

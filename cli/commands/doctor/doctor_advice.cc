@@ -15,10 +15,11 @@ std::string node_of(const Attempt& attempt) {
 std::string mend_advertised(const Attempt& attempt, const std::string& port) {
   const std::string& host = attempt.given.host;
   const bool is_v6 = host.find(':') != std::string::npos;
-  return absl::StrCat("barnabas config set --node ", attempt.node.value_or(-1),
-                      " advertised=", is_v6 ? absl::StrCat("[", host, "]") : host, ":", port,
-                      "   (if that leads to it from here; or advertised.listeners=auto in its ",
-                      "file and a restart: each client is told the address by which it came)");
+  return absl::StrCat(
+      "barnabas config set --node ", attempt.node.value_or(-1),
+      " advertised=", is_v6 ? absl::StrCat("[", host, "]") : host, ":", port,
+      "   (if that address reaches it from here; or advertised.listeners=auto in its ",
+      "file and a restart: each client is told the address that it connected to)");
 }
 
 std::string mend_advertised(const Attempt& attempt) {
@@ -55,7 +56,7 @@ Advice advise_unresolved(const Attempt& attempt, const std::string& error) {
                          error, error.empty() ? "" : ")");
   if (!attempt.node.has_value()) {
     out.cause = "the name is misspelt, or known only to another network";
-    out.fix = absl::StrCat("getent hosts ", attempt.at.host, "   or use the address in numbers");
+    out.fix = absl::StrCat("getent hosts ", attempt.at.host, "   or use the IP address");
     return out;
   }
   out.cause = absl::StrCat("advertised.listeners on ", node_of(attempt), " is ",
@@ -71,10 +72,10 @@ Advice advise_unconnected(const Attempt& attempt, Reach how, const std::string& 
   const std::string at = to_string(attempt.at);
   switch (how) {
     case Reach::kRefused:
-      out.met = absl::StrCat("nobody listens at ", at, " (connection refused)");
+      out.met = absl::StrCat("nothing listens at ", at, " (connection refused)");
       break;
     case Reach::kTimedOut:
-      out.met = absl::StrCat("no answer from ", at, ": packets vanish");
+      out.met = absl::StrCat("no response from ", at, ": packets are dropped");
       break;
     case Reach::kUnreachable:
       out.met = absl::StrCat("there is no route to ", at, " (", error, ")");
@@ -85,15 +86,15 @@ Advice advise_unconnected(const Attempt& attempt, Reach how, const std::string& 
   if (!attempt.node.has_value()) {
     if (how == Reach::kRefused) {
       out.cause =
-          "the broker does not run, listens on another port, or on loopback of another "
-          "machine or container only (listeners=)";
+          "the broker is not running, listens on another port, or on loopback of another machine "
+          "or container only (listeners=)";
       out.fix = absl::StrCat("on the broker's machine: barnabas status, and ss -ltn | grep ",
                              attempt.at.port);
     } else {
       out.cause =
           "a firewall drops it, or the address belongs to a network that is not reachable "
           "from here";
-      out.fix = absl::StrCat("ask who runs the network between here and ", attempt.at.host,
+      out.fix = absl::StrCat("check the firewalls and routes between here and ", attempt.at.host,
                              "; try from the broker's own machine");
     }
     return out;
@@ -134,16 +135,16 @@ Advice advise_unanswered(const Attempt& attempt, Reach how, const std::string& s
         absl::StrCat("another program has that port, or ", who, " names the wrong one"),
         absl::StrCat("ss -ltnp | grep ", attempt.at.port, " there, and the brokers' listeners=")};
   } else if (how == Reach::kTimedOut) {
-    out = {absl::StrCat(at, " accepts connections, but does not answer"),
+    out = {absl::StrCat(at, " accepts connections, but does not respond"),
            "the process hangs or is stopped, or something in between (a proxy, a published port "
            "without a process behind it) accepts in its place",
            "look at the broker's log, and at proxies on the way"};
   } else {
-    out = {absl::StrCat(at, how == Reach::kClosed ? " hangs up instead of answering"
-                                                  : " does not answer as a Kafka broker does"),
+    out = {absl::StrCat(at, how == Reach::kClosed ? " closes the connection without a response"
+                                                  : " does not respond with the Kafka protocol"),
            "the broker is starting or stopping, refuses this client (connection limits), or is "
            "another program",
-           "try again in some seconds; look at the broker's log"};
+           "try again in a few seconds; look at the broker's log"};
   }
   if (!error.empty()) absl::StrAppend(&out.met, " (", error, ")");
   return out;

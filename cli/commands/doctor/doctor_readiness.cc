@@ -82,7 +82,7 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
   for (const proto::BrokerView& broker : cluster.brokers()) {
     if (broker.state() == "running") continue;
     out.push_back({absl::StrCat("broker ", broker.id(), " is ", broker.state()),
-                   "it is down, starts or stops, or cannot reach the controllers",
+                   "it is down, starting or stopping, or cannot reach the controllers",
                    absl::StrCat("start it and read its log; if it is gone for good, barnabas node "
                                 "decommission ",
                                 broker.id())});
@@ -90,7 +90,7 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
   if (quorum != nullptr && quorum->answered_by() == quorum->leader()) {
     for (const proto::VoterView& voter : quorum->voters()) {
       if (voter.id() == quorum->leader() || client::is_heard(voter)) continue;
-      out.push_back({absl::StrCat("controller ", voter.id(), " is not heard from"),
+      out.push_back({absl::StrCat("controller ", voter.id(), " is not responding"),
                      "the quorum can lose one controller fewer",
                      "start it; barnabas quorum status shows the voters"});
     }

@@ -92,7 +92,7 @@ Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_
   const auto& response = received->body;
   if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
   if (response.topics.empty() || response.topics[0].partitions.empty()) {
-    return {Reach::kOk, "the answer is empty"};
+    return {Reach::kOk, "the response is empty"};
   }
   const auto& partition = response.topics[0].partitions[0];
   if (partition.error_code != 0) return {Reach::kOk, code_text(partition.error_code)};

@@ -32,7 +32,9 @@ Advice advise_open(const OpenTransaction& first, const client::TransactionView& 
       absl::StrCat("the transaction of ", owner.id, ", open for ",
                    text(client::open_ms(owner, now_ms)), ",", blocked_text(first, partitions));
   if (owner.state != "Ongoing") {
-    return {met, absl::StrCat("it is in state ", owner.state, ", and a partition takes no marker"),
+    return {met,
+            absl::StrCat("it is in state ", owner.state,
+                         ", and a partition does not accept its marker"),
             "barnabas status; start the missing brokers"};
   }
   return {met,

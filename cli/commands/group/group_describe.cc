@@ -214,8 +214,8 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
   }
   if (view.details.last_rebalance.has_value()) print_last_rebalance(output, view, now_ms);
   if (view.details.offsets_expire_ms >= 0) {
-    output.out << "its offsets are forgotten from " << date_text(view.details.offsets_expire_ms)
-               << " on, unless members come before\n";
+    output.out << "its offsets expire from " << date_text(view.details.offsets_expire_ms)
+               << " on, unless a member joins first\n";
   }
   if (group.partitions.empty()) {
     output.out << "nothing is committed and nothing is assigned\n";
@@ -271,7 +271,7 @@ int group_describe(ClusterPort& brokers, const Output& output, const GroupNames&
   if (output.data()) {
     output.print_data(Json{{"groups", shown}}, "groups");
   } else if (groups.value().empty()) {
-    output.note("there are no groups; one begins with its first member or its first commit");
+    output.note("there are no groups; a group is created by its first member or its first commit");
   }
   return tally.exit();
 }

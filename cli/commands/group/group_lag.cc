@@ -104,7 +104,7 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
     const GroupView& view = group.view;
     if (view.code != 0) {
       tally.failed(problem_of(view.code, view.message,
-                              absl::StrCat("tell the lag of group ", view.id), view.id));
+                              absl::StrCat("compute the lag of group ", view.id), view.id));
       continue;
     }
     tally.done();
@@ -133,7 +133,7 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
   if (output.data()) {
     output.print_data(Json{{"groups", rows}}, "groups");
   } else if (groups.value().empty()) {
-    output.note("there are no groups; one begins with its first member or its first commit");
+    output.note("there are no groups; a group is created by its first member or its first commit");
   } else if (!output.quiet && static_cast<size_t>(tally.failures()) < groups.value().size()) {
     output.print(table);
   }

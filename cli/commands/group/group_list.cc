@@ -50,9 +50,10 @@ int group_list(ClusterPort& brokers, const Output& output, const GroupListOption
     return 0;
   }
   if (groups.empty()) {
-    output.note(options.states.empty()
-                    ? "there are no groups; one begins with its first member or its first commit"
-                    : "no group is in this state; barnabas group list   shows all");
+    output.note(
+        options.states.empty()
+            ? "there are no groups; a group is created by its first member or its first commit"
+            : "no group is in this state; barnabas group list   shows all");
     return 0;
   }
   Table table({{"group"}, {"state"}, {"protocol"}, {"type"}, {"coordinator", Align::kRight}});

@@ -158,13 +158,13 @@ int end(const Output& output, const NodeOptions& options, int32_t leaders,
   if (exit == ExitCode::kTimedOut) {
     return output.fail({exit, absl::StrCat("see node ", options.node, " drained"),
                         absl::StrCat("after ", text_of(waited), " it still leads ", left),
-                        "leaderships are on their way, or replicas are catching up",
+                        "leaders are still moving, or replicas are catching up",
                         absl::StrCat("barnabas node drain ", options.node,
-                                     " once more goes on waiting; --timeout gives more time")});
+                                     " again continues to wait; --timeout gives more time")});
   }
   return output.fail(
-      {exit, absl::StrCat("drain node ", options.node, " wholly"),
-       absl::StrCat("it still leads ", left, " that nobody else can"),
+      {exit, absl::StrCat("drain node ", options.node, " completely"),
+       absl::StrCat("it still leads ", left, " that no other broker can lead"),
        "their other replicas are missing or behind; stopping the node now makes them unavailable",
        absl::StrCat("barnabas status; when the others are in sync: barnabas node drain ",
                     options.node)});
@@ -179,8 +179,8 @@ int end_needed(const Output& output, const NodeOptions& options, const std::vect
     output.print(table);
   }
   return output.fail(
-      {ExitCode::kPrecondition, absl::StrCat("make node ", options.node, " free to stop"),
-       absl::StrCat("it leads nothing any more, but without it ",
+      {ExitCode::kPrecondition, absl::StrCat("make node ", options.node, " safe to stop"),
+       absl::StrCat("it leads no partition, but without it ",
                     counted(std::ssize(needs), "partition has", "partitions have"),
                     " too few replicas in sync"),
        "other replicas are missing or behind, or there is none to spare; producers with acks=all "
@@ -205,14 +205,14 @@ Result<std::string> objections_to_stop(AdminClient& client, int32_t node,
 int end_objected(const Output& output, int32_t node, int32_t leaders,
                  const std::string& objections) {
   if (output.data()) print_json(output, node, true, leaders, {});
-  return output.fail({ExitCode::kPrecondition, absl::StrCat("make node ", node, " free to stop"),
+  return output.fail({ExitCode::kPrecondition, absl::StrCat("make node ", node, " safe to stop"),
                       objections, "other replicas are missing or behind, or there is none to spare",
                       absl::StrCat("barnabas node may-restart ", node)});
 }
 
 int confirm_drained(AdminClient& client, const Output& output, const NodeOptions& options,
                     const Patience& patience, Milliseconds deadline) {
-  const std::string tried = absl::StrCat("make node ", options.node, " free to stop");
+  const std::string tried = absl::StrCat("make node ", options.node, " safe to stop");
   deadline = std::min(deadline, patience.now() + kLateHeartbeat);
   while (true) {
     const auto objections = objections_to_stop(client, options.node, tried);

@@ -30,15 +30,13 @@ void QuorumClient::say(const std::string& what, int64_t left) {
 
 Problem QuorumClient::too_late(const QuorumStep& step,
                                const proto::QuorumChangeAnswer& last) const {
-  std::string state = last.step().empty() ? "it has not been done" : last.step();
+  std::string state = last.step().empty() ? "the change has not completed" : last.step();
   if (last.left() > 0)
     absl::StrAppend(&state, ", ", counted(last.left(), "entry", "entries"), " left");
-  return {
-      ExitCode::kTimedOut, step.tried,
-      absl::StrCat("after ", text_of(patience_.now() - start_), ": ", state),
-      "it goes on without this command, or waits for a majority of the controllers",
-      "the same command once more goes on waiting; barnabas quorum status; --timeout gives more "
-      "time"};
+  return {ExitCode::kTimedOut, step.tried,
+          absl::StrCat("after ", text_of(patience_.now() - start_), ": ", state),
+          "the change continues without this command, or waits for a majority of the controllers",
+          "repeat the command to keep waiting; barnabas quorum status; --timeout gives more time"};
 }
 
 Result<proto::DescribeQuorumAnswer> QuorumClient::look(const std::string& tried) {
@@ -67,7 +65,7 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
       last = asked.value().quorum_change();
       if (last.state() == proto::QuorumChangeAnswer::DONE) return look(step.tried);
       if (last.state() == proto::QuorumChangeAnswer::UNKNOWN) {
-        output_.note("the active controller changed meanwhile; asking the next one");
+        output_.note("the active controller has changed; retrying with the new one");
         patience_.wait(kPause);
       }
       say(last.step().empty() ? step.waiting : last.step(), last.left());

@@ -68,7 +68,7 @@ class Replacing {
     }
     const auto old = former(found);
     if (!old.ok()) return output_.fail(old.problem());
-    output_.note(absl::StrCat("step 2 of 2: what voted under this id before, directory ",
+    output_.note(absl::StrCat("step 2 of 2: the previous voter with this id, directory ",
                               directory_text(old.value()), ", is removed"));
     auto removed = quorum_.carry_out(remove(old.value()));
     if (!removed.ok()) return output_.fail(half_way(removed.problem()));
@@ -87,8 +87,7 @@ class Replacing {
       if (found.voters.empty()) {
         return Problem{ExitCode::kNotFound, tried_,
                        absl::StrCat("no voter has the id ", id_, "; ", strength_text(seen.value())),
-                       "only what votes can be replaced",
-                       absl::StrCat("barnabas quorum add ", id_)};
+                       "only a voter can be replaced", absl::StrCat("barnabas quorum add ", id_)};
       }
       // A voter that died a moment ago is not silent yet. Only later contact shows that it runs.
       const Milliseconds elapsed = patience_.now() - start;
@@ -130,8 +129,8 @@ class Replacing {
     }
     if (gone.size() == 1 && found.voters.size() > 1) return gone[0];
     return Problem{ExitCode::kPrecondition, tried_,
-                   "it is not clear which of its directories is gone for good",
-                   "both are heard from, or neither",
+                   "it is not clear which of its directories is lost",
+                   "both respond, or neither does",
                    absl::StrCat("barnabas quorum status --format wide; barnabas quorum remove ",
                                 id_, " --directory DIRECTORY")};
   }
@@ -139,24 +138,24 @@ class Replacing {
   Problem nobody_came_back() const {
     return {
         ExitCode::kNotFound, tried_,
-        absl::StrCat("controller ", id_,
-                     " is not heard from, and nobody has come back in its place"),
-        "the wiped node has not been started, or does not reach the others",
+        absl::StrCat("controller ", id_, " is not responding, and no replacement has connected"),
+        "the wiped node has not been started, or cannot reach the others",
         absl::StrCat("start it with node.id=", id_,
-                     " and an empty log.dirs, and the same again; to go on without it: barnabas "
-                     "quorum remove ",
+                     " and an empty log.dirs, and repeat this command; to continue without it: "
+                     "barnabas quorum remove ",
                      id_)};
   }
 
   Problem half_way(Problem problem) const {
-    problem.next = absl::StrCat("barnabas quorum replace ", id_,
-                                " once more does what is left: the new one votes already");
+    problem.next =
+        absl::StrCat("barnabas quorum replace ", id_,
+                     " again finishes the replacement: the new controller is already a voter");
     return problem;
   }
 
   int end(const proto::DescribeQuorumAnswer& quorum) const {
     const bool changed = !added_.empty() || !removed_.empty();
-    const char* outcome = changed ? " is replaced" : " votes and is heard from: nothing to replace";
+    const char* outcome = changed ? " is replaced" : " is a voter and responds: nothing to replace";
     return output_.succeed({{"id", id_},
                             {"added", added_.empty() ? "" : directory_text(added_)},
                             {"removed", removed_.empty() ? "" : directory_text(removed_)},

@@ -50,7 +50,7 @@ std::string note_on(const proto::VoterView& member, const proto::DescribeQuorumA
                         member.id());
   }
   if (member.snapshotting()) return "receives a snapshot";
-  return member.kind() == "learner" ? "is brought up to date" : "";
+  return member.kind() == "learner" ? "is catching up" : "";
 }
 
 }  // namespace
@@ -97,8 +97,8 @@ int quorum_status(AdminClient& client, const Output& output) {
   }
   output.print(table);
   if (!by_leader) {
-    output.note(absl::StrCat("answered by controller ", quorum.answered_by(), " (", quorum.role(),
-                             "), which does not know how far the others are"));
+    output.note(absl::StrCat("reported by controller ", quorum.answered_by(), " (", quorum.role(),
+                             "), which does not know the other controllers' progress"));
   }
   return 0;
 }

@@ -39,10 +39,9 @@ int end(const Output& output, int32_t id, const char* what, const std::string& s
 // Why a removal is refused is in the sentence that came with it; what helps depends on the verb.
 Problem refused(Problem problem, int32_t id) {
   if (problem.exit != ExitCode::kPrecondition) return problem;
-  problem.cause = "the rest could not decide anything, or another change is under way";
+  problem.cause = "the remaining voters would have no majority, or another change is under way";
   problem.next = absl::StrCat(
-      "barnabas quorum status; start the controllers that are silent, then the same again; of two "
-      "with "
+      "barnabas quorum status; start the controllers that do not respond, then retry; if two have "
       "the same id: barnabas quorum replace ",
       id, ", or --directory");
   return problem;
@@ -70,11 +69,11 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   if (!before.ok()) return output.fail(before.problem());
   if (votes(before.value(), options.id, "")) {
     Problem problem{ExitCode::kExists, step.tried,
-                    absl::StrCat("controller ", options.id, " votes already"),
-                    "it was added before, or is one of those that founded the cluster",
+                    absl::StrCat("controller ", options.id, " is already a voter"),
+                    "it was added before, or is one of the initial voters",
                     "barnabas quorum status"};
     if (has_newcomer(before.value(), options.id)) {
-      problem.cause = "it has come back with another directory, after its disk was wiped";
+      problem.cause = "it has restarted with a new directory id, because its disk was wiped";
       problem.next = absl::StrCat("barnabas quorum replace ", options.id);
     }
     return output.fail(problem);
@@ -82,7 +81,7 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   step.request.mutable_add_voter()->set_id(options.id);
   step.settled = ExitCode::kExists;
   step.not_yet = ExitCode::kNotFound;
-  step.waiting = absl::StrCat("controller ", options.id, " has not introduced itself yet");
+  step.waiting = absl::StrCat("controller ", options.id, " has not contacted the quorum yet");
   const auto after = quorum.carry_out(step);
   if (after.ok()) {
     return end(output, options.id, "added", absl::StrCat("controller ", options.id, " votes"),
@@ -90,14 +89,14 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   }
   Problem problem = after.problem();
   if (problem.exit == ExitCode::kNotFound) {
-    problem.cause = "it does not run, or does not reach the others";
+    problem.cause = "it is not running, or cannot reach the other controllers";
     problem.next = absl::StrCat(
         "start it with node.id=", options.id,
         " and a controller.quorum.voters that names the others and itself; barnabas quorum status "
         "then shows it as an observer");
   } else if (problem.exit == ExitCode::kPrecondition) {
-    problem.cause = "one change of the quorum at a time, and none while leadership is changing";
-    problem.next = "barnabas quorum status, then the same again";
+    problem.cause = "the quorum allows one voter change at a time, and none during a leader change";
+    problem.next = "barnabas quorum status, then retry";
   }
   return output.fail(problem);
 }
@@ -122,10 +121,11 @@ int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions
   step.waiting = absl::StrCat("controller ", options.id, " is being removed");
   const auto after = quorum.carry_out(step);
   if (!after.ok()) return output.fail(refused(after.problem(), options.id));
-  const int exit = end(output, options.id, "removed",
-                       absl::StrCat("controller ", options.id, " votes no more"), after.value());
+  const int exit =
+      end(output, options.id, "removed",
+          absl::StrCat("controller ", options.id, " is no longer a voter"), after.value());
   output.note(
-      absl::StrCat("stop controller ", options.id, " when you like: it is asked nothing any more"));
+      absl::StrCat("stop controller ", options.id, " at any time: the quorum no longer uses it"));
   return exit;
 }
 
@@ -133,8 +133,9 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
                     const Patience& patience, Milliseconds timeout) {
   QuorumClient quorum(client, output, patience, timeout);
   QuorumStep step;
-  step.tried = options.to.has_value() ? absl::StrCat("hand leadership to controller ", *options.to)
-                                      : "hand leadership over";
+  step.tried = options.to.has_value()
+                   ? absl::StrCat("transfer leadership to controller ", *options.to)
+                   : "transfer leadership";
   const auto before = quorum.look(step.tried);
   if (!before.ok()) return output.fail(before.problem());
   const int32_t leader = before.value().leader();
@@ -144,8 +145,8 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
     const proto::VoterView* best = best_successor(before.value());
     if (best == nullptr) {
       return output.fail({ExitCode::kPrecondition, step.tried,
-                          absl::StrCat("nobody could take it; ", strength_text(before.value())),
-                          "the other voters do not run, or are not heard from",
+                          absl::StrCat("no voter could take over; ", strength_text(before.value())),
+                          "the other voters are not running, or do not respond",
                           "barnabas quorum status"});
     }
     to = best->id();
@@ -156,15 +157,15 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
          "only a voter can lead", "barnabas quorum status"});
   }
   step.request.mutable_transfer_leadership()->set_to(*to);
-  step.waiting = absl::StrCat("leadership goes to controller ", *to);
+  step.waiting = absl::StrCat("transferring leadership to controller ", *to);
   if (*to != leader) {
     const auto after = quorum.carry_out(step);
     if (!after.ok()) {
       Problem problem = after.problem();
       if (problem.exit == ExitCode::kTimedOut) {
-        problem.cause =
-            absl::StrCat("controller ", *to, " does not run, is far behind, or cannot be reached");
-        problem.next = "barnabas quorum status; without --to somebody who is able is chosen";
+        problem.cause = absl::StrCat("controller ", *to,
+                                     " is not running, is far behind, or cannot be reached");
+        problem.next = "barnabas quorum status; without --to, the most up-to-date voter is chosen";
       }
       return output.fail(problem);
     }
@@ -199,7 +200,7 @@ void define_quorum_remove(Command& command) {
     if (text.empty()) return std::nullopt;
     const auto directory = Uuid::parse(text);
     if (!directory.ok() || directory->is_none()) {
-      return usage_problem(absl::StrCat("--directory ", text, " is not a directory's id"),
+      return usage_problem(absl::StrCat("--directory ", text, " is not a directory id"),
                            "22 characters, as the other commands print it",
                            "barnabas quorum status --format wide");
     }

@@ -391,7 +391,7 @@ void define_consume(Command& command) {
     const std::string mistake = check_layout(options.layout);
     if (mistake.empty()) return std::nullopt;
     return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),
-                         "% and \\ begin a field or a sign; %% and \\\\ are these themselves",
+                         "% and \\ start a field or an escape; %% and \\\\ print these characters",
                          "-f '%p %o %k %v\\n'");
   });
   command.run = [&](const Context& context) {

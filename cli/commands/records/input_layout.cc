@@ -58,7 +58,7 @@ std::string check_input_layout(std::string_view layout) {
     const std::string name(1, layout[i]);
     if (kind == '\\') {
       if (!unescaped(layout[i]).has_value()) {
-        return absl::StrCat("\\", name, " is nothing; \\n \\t \\r \\0 \\\\ are");
+        return absl::StrCat("\\", name, " is not a valid escape; \\n \\t \\r \\0 \\\\ are");
       }
       behind_field = false;
       continue;
@@ -73,7 +73,7 @@ std::string check_input_layout(std::string_view layout) {
                           "ms, %% a percent sign can");
     }
     if (seen.find(name) != std::string::npos) return absl::StrCat("%", name, " is there twice");
-    if (behind_field) return absl::StrCat("nothing stands before %", name, " to part it");
+    if (behind_field) return absl::StrCat("there is no separator before %", name, " to delimit it");
     seen += name;
     behind_field = true;
   }

@@ -66,12 +66,12 @@ class Sender {
   std::optional<Problem> send(std::string_view line, uint64_t number) {
     const auto bad_line = [&](const std::string& why, const char* cause) {
       return Problem{ExitCode::kFailed, "", absl::StrCat("line ", number, why), cause,
-                     absl::StrCat("the lines from ", number, " on once more, mended")};
+                     absl::StrCat("the lines from ", number, " on again, corrected")};
     };
     std::optional<InputRecord> record = layout_.read(line);
     if (!record.has_value()) {
       return bad_line(" does not fit -f " + options_.layout,
-                      "what parts the fields is not there, or a number is none");
+                      "a separator is missing, or a numeric field is not a number");
     }
     if (options_.key_separator.has_value()) {
       const size_t at = record->value.find(*options_.key_separator);
@@ -183,9 +183,9 @@ std::optional<Problem> input_problem(const std::istream& in, const LineReader& r
                                      uint64_t lines, const std::string& tried) {
   if (in.bad()) {
     return Problem{ExitCode::kFailed, tried,
-                   absl::StrCat("stdin could not be read behind line ", lines),
-                   "it is a directory, or what it lies on fails",
-                   "the lines behind that once more, from a file that can be read"};
+                   absl::StrCat("stdin could not be read after line ", lines),
+                   "it is a directory, or its device is failing",
+                   "send the remaining lines again, from a readable file"};
   }
   if (reader.status().ok()) return std::nullopt;
   return Problem{ExitCode::kFailed, tried, std::string(reader.status().message()),
@@ -367,17 +367,18 @@ void define_produce(Command& command) {
     }
     if (options.transactional_id.has_value() && (options.acks == "0" || options.acks == "1")) {
       return usage_problem(absl::StrCat("--txn together with --acks ", options.acks),
-                           "transactions need acks=all", "the same without --acks");
+                           "transactions need acks=all", "repeat the command without --acks");
     }
     if (!separator.empty()) options.key_separator = unescaped(separator);
     if (const std::string mistake = check_input_layout(options.layout); !mistake.empty()) {
-      return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),
-                           "a line is parted into fields, each there once, by what is between them",
-                           "-f '%k\\t%v'");
+      return usage_problem(
+          absl::StrCat("-f ", options.layout, ": ", mistake),
+          "a layout names each field at most once, with separators between the fields",
+          "-f '%k\\t%v'");
     }
     if (!options.layout.empty() && options.key_separator.has_value()) {
-      return usage_problem("-f together with -k", "a layout says where the key is already",
-                           "one of the two");
+      return usage_problem("-f together with -k", "the layout already defines the key",
+                           "use only one of them");
     }
     if (schemas.has_key_schema() && options.layout.empty() && separator.empty()) {
       return usage_problem("--key-schema needs -k or -f", "a line has no key without them",

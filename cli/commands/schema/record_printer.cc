@@ -22,7 +22,7 @@ struct RecordPrinter::Decoding {
     auto decoded = frame.has_value() ? decoder.decode(record.topic, *frame)
                                      : Problem{ExitCode::kFailed, "", "it has no schema id",
                                                "its producer used no schema registry",
-                                               "the same without --decode"};
+                                               "repeat the command without --decode"};
     const std::string name = is_key ? "key" : "value";
     if (frame.has_value() && frame->guid.empty()) fields[name + "_schema_id"] = frame->id;
     if (frame.has_value() && !frame->guid.empty()) fields[name + "_schema_guid"] = frame->guid;

@@ -77,8 +77,9 @@ void define_schema_register(Command& command) {
   command.option("--normalize", normalize, "Store the schema in its normal form");
   command.validate([&](const Input&) -> std::optional<Problem> {
     if (!name.version.has_value()) return std::nullopt;
-    return usage_problem("the subject has a version", "the registry numbers the versions",
-                         "the same without it; add :all if it is part of the subject's name");
+    return usage_problem(
+        "the subject has a version", "the registry numbers the versions",
+        "repeat the command without it; add :all if it is part of the subject's name");
   });
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
     auto version = read_candidate(registry, name.subject, path, file);

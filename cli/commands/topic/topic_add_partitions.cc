@@ -19,7 +19,7 @@ int topic_add_partitions(AdminClient& client, const Output& output,
     output.out << "topic " << topic.name() << (options.validate_only ? " could have " : " has ")
                << counted(total, "partition", "partitions") << ", before it had " << before << '\n';
     if (!options.validate_only) {
-      output.note("records with a key go to another partition now than before");
+      output.note("keyed records may now go to a different partition");
     }
   }
   return tally.exit();

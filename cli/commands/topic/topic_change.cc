@@ -108,7 +108,7 @@ void define_topic_create(Command& command) {
     options.assignment = *assignment;
     if (!assignment->empty() && (options.partitions != -1 || options.replicas != -1)) {
       return usage_problem("--assign together with --partitions or --replicas",
-                           "an assignment says both already", "one of the two");
+                           "an assignment already determines both", "use only one of them");
     }
     return std::nullopt;
   });

@@ -36,7 +36,7 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
   } else if (!output.quiet && any) {
     output.print(table);
   }
-  if (options.dry_run) output.note("nothing was deleted; the same without --dry-run does it");
+  if (options.dry_run) output.note("nothing was deleted; repeat without --dry-run to delete");
   return tally.exit();
 }
 

@@ -84,7 +84,7 @@ int add_profile(const Output& output, const NewProfile& profile) {
   const std::vector<std::string> names = profiles.names();
   if (!profile.replace && std::ranges::find(names, profile.name) != names.end()) {
     return output.fail({ExitCode::kExists, tried, "it exists already", "it was added before",
-                        "the same with --replace"});
+                        "repeat the command with --replace"});
   }
   const ClientProperties properties(profile.values.begin(), profile.values.end());
   ClientProperties unchecked = properties;

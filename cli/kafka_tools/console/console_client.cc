@@ -22,7 +22,7 @@ absl::StatusOr<JavaProperties> properties_of(const Arguments& arguments, const s
     // A value may be white space, or empty: key.separator=
     const size_t equals = word.find('=');
     if (equals == std::string::npos || equals == 0) {
-      return absl::InvalidArgumentError(word + " has not the form key=value");
+      return absl::InvalidArgumentError(word + " is not of the form key=value");
     }
     out[std::string(absl::StripAsciiWhitespace(word.substr(0, equals)))] = word.substr(equals + 1);
   }

@@ -137,7 +137,7 @@ absl::StatusOr<Deserializer> find_deserializer(std::string_view name,
     absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one.name));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat(std::string(name), " is a Java class; only these are there: ", known));
+      absl::StrCat(std::string(name), " is a Java class; only these are built in: ", known));
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -173,7 +173,7 @@ absl::StatusOr<RecordFormatter> find_record_formatter(std::string_view name) {
     absl::StrAppend(&known, known.empty() ? "" : ", ", std::string(one));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat(std::string(name), " is a Java class; only these are there: ", known));
+      absl::StrCat(std::string(name), " is a Java class; only these are built in: ", known));
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -12,7 +12,7 @@ namespace {
 // The errors that have a message, or a class that is not named after the code.
 constexpr std::pair<int16_t, std::pair<const char*, const char*>> kExceptions[] = {
     {-1, {"UnknownServerException", ""}},
-    {1, {"OffsetOutOfRangeException", "the offset lies outside of what the partition holds"}},
+    {1, {"OffsetOutOfRangeException", "the offset is outside the partition's range"}},
     {2, {"CorruptRecordException", ""}},
     {3, {"UnknownTopicOrPartitionException", "This server does not host this topic-partition."}},
     {5, {"LeaderNotAvailableException", "the partition has no leader at the moment"}},
@@ -32,9 +32,9 @@ constexpr std::pair<int16_t, std::pair<const char*, const char*>> kExceptions[] 
     {31, {"ClusterAuthorizationException", "Cluster authorization failed."}},
     {35, {"UnsupportedVersionException", "The version of API is not supported."}},
     {36, {"TopicExistsException", "a topic of this name exists already"}},
-    {37, {"InvalidPartitionsException", "the number of partitions is not possible"}},
-    {38, {"InvalidReplicationFactorException", "the replication factor is not possible"}},
-    {39, {"InvalidReplicaAssignmentException", "the replica assignment is not possible"}},
+    {37, {"InvalidPartitionsException", "the number of partitions is invalid"}},
+    {38, {"InvalidReplicationFactorException", "the replication factor is invalid"}},
+    {39, {"InvalidReplicaAssignmentException", "the replica assignment is invalid"}},
     {40, {"InvalidConfigurationException", "Configuration is invalid."}},
     {41, {"NotControllerException", "This is not the correct controller for this cluster."}},
     {42, {"InvalidRequestException", "the broker does not accept such a request"}},

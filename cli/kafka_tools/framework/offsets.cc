@@ -47,7 +47,7 @@ absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
       return absl::UnavailableError(absl::StrCat("partition ", name, " has no leader"));
     }
     return absl::InternalError(
-        absl::StrCat("the offsets of ", name, " cannot be had: ", sentence(code, std::nullopt)));
+        absl::StrCat("the offsets of ", name, " cannot be read: ", sentence(code, std::nullopt)));
   }
   return std::move(found.value());
 }

@@ -41,7 +41,7 @@ absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& clust
 namespace {
 
 absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& name) {
-  if (in.id != name) return absl::DataLossError("an answer without the group");
+  if (in.id != name) return absl::DataLossError("the response lacks the group");
   const auto error = static_cast<kafka::ErrorCode>(in.code);
   if (in.coordinator.id < 0 && error != kafka::ErrorCode::kGroupAuthorizationFailed) {
     return absl::UnavailableError(absl::StrCat("no coordinator for the group ", escape_text(name),

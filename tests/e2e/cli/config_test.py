@@ -94,7 +94,7 @@ class ConfigCheck(unittest.TestCase):
             (error,) = self.errors(text)
             self.assertEqual(error["line"], line)
         findings = self.findings(GOOD + "broker.rack=a")
-        self.assertIn("the last line has no end", findings[0]["text"])
+        self.assertIn("the last line has no newline", findings[0]["text"])
 
     def test_whose_file_it_is_comes_from_process_roles_or_from_a_flag(self):
         controller = GOOD + "process.roles=controller\nbroker.session.timeout.ms=3000\n"

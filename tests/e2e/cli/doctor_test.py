@@ -88,7 +88,7 @@ class Doctor(harness.ClusterTest):
                                 (r"cluster \S+,", "cluster ID,"), (r"\d+ topics?", "N topics")):
                 step["text"] = re.sub(found, name, step["text"])
         self.assertEqual(report, {
-            "ok": True, "verdict": "all is well, seen from here", "exit": 0,
+            "ok": True, "verdict": "no problems found from this machine", "exit": 0,
             "steps": [{"step": step, "ok": True, "text": text} for step, text in (
                 ("connect", f"TCP {self.address()} T ms"),
                 ("api_versions", "ApiVersions (N APIs)"),
@@ -101,13 +101,13 @@ class Doctor(harness.ClusterTest):
         self.assertEqual(ran.returncode, 0)
         self.assertIn(f"TCP {self.address()}", ran.stdout)
         self.assertIn("node 2 at", ran.stdout)
-        self.assertIn("all is well", ran.stdout)
+        self.assertIn("no problems found", ran.stdout)
         self.assertEqual(ran.stderr, "")
 
     def test_nobody_listens(self):
         port = harness.free_ports(1)
         report = self.doctor(f"127.0.0.1:{port}", expected=6)
-        self.assertIn(f"nobody listens at 127.0.0.1:{port}", report["failed"][0]["text"])
+        self.assertIn(f"nothing listens at 127.0.0.1:{port}", report["failed"][0]["text"])
         report = self.doctor("no-such-host.invalid:9092", expected=6)
         self.assertEqual(report["failed"][0]["step"], "resolve")
         self.assertIn("cannot resolve no-such-host.invalid", report["failed"][0]["text"])
@@ -185,7 +185,7 @@ class Doctor(harness.ClusterTest):
         with serving(lambda connection: hold.wait(60)) as port:
             self.addCleanup(hold.set)
             report = self.doctor(f"127.0.0.1:{port}", "--timeout", "500ms", expected=7)
-            self.assertIn("accepts connections, but does not answer", report["failed"][0]["text"])
+            self.assertIn("accepts connections, but does not respond", report["failed"][0]["text"])
             hold.set()
 
     def test_a_partition_without_a_leader_is_named(self):
@@ -208,7 +208,7 @@ class Doctor(harness.ClusterTest):
         self.addCleanup(self.cluster.restart, controller)
         report = self.doctor(self.address(), expected=8)
         self.assertEqual(report["failed"][-1]["step"], "quorum")
-        self.assertIn("the controllers do not answer", report["failed"][-1]["text"])
+        self.assertIn("the controllers do not respond", report["failed"][-1]["text"])
 
 
 @unittest.skipUnless(os.environ.get("BARNABAS_OWN_NETWORK"), "needs a network of its own")

@@ -358,7 +358,7 @@ class LiveCluster(Tools):
         ran = self.run_step(Step("", "kafka-console-consumer", [
             "--topic", "psi", "--property", "value.deserializer=com.example.Avro"]))
         self.assertEqual(ran.returncode, 1)
-        self.assertIn("com.example.Avro is a Java class; only these are there", ran.stderr)
+        self.assertIn("com.example.Avro is a Java class; only these are built in", ran.stderr)
 
     def test_the_console_producer_goes_on_behind_a_record_that_is_refused(self):
         self.cluster.create("rho")

@@ -34,7 +34,7 @@ VARIES = [(re.compile(pattern), instead) for pattern, instead in (
 
 # What a command says while it waits, where the machine is busy.
 WAITING = re.compile(r".* after [\d.]+ (?:ms|s|min|h)(?: \.\.\.)?|\d+ of \d+ records acknowledged|"
-                     r"the active controller changed meanwhile; .*")
+                     r"the active controller has changed; .*")
 
 
 def shape(line):

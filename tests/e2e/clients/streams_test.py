@@ -76,7 +76,7 @@ class Streams(CliTest):
                                      stderr=subprocess.PIPE, text=True, timeout=60, check=False,
                                      env={**os.environ, "BARNABAS_CONTROLLERS": self.cluster.controllers})
                 self.assertEqual(ran.returncode, 1, ran.stderr)
-                self.assertIn("stdout did not take", ran.stderr)
+                self.assertIn("a write to stdout failed", ran.stderr)
 
     def test_an_interrupt_ends_produce_while_it_waits_for_lines(self):
         self.create("typed")

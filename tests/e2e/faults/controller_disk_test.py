@@ -384,7 +384,7 @@ class BehindItsSnapshots(ControllerDisk):
                                capture_output=True, text=True, timeout=60)
         self.assertEqual(shown.returncode, 0, shown.stderr)
         self.assert_told(shown.stdout, **parts)
-        self.assertIn(f"answered by controller {node.number} (recovering)",
+        self.assertIn(f"reported by controller {node.number} (recovering)",
                       shown.stdout + shown.stderr)
         self.assertEqual(self.health(node)["quorum"], "recovering")
 

@@ -31,7 +31,7 @@ class Settings(ConditionTest):
                               response.read().decode())
         said = self.doctor()
         self.assertIn("create.topic.policy.class.name", said)
-        self.assertNotIn("all is well", said)
+        self.assertNotIn("no problems found", said)
 
     def test_a_failing_audit_log_shows_until_it_works_again(self):
         path = os.path.join(self.cluster.directory, self.cluster.active_controller().name, "logs", "audit.log")
@@ -67,7 +67,7 @@ class Readiness(ConditionTest):
     @harness.plaintext_only("the brokers' files set other defaults")
     def test_doctor_names_thin_topics_and_a_stopped_broker_with_exit_code_0(self):
         self.cluster.create("safe", min_insync_replicas=2)
-        self.assertIn("all is well", self.doctor())
+        self.assertIn("no problems found", self.doctor())
         self.cluster.create("lax")
         self.cluster.barnabas("group", "seek", "g", "--topic", "safe", "--to", "start", "--execute")
         said = self.doctor()
@@ -76,7 +76,7 @@ class Readiness(ConditionTest):
 
         self.cluster.barnabas("topic", "alter", "lax", "__consumer_offsets", "-c", "min.insync.replicas=2")
         self.cluster.barnabas("partition", "move", "__consumer_offsets", "--replication-factor", 3)
-        wait_until("the advice has helped", lambda: "all is well" in self.doctor(), every=0.2)
+        wait_until("the advice has helped", lambda: "no problems found" in self.doctor(), every=0.2)
         broker = self.cluster.node("broker", 3)
         self.cluster.kill(broker)
         wait_until("doctor names it", lambda: all(

@@ -79,7 +79,7 @@ class ControllerLogins(LoginCase):
         self.restart(active, login("SCRAM-SHA-256", password="wrong"))
         wait_until("its metric says why", lambda: cluster.metric(
             active, 'barnabas_condition{condition="node_login_failing",severity="degraded"}'))
-        wait_until("it is out of the quorum", lambda: "is not heard from" in self.status(), every=0.2)
+        wait_until("it is out of the quorum", lambda: "is not responding" in self.status(), every=0.2)
         self.restart(active, {})
 
         cluster.barnabas("user", "add", "alice", stdin="secret")

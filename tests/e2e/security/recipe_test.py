@@ -86,7 +86,7 @@ class Recipe(unittest.TestCase):
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         self.assertIn("\nfirst order\n", ran.stdout)
         self.assertIn("6 partitions, 3 replicas each", ran.stdout)
-        self.assertEqual(ran.stdout.count("all is well"), 2, ran.stdout)
+        self.assertEqual(ran.stdout.count("no problems found"), 2, ran.stdout)
         self.assertIn("Topic authorization failed", ran.stderr)
 
 

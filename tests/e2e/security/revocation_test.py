@@ -80,7 +80,7 @@ class DeniedControllers(NodeTest):
         self.cluster.barnabas("acl", "add", f"User:CN={standby.name},OU=nodes", "--deny", "--op", "all", "--cluster")
         self.cluster.barnabas("topic", "create", "after-the-deny", "-r", 1)
         wait_until("status names it",
-                   lambda: "is not heard from" in self.cluster.barnabas("status", check=False).stdout, every=0.1)
+                   lambda: "is not responding" in self.cluster.barnabas("status", check=False).stdout, every=0.1)
         self.assertEqual((has_topic(other, "after-the-deny"), has_topic(standby, "after-the-deny")), (True, False))
 
 
