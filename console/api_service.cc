@@ -8,6 +8,7 @@
 #include "client/admin_grpc.h"
 #include "client/text/json.h"
 #include "common/escape.h"
+#include "common/topic_names.h"
 #include "common/version.h"
 #include "console/access/credentials.h"
 #include "console/access/registry_link.h"
@@ -124,6 +125,7 @@ void ApiService::run_on_worker(Work work, Respond respond) {
 http::Response ApiService::describe_session(const Session* session) const {
   Json object{{"version", kVersion},
               {"read_only", options_.read_only},
+              {"internal_topics", kInternalTopics},
               {"needs_login", anonymous_ == nullptr},
               {"user", session == nullptr ? "" : session->user()}};
   return json_response(200, client::json_text(object));

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "common/status.h"
+#include "common/topic_names.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
@@ -119,18 +120,12 @@ std::optional<milliseconds> parse_iso_duration(std::string_view text) {
 }
 
 absl::Status check_dead_letter_name(const std::string& topic, const std::string& prefix) {
-  constexpr size_t kMaxTopicNameBytes = 249;
   if (topic.empty()) return absl::OkStatus();
   const auto invalid = [&](const std::string& why) {
     return absl::InvalidArgumentError(
         absl::StrCat("Invalid value '", topic, "' for '", kDeadLetterTopicKey, "': ", why, "."));
   };
-  const bool legal = std::ranges::all_of(topic, [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '_' || c == '-';
-  });
-  if (!legal || topic.size() > kMaxTopicNameBytes || topic == "." || topic == "..") {
-    return invalid("it is not a legal topic name");
-  }
+  if (!is_topic_name(topic)) return invalid("it is not a legal topic name");
   if (topic.starts_with("__")) return invalid("names that start with __ are for internal topics");
   if (topic.starts_with(prefix)) return absl::OkStatus();
   return invalid(absl::StrCat("it must start with '", prefix, "' (", kDeadLetterPrefixKey, ")"));

@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "common/topic_names.h"
 #include "metadata/image.h"
 
 namespace barnabas::metadata {
@@ -16,7 +17,7 @@ inline ConfigMap internal_topic_configs(std::string_view topic) {
                        {"max.message.bytes", "16777216"},
                        {"segment.bytes", "104857600"}};
   // A lost record would leave a transaction half committed, or undo a confirmed acknowledgement.
-  if (topic == "__transaction_state" || topic == "__share_group_state") {
+  if (topic == kTransactionStateTopic || topic == kShareStateTopic) {
     configs.insert({{"acks.durability", "durable"},
                     {"min.insync.replicas", "2"},
                     {"unclean.leader.election.enable", "false"}});

@@ -13,6 +13,7 @@
 #include "common/escape.h"
 #include "common/probe.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 #include "metadata/default_layers.h"
 #include "metadata/records.h"
 #include "security/acl/acl_fields.h"
@@ -68,12 +69,6 @@ bool matches_whole(const std::shared_ptr<const RE2>& pattern, std::string_view n
   return pattern == nullptr ? if_empty : RE2::FullMatch({name.data(), name.size()}, *pattern);
 }
 
-bool has_only_name_characters(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '_' || c == '-';
-  });
-}
-
 }  // namespace
 
 const char* name_of(MirrorLink::State state) {
@@ -119,7 +114,7 @@ std::vector<const TopicImage*> topics_of(const Image& image, const MirrorLink& l
 }
 
 int64_t coordinator_epochs(const Image& image) {
-  const TopicImage* topic = image.topic_by_name("__consumer_offsets");
+  const TopicImage* topic = image.topic_by_name(kOffsetsTopic);
   if (topic == nullptr) return -1;
   int64_t sum = 0;
   for (const PartitionImage& partition : topic->partitions) sum += partition.leader_epoch.value();
@@ -143,7 +138,7 @@ absl::StatusOr<std::vector<Endpoint>> parse_bootstrap(std::string_view text) {
 
 absl::Status check_mirror(const MirrorLink& link) {
   if (link.name.empty() || link.name.size() > kMaxMirrorNameBytes || link.name[0] == '-' ||
-      !has_only_name_characters(link.name)) {
+      !has_only_topic_name_characters(link.name)) {
     return absl::InvalidArgumentError(
         absl::StrCat("A mirror's name has 1 to ", kMaxMirrorNameBytes,
                      " letters, digits, '.', '_' and '-', and does not begin with '-'"));
@@ -164,7 +159,7 @@ absl::Status check_mirror(const MirrorLink& link) {
           absl::StrCat("'", *pattern, "' is not a regular expression: ", compiled.error()));
     }
   }
-  if (link.prefix.size() > kMaxMirrorNameBytes || !has_only_name_characters(link.prefix) ||
+  if (link.prefix.size() > kMaxMirrorNameBytes || !has_only_topic_name_characters(link.prefix) ||
       link.prefix.starts_with('_')) {
     return absl::InvalidArgumentError(
         absl::StrCat("A prefix has up to ", kMaxMirrorNameBytes,

@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include "common/topic_names.h"
+
 namespace barnabas::api {
 
 using partition::RefusedBatch;
@@ -10,7 +12,7 @@ using partition::RefusedSequences;
 void EarlyRefusals::add(std::string_view topic, int32_t partition, const RefusedBatch& batch) {
   CHECK(batch.error != kafka::ErrorCode::kNone);
   drop_if_expired(batch.when);
-  if (topic.size() > kMaxTopicName || batches_.size() >= kMaxBatches) return;
+  if (topic.size() > kMaxTopicNameLength || batches_.size() >= kMaxBatches) return;
   batches_.emplace(std::pair(std::string(topic), partition), batch);
   newest_ = batch.when;
 }

@@ -28,7 +28,6 @@ class EarlyRefusals {
   // Further refusals are not kept until these are taken or have expired.
   static constexpr size_t kMaxBatches = 10'000;
   // Kafka's limit. No replica will ever exist for a longer name.
-  static constexpr size_t kMaxTopicName = 249;
 
   void add(std::string_view topic, int32_t partition, const partition::RefusedBatch& batch);
   // Removes the partition's refusals, and returns those that have not expired in their order.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "common/topic_names.h"
+
 namespace barnabas::api {
 namespace {
 
@@ -36,7 +38,7 @@ TEST(EarlyRefusalsTest, RefusalsExpire) {
 
 TEST(EarlyRefusalsTest, MemoryIsBounded) {
   EarlyRefusals refusals;
-  refusals.add(std::string(EarlyRefusals::kMaxTopicName + 1, 'x'), 0, refusal_of(0));
+  refusals.add(std::string(kMaxTopicNameLength + 1, 'x'), 0, refusal_of(0));
   EXPECT_TRUE(refusals.empty());
   for (size_t i = 0; i <= EarlyRefusals::kMaxBatches; ++i) refusals.add("board", 0, refusal_of(0));
   EXPECT_EQ(refusals.take("board", 0, kFirstRefusal).size(), EarlyRefusals::kMaxBatches);

@@ -5,9 +5,9 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include "broker/coordinator/internal_topic.h"
 #include "broker/coordinator/runtime.h"
 #include "broker/group/image_catalog.h"
-#include "broker/group/offsets_topic.h"
 #include "broker/group/shard.h"
 #include "common/executor.h"
 
@@ -30,7 +30,7 @@ class Coordinator : public coordinator::Runtime<Shard> {
   // As Runtime::image_changed(). Also tells the shards' catalog.
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool registered);
 
-  OffsetsTopic& offsets_topic() { return internal_topic(); }
+  coordinator::InternalTopic& offsets_topic() { return internal_topic(); }
   const Catalog& catalog() const { return *catalog_; }
 
   // As ask(), but `done` gets the command's own type of response.

@@ -38,8 +38,8 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/coordinator/internal_topic.h"
 #include "broker/coordinator/state_machine.h"
-#include "broker/group/offsets_topic.h"
 #include "broker/group/state/commands.h"
 #include "broker/group/state/effects.h"
 #include "broker/group/state/options.h"
@@ -47,6 +47,7 @@
 #include "broker/group/state/statistics.h"
 #include "common/clock.h"
 #include "common/random.h"
+#include "common/topic_names.h"
 
 namespace barnabas::group {
 

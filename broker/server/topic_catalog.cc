@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "broker/api/internal_topics.h"
+#include "common/topic_names.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "storage/directory/topic_catalog_file.h"
@@ -62,7 +62,7 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
       record_partition(*image.topic(id.topic), id.index.value());
     }
     for (const auto& [type, name] : delta.configs) {
-      if (type != metadata::ResourceType::kTopic || !api::is_internal_topic(name)) continue;
+      if (type != metadata::ResourceType::kTopic || !is_internal_topic(name)) continue;
       if (const metadata::TopicImage* topic = image.topic_by_name(name))
         record_topic(image, *topic);
     }
@@ -75,7 +75,7 @@ void TopicCatalog::record_topic(const metadata::Image& image, const metadata::To
   for (size_t index = 0; index < topic.partitions.size(); ++index) {
     record_partition(topic, static_cast<int32_t>(index));
   }
-  if (!api::is_internal_topic(topic.name)) return;
+  if (!is_internal_topic(topic.name)) return;
   const metadata::ConfigMap& configs =
       metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic.name);
   if (std::exchange(topics_[topic.id].configs, configs) != configs) outdated_ = true;

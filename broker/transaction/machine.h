@@ -39,14 +39,13 @@
 #include "broker/transaction/commands.h"
 #include "broker/transaction/idle_ids.h"
 #include "common/random.h"
+#include "common/topic_names.h"
 
 namespace barnabas::transaction {
 
 using coordinator::AppendId;
 using coordinator::Now;
 using coordinator::Token;
-
-inline constexpr std::string_view kStateTopic = "__transaction_state";
 
 struct MachineOptions {
   std::chrono::milliseconds max_timeout = std::chrono::minutes(15);
@@ -78,7 +77,7 @@ struct Facts {
 class Machine final : public coordinator::StateMachine<Command, Effects, Facts> {
  public:
   using Options = MachineOptions;
-  static constexpr coordinator::Names kNames{kStateTopic, "transactions",
+  static constexpr coordinator::Names kNames{kTransactionStateTopic, "transactions",
                                              "transaction.state.log.replication.factor"};
 
   // Beyond either limit, a request that waits for markers gets CONCURRENT_TRANSACTIONS.

@@ -9,6 +9,7 @@
 
 #include "cli/kafka_tools/framework/offsets.h"
 #include "cli/kafka_tools/framework/setting.h"
+#include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

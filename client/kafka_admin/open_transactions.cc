@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/kafka_admin/broker_pool.h"
+#include "common/topic_names.h"
 #include "kafka/errors.h"
 
 namespace barnabas::client {

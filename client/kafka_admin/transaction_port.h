@@ -13,8 +13,6 @@
 
 namespace barnabas::client {
 
-inline constexpr char kTransactionStateTopic[] = "__transaction_state";
-
 struct TransactionFilter {
   std::vector<std::string> states = {};     // empty: any
   std::vector<int64_t> producer_ids = {};   // empty: any

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/kafka_admin/listings.h"
+#include "common/topic_names.h"
 #include "kafka/errors.h"
 #include "kafka/messages/describe_producers.h"
 #include "kafka/messages/describe_transactions.h"

@@ -6,6 +6,7 @@
 #include <bit>
 #include <charconv>
 
+#include "common/topic_names.h"
 #include "console/records/internal_records.h"
 
 namespace barnabas::console {

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "client/text/json.h"
+#include "common/topic_names.h"
 #include "kafka/messages/records_group.h"
 #include "kafka/messages/records_share.h"
 #include "kafka/messages/records_transaction.h"
@@ -132,15 +133,13 @@ constexpr RecordType kShareRecords[] = {RECORD_TYPE(ShareSnapshot), RECORD_TYPE(
 #undef RECORD_TYPE
 
 std::span<const RecordType> record_types(std::string_view topic) {
-  if (topic == "__consumer_offsets") return kGroupRecords;
-  if (topic == "__transaction_state") return kTransactionRecords;
-  if (topic == "__share_group_state") return kShareRecords;
+  if (topic == kOffsetsTopic) return kGroupRecords;
+  if (topic == kTransactionStateTopic) return kTransactionRecords;
+  if (topic == kShareStateTopic) return kShareRecords;
   return {};
 }
 
 }  // namespace
-
-bool is_internal_topic(std::string_view topic) { return !record_types(topic).empty(); }
 
 DecodedRecord decode_internal_record(std::string_view topic, const kafka::RecordView& record) {
   const std::span<const RecordType> types = record_types(topic);

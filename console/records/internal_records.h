@@ -11,8 +11,6 @@ namespace barnabas::console {
 // A larger value stays undecoded: its JSON takes many times its size.
 inline constexpr size_t kMaxDecodedBytes = 1 << 20;
 
-bool is_internal_topic(std::string_view topic);
-
 // The key is {"type": "OffsetCommit", FIELDS}, and the value {"version": 4, FIELDS}. Decodes
 // nothing of other topics, unknown types and versions, or malformed records.
 DecodedRecord decode_internal_record(std::string_view topic, const kafka::RecordView& record);

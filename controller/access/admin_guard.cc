@@ -286,7 +286,7 @@ AdminGuard::Answered AdminGuard::audited(const AdminRequest& request, Answered a
           answered = std::move(answered)](AdminAnswer answer) mutable {
     const int32_t error = answer.error().code();
     // The client repeats such a request at the active controller, which records it.
-    if (error != static_cast<int32_t>(ErrorCode::kNotController)) {
+    if (code_of(answer.error()) != ErrorCode::kNotController) {
       audit.record(
           AuditKind::kChange,
           {request.principal(), request.client_host(), "", operation_name(request), is_privileged},

@@ -186,7 +186,7 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
     if (failure.failed()) return answered(failed(failure));
   }
   quorum_.call(request, [this, answered = std::move(answered)](AdminAnswer answer) mutable {
-    if (answer.error().code() == static_cast<int32_t>(ErrorCode::kNotController)) {
+    if (code_of(answer.error()) == ErrorCode::kNotController) {
       answer = without(Fate::kNotActive);
     }
     // Name the new leader after a transfer, or after the removal of the old leader.

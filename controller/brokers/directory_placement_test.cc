@@ -107,8 +107,7 @@ TEST_F(SeveralDirectories, CordonsKeepNewReplicasAway) {
   heartbeat_.set_cordoned(true);
   beat();
   start({0, 1});
-  EXPECT_EQ(cluster_.create("more", {{1}}).error().code(),
-            static_cast<int32_t>(ErrorCode::kInvalidReplicaAssignment));
+  EXPECT_EQ(code_of(cluster_.create("more", {{1}}).error()), ErrorCode::kInvalidReplicaAssignment);
 }
 
 TEST_F(SeveralDirectories, S48_RebuildsStopWhenTheirSizesFillTheRoom) {

@@ -35,9 +35,7 @@ class AlterPartitionTest : public ::testing::Test {
   Decided<proto::AlterPartitionsAnswer> decide(int broker = 1) {
     return decide_alter_partitions(cluster_.image(), BrokerId{broker}, command_, cluster_.limits);
   }
-  ErrorCode code(int broker = 1) {
-    return static_cast<ErrorCode>(decide(broker).answer.partitions(0).error().code());
-  }
+  ErrorCode code(int broker = 1) { return code_of(decide(broker).answer.partitions(0).error()); }
 
   Cluster cluster_;
   proto::AlterPartitions command_;

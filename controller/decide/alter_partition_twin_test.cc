@@ -142,7 +142,7 @@ class Walk {
     const auto decided =
         decide_alter_partitions(cluster_.image(), BrokerId{asked.sender}, command, cluster_.limits);
     ASSERT_EQ(decided.answer.partitions_size(), 1);
-    const auto code = static_cast<ErrorCode>(decided.answer.partitions(0).error().code());
+    const auto code = code_of(decided.answer.partitions(0).error());
     ASSERT_EQ(static_cast<int>(code), static_cast<int>(expected.code))
         << decided.answer.DebugString();
     ++outcomes_[code];

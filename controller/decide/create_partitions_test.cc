@@ -37,7 +37,7 @@ class CreatePartitionsTest : public ::testing::Test {
     return decided.answer;
   }
   proto::Error error() { return decide().topics(0).error(); }
-  ErrorCode code() { return static_cast<ErrorCode>(error().code()); }
+  ErrorCode code() { return code_of(error()); }
   size_t count() const { return cluster_.image().topic_by_name("board")->partitions.size(); }
 
   Cluster cluster_;

@@ -36,7 +36,7 @@ class RuntimeConfigsTest : public ::testing::Test {
     change.set_value(value);
     const auto decided = decide_alter_configs(cluster_.image(), request, cluster_.limits);
     cluster_.commit(decided.decision);
-    return static_cast<ErrorCode>(decided.answer.resources(0).error().code());
+    return code_of(decided.answer.resources(0).error());
   }
   ErrorCode subscribe(const std::string& name, const std::string& key, const std::string& value) {
     return set(proto::RESOURCE_CLIENT_METRICS, name, key, value);

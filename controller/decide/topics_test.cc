@@ -39,7 +39,7 @@ class TopicsTest : public ::testing::Test {
   }
   ErrorCode code() {
     const proto::CreateTopicsAnswer answer = create();
-    return static_cast<ErrorCode>(answer.topics(0).error().code());
+    return code_of(answer.topics(0).error());
   }
 
   Cluster cluster_;
@@ -82,7 +82,7 @@ TEST_F(TopicsTest, ABadNameIsRefused) {
        {std::string(), std::string("."), std::string(".."), std::string("a b"), std::string("a/b"),
         std::string("\xc3\xa4"), std::string(250, 'a'), std::string("a\0b", 3)}) {
     add(name);
-    EXPECT_EQ(code(), ErrorCode::kInvalidTopic) << name;
+    EXPECT_EQ(code(), ErrorCode::kInvalidTopicException) << name;
   }
   add(std::string(249, 'a'));
   EXPECT_EQ(code(), ErrorCode::kNone);
@@ -92,7 +92,7 @@ TEST_F(TopicsTest, NamesThatDifferOnlyInDotAndUnderscoreCollide) {
   add("a.b");
   EXPECT_EQ(code(), ErrorCode::kNone);
   add("a_b");
-  EXPECT_EQ(code(), ErrorCode::kInvalidTopic);
+  EXPECT_EQ(code(), ErrorCode::kInvalidTopicException);
   add("x_y.z");
   add("x.y_z");
   add("never.made", 1, 99);

@@ -56,7 +56,7 @@ class MovingCluster : public Cluster {
     const auto decided = decide_alter_reassignments(image(), request, limits);
     commit(decided.decision);
     if (decided.answer.refused().empty()) return decided.failure.code;
-    return static_cast<ErrorCode>(decided.answer.refused(0).error().code());
+    return code_of(decided.answer.refused(0).error());
   }
 
   // The leader proposes `broker` for the ISR.

@@ -283,8 +283,8 @@ void ControllerProcess::serve_admin() {
       return controller_->call(std::move(request), std::move(reply), caller);
     }
     proto::AdminAnswer refusal;
-    refusal.mutable_error()->set_code(static_cast<int32_t>(ErrorCode::kInconsistentClusterId));
-    refusal.mutable_error()->set_message("This controller belongs to another cluster.");
+    set_error(refusal.mutable_error(), ErrorCode::kInconsistentClusterId,
+              "This controller belongs to another cluster.");
     reply(std::move(refusal));
   };
   const PlaintextLogins plaintext = !nodes_log_in()             ? PlaintextLogins::kIgnored

@@ -467,7 +467,7 @@ void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& comm
     if (found == nullptr) return;
     // An unknown outcome gets no response (P32): the broker retries at the next active controller,
     // with the same client and sequence.
-    const auto code = static_cast<ErrorCode>(answer.error().code());
+    const auto code = code_of(answer.error());
     if ((code == ErrorCode::kRequestTimedOut && !timeout_is_final) ||
         code == ErrorCode::kNotController) {
       return redirect(*found);

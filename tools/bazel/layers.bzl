@@ -160,7 +160,7 @@ _FOLDERS = {
     ],
 }
 
-# The other components that may use a component, or one folder of it.
+# The other components that may use a component, or one folder of it. "a/" is the top folder of a.
 _USERS = {
     "common": [
         "security",
@@ -180,7 +180,9 @@ _USERS = {
     "security/web": ["storage/remote", "broker/tier/open"],
     "monitoring": ["controller", "broker"],
     "proto": ["raft", "metadata", "controller", "broker", "client", "cli", "console"],
-    "kafka": ["controller/rpc", "broker", "client", "cli", "console"],
+    "kafka": ["broker", "client", "cli", "console"],
+    # Controllers return Kafka's error codes.
+    "kafka/": ["controller"],
     "schema": ["broker", "client/registry", "cli", "console"],
     "controller/recovery": ["cli"],
     # A broker parses and authorizes the admin requests that it relays.
@@ -216,8 +218,7 @@ def users_of_this_folder():
     package = native.package_name()
     component, _, folder = package.partition("/")
     users = [_tree(user) for user in _ROOTS + _USERS.get(component, [])]
-    if folder:
-        users += [_tree(user) for user in _USERS.get(package, [])]
+    users += [_tree(user) for user in _USERS.get(component + "/" + folder, [])]
     if component in _ROOTS:
         return users
     if folder.endswith("testing") or package == "common/sim":

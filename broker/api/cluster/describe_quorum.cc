@@ -15,6 +15,7 @@
 
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
+#include "common/topic_names.h"
 
 namespace barnabas::api {
 namespace {
@@ -24,7 +25,6 @@ using kafka::DescribeQuorumResponse;
 using kafka::ErrorCode;
 using ReplicaState = DescribeQuorumResponse::ReplicaState;
 
-constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 constexpr std::string_view kControllerListener = "CONTROLLER";
 
 // The state of one request in progress.

@@ -20,7 +20,7 @@
 #include "broker/api/config_resources.h"
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
-#include "broker/api/topic_name.h"
+#include "common/topic_names.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "metadata/config_keys.h"
 #include "metadata/runtime_keys.h"
@@ -113,7 +113,8 @@ void ConfigChanges::check_resource(ResourceChange& entry) {
       refuse(entry, "A topic must be named: defaults for topics are set for all brokers.");
     } else if (!is_topic_name(outcome.name)) {
       refuse(entry,
-             absl::StrCat("'", outcome.name.substr(0, 249), "' cannot be the name of a topic."),
+             absl::StrCat("'", outcome.name.substr(0, kMaxTopicNameLength),
+                          "' cannot be the name of a topic."),
              ErrorCode::kInvalidTopicException);
     }
     return;

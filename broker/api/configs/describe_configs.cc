@@ -20,7 +20,7 @@
 #include "broker/api/repeats.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
-#include "broker/api/topic_name.h"
+#include "common/topic_names.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::api {
@@ -95,7 +95,8 @@ class Description {
     const absl::string_view name = absl_view(asked.resource_name);
     if (!is_topic_name(asked.resource_name)) {
       return refuse(ErrorCode::kInvalidTopicException,
-                    absl::StrCat("'", name.substr(0, 249), "' cannot be the name of a topic."),
+                    absl::StrCat("'", name.substr(0, kMaxTopicNameLength),
+                                 "' cannot be the name of a topic."),
                     out);
     }
     if (image_.topic_by_name(asked.resource_name) == nullptr) {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "broker/api/access_of.h"
-#include "broker/api/internal_topics.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
+#include "common/topic_names.h"
 
 namespace barnabas::api {
 namespace {

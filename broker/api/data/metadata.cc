@@ -12,13 +12,12 @@
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
 #include "broker/api/auto_creation.h"
-#include "broker/api/internal_topics.h"
 #include "broker/api/mutation_quota.h"
 #include "broker/api/partition_state.h"
 #include "broker/api/repeats.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
-#include "broker/api/topic_name.h"
+#include "common/topic_names.h"
 
 namespace barnabas::api {
 namespace {

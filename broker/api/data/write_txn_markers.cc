@@ -12,6 +12,7 @@
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
+#include "common/topic_names.h"
 #include "kafka/extensions/transaction_order.h"
 #include "metadata/feature_levels.h"
 
@@ -102,7 +103,7 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
 void MarkersCall::write(Write& marker) {
   find_replica(services_, marker.at);
   if (marker.at.error != ErrorCode::kNone) return written(*marker.error_code, marker.at.error);
-  if (marker.topic == group::kOffsetsTopic) {
+  if (marker.topic == kOffsetsTopic) {
     return services_.groups.write_marker(
         marker.at.id.index.value(), marker.args, *request_.connection->loop,
         [self = shared_from_this(), out = marker.error_code](ErrorCode error) {

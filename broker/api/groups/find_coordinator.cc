@@ -11,8 +11,8 @@
 #include "broker/api/addresses.h"
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
-#include "broker/group/offsets_topic.h"
 #include "broker/transaction/service/service.h"
+#include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::api {
@@ -42,7 +42,7 @@ class FindCall : public AsyncCall<FindCall> {
  private:
   bool many() const { return request_.version >= 4; }
   std::string_view topic() const {
-    return message_.key_type == kGroup ? group::kOffsetsTopic : transaction::kStateTopic;
+    return message_.key_type == kGroup ? kOffsetsTopic : kTransactionStateTopic;
   }
   // Why there is no coordinator for this key type; empty if there is one.
   std::string refusal(const metadata::Image& image) const;

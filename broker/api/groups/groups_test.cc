@@ -25,7 +25,7 @@ constexpr int16_t kUnknownTopic = 3, kNotAvailable = 15, kNotHere = 16, kIllegal
 class Groups : public GroupPort {
  protected:
   // So long that no other broker will come.
-  void stay_alone() { settle(group::OffsetsTopic::kGathering); }
+  void stay_alone() { settle(coordinator::InternalTopic::kGathering); }
 };
 
 // ---- FindCoordinator ----

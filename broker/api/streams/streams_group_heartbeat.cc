@@ -11,12 +11,11 @@
 
 #include "broker/api/forwarding.h"
 #include "broker/api/group_calls.h"
-#include "broker/api/internal_topics.h"
 #include "broker/api/streams_topics.h"
 #include "broker/api/table.h"
-#include "broker/api/topic_name.h"
 #include "broker/group/streams/messages.h"
 #include "broker/group/streams/topology.h"
+#include "common/topic_names.h"
 #include "common/utf8.h"
 
 namespace barnabas::api {
@@ -63,10 +62,9 @@ const char* why_unsupported(const StreamsBeat& message) {
 
 // Empty if the topology's names are valid.
 std::string why_invalid_names(const StreamsBeat::Topology& topology) {
-  constexpr size_t kShownBytes = 249;
   for (const std::string_view name : topology_topics(topology.subtopologies)) {
     if (is_topic_name(name) && !is_internal_topic(name)) continue;
-    const std::string shown = readable_utf8(name.substr(0, kShownBytes));
+    const std::string shown = readable_utf8(name.substr(0, kMaxTopicNameLength));
     return is_internal_topic(name)
                ? absl::StrCat("Use of Kafka internal topics ", shown,
                               " in a Kafka Streams topology is prohibited.")

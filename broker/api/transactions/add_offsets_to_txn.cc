@@ -9,6 +9,7 @@
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
 #include "broker/transaction/service/service.h"
+#include "common/topic_names.h"
 
 namespace barnabas::api {
 namespace {
@@ -36,7 +37,7 @@ class AddOffsetsCall : public AsyncCall<AddOffsetsCall> {
         transaction::AddCommand{std::string(message_.transactional_id),
                                 {message_.producer_id, message_.producer_epoch},
                                 transaction::AddCommand::Mode::kFromClient,
-                                {{std::string(group::kOffsetsTopic), at.partition.index.value()}}},
+                                {{std::string(kOffsetsTopic), at.partition.index.value()}}},
         *request_.connection->loop, [self = shared_from_this()](const transaction::Result& result) {
           self->respond(result.error);
         });

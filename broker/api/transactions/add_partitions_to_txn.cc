@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "broker/api/internal_topics.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
+#include "common/topic_names.h"
 #include "kafka/extensions/transaction_order.h"
 
 namespace barnabas::api {

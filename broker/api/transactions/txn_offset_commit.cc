@@ -12,6 +12,7 @@
 #include "broker/api/group_calls.h"
 #include "broker/api/table.h"
 #include "broker/api/transaction_verifier.h"
+#include "common/topic_names.h"
 
 namespace barnabas::api {
 namespace {
@@ -92,7 +93,7 @@ void TxnCommitCall::take_guard() {
        .producer = guard.producer,
        .epoch = guard.epoch,
        .add = guard.version_2,
-       .partitions = {{std::string(group::kOffsetsTopic), place.partition.index.value()}},
+       .partitions = {{std::string(kOffsetsTopic), place.partition.index.value()}},
        .deadline = loop.now() + kVerificationTimeout},
       loop, [self = shared_from_this(), guard](const TransactionVerifier::Result& result) {
         self->verified(guard, result);

@@ -7,6 +7,7 @@
 
 #include "broker/group/state/refusals.h"
 #include "common/probe.h"
+#include "common/topic_names.h"
 #include "common/utf8.h"
 
 namespace barnabas::group {
@@ -15,7 +16,6 @@ namespace {
 using kafka::ErrorCode;
 
 // Kafka's limit. The handler has already checked that the topic exists.
-constexpr size_t kMaxTopicName = 249;
 
 // Looks up each topic name in the catalog once. Without a catalog, every offset is current.
 class CurrentTopics {
@@ -119,7 +119,7 @@ void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, 
     for (size_t j = 0; j < topic.partitions.size(); ++j) {
       OffsetToCommit& offset = topic.partitions[j];
       ErrorCode& partition_error = answer.topics[i].partitions[j].error;
-      if (topic.topic.size() > kMaxTopicName) {
+      if (topic.topic.size() > kMaxTopicNameLength) {
         partition_error = ErrorCode::kInvalidTopicException;
       } else if (deleted) {
         partition_error = ErrorCode::kUnknownTopicOrPartition;

@@ -7,6 +7,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 
 namespace barnabas::partition {
 
@@ -27,11 +28,6 @@ bool has_transactional_batch(std::string_view records) {
     if (batch->transactional()) return true;
   }
   return false;
-}
-
-bool is_coordinator_topic(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" ||
-         name == "__share_group_state";
 }
 
 bool has_only_markers(std::string_view records) {
@@ -252,7 +248,7 @@ bool FollowerSync::take_room(std::string_view records) {
   if (room == nullptr) return true;
   INJECTED_BUG("partition: a follower ignores the free-space floor", return true);
   if (room->load(std::memory_order_relaxed) <= 0) {
-    return is_coordinator_topic(replica_.context().topic) || has_only_markers(records);
+    return is_internal_topic(replica_.context().topic) || has_only_markers(records);
   }
   room->fetch_sub(static_cast<int64_t>(records.size()), std::memory_order_relaxed);
   return true;

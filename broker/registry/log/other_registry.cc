@@ -7,8 +7,8 @@
 #include <memory>
 #include <utility>
 
-#include "broker/group/offsets_topic.h"
 #include "broker/peer/kafka_client.h"
+#include "common/topic_names.h"
 
 namespace barnabas::registry {
 namespace {
@@ -64,7 +64,7 @@ class RegistrySearch : public std::enable_shared_from_this<RegistrySearch> {
   std::map<BrokerId, std::optional<Endpoint>> coordinators() const {
     std::map<BrokerId, std::optional<Endpoint>> found;
     parts_.session.with_image([&](const metadata::Image& image) {
-      const metadata::TopicImage* topic = image.topic_by_name(group::kOffsetsTopic);
+      const metadata::TopicImage* topic = image.topic_by_name(kOffsetsTopic);
       if (topic == nullptr) return;
       for (const metadata::PartitionImage& partition : topic->partitions) {
         const metadata::BrokerImage* leader = image.broker(partition.leader);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/api/replicas.h"
+#include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
@@ -136,8 +137,9 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
 // unclean election may have outdated: it shows too little lag until it is loaded.
 void Service::load_unattended() {
   bool in_use = false;
-  services_.session.with_image(
-      [&](const metadata::Image& image) { in_use = image.topic_by_name(kStateTopic) != nullptr; });
+  services_.session.with_image([&](const metadata::Image& image) {
+    in_use = image.topic_by_name(kShareStateTopic) != nullptr;
+  });
   if (!in_use) return;
   for (const StateFacts::Position& position : coordinator_.facts().positions) {
     bool due = position.pending_dead_letters > 0;

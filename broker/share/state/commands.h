@@ -15,14 +15,13 @@
 
 namespace barnabas::share {
 
-inline constexpr std::string_view kStateTopic = "__share_group_state";
 inline constexpr size_t kMaxGroupIdBytes = 1024;
 
 struct Key {
   metadata::TopicPartition partition;
   std::string group;
 
-  // "group:topicId:partition". As in Kafka, its hash selects the partition of kStateTopic.
+  // "group:topicId:partition". As in Kafka, its hash selects the partition of kShareStateTopic.
   std::string text() const;
   friend auto operator<=>(const Key&, const Key&) = default;
 };

@@ -23,6 +23,7 @@
 #include "broker/coordinator/uncommitted.h"
 #include "broker/share/state/commands.h"
 #include "common/random.h"
+#include "common/topic_names.h"
 
 namespace barnabas::share {
 
@@ -57,7 +58,7 @@ class Machine final
  public:
   using Options = MachineOptions;
   using Now = coordinator::Now;
-  static constexpr coordinator::Names kNames{kStateTopic, "share partitions",
+  static constexpr coordinator::Names kNames{kShareStateTopic, "share partitions",
                                              "share.coordinator.state.topic.replication.factor"};
   // Above what the limits of a share partition allow, and below the size limit of a record.
   static constexpr size_t kMaxRanges = 500'000;

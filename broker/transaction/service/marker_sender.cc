@@ -13,6 +13,7 @@
 #include "broker/group/coordinator.h"
 #include "broker/transaction/service/peer_channel.h"
 #include "common/log_limit.h"
+#include "common/topic_names.h"
 #include "kafka/extensions/transaction_order.h"
 #include "kafka/messages/write_txn_markers.h"
 
@@ -137,7 +138,7 @@ void write_local_marker(api::Services& services, Executor& loop,
   if (target.at.error != ErrorCode::kNone) return written(target.at.error);
   partition::MarkerArgs args = attempt->args;
   args.leader_epoch = target.at.leader.epoch;
-  if (target.partition.topic == group::kOffsetsTopic) {
+  if (target.partition.topic == kOffsetsTopic) {
     return services.groups.write_marker(target.partition.index, args, loop, written);
   }
   const std::optional<partition::ProduceAnswer> answer = target.at.replica->append_marker(

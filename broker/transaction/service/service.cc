@@ -11,6 +11,7 @@
 #include "broker/api/replicas.h"
 #include "broker/transaction/service/marker_sender.h"
 #include "broker/transaction/service/remote_verifier.h"
+#include "common/topic_names.h"
 
 namespace barnabas::transaction {
 namespace {
@@ -171,7 +172,7 @@ void add_partitions(api::Services& services, AddCommand command,
   services.session.with_image([&](const metadata::Image& image) {
     for (size_t i = 0; i < partitions.size(); ++i) {
       const auto& [topic, index] = partitions[i];
-      const ErrorCode error = topic == kStateTopic
+      const ErrorCode error = topic == kTransactionStateTopic
                                   ? ErrorCode::kTopicAuthorizationFailed
                                   : api::seek(image.topic_by_name(topic), index).error;
       if (error == ErrorCode::kNone) continue;

@@ -13,6 +13,7 @@
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "common/escape.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -122,7 +123,7 @@ absl::StatusOr<NamedPartition> parse_entry(const JsonValue& entry, bool with_off
   }
   NamedPartition named{{topic.get<std::string>(), static_cast<int32_t>(*partition)}};
   absl::StripAsciiWhitespace(&named.id.topic);
-  if (!follows_topic_name_rule(named.id.topic)) return wrong("topic", kTopicNameRule);
+  if (!is_topic_name(named.id.topic)) return wrong("topic", kTopicNameRule);
   if (!with_offsets) return named;
   const auto offset = json_integer(entry.value("offset", JsonValue()));
   if (!offset.has_value()) return wrong("offset", "a whole number");
@@ -236,7 +237,7 @@ absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) 
     if (!entry.is_object() || !entry.value("topic", JsonValue()).is_string()) return malformed;
     std::string name = entry["topic"].get<std::string>();
     absl::StripAsciiWhitespace(&name);
-    if (!follows_topic_name_rule(name)) {
+    if (!is_topic_name(name)) {
       return in_json_file(file, json_error(text, document.entry_positions.at(i),
                                            absl::StrCat("\"topic\" is \"", escape_text(name),
                                                         "\", but must be ", kTopicNameRule)));

@@ -13,6 +13,7 @@
 #include "common/config/java_text.h"
 #include "common/escape.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -183,7 +184,7 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
   }
   const std::string topic(trim_blanks(name_in(field(columns.topic))));
   if (topic.empty()) return csv_error(row.line, "the topic is missing");
-  if (!follows_topic_name_rule(topic)) return wrong("topic", columns.topic, kTopicNameRule);
+  if (!is_topic_name(topic)) return wrong("topic", columns.topic, kTopicNameRule);
   std::optional<std::string> group;
   if (columns.group.has_value()) group = name_in(field(*columns.group));
   const auto [entry, is_new] =
@@ -282,14 +283,6 @@ absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
   auto plan = parse_reset_plan(utf8_or_latin1(text));
   if (plan.ok()) return plan;
   return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
-}
-
-bool follows_topic_name_rule(std::string_view name) {
-  constexpr size_t kMaxTopicNameBytes = 249;
-  return !name.empty() && name.size() <= kMaxTopicNameBytes &&
-         std::ranges::all_of(name, [](unsigned char c) {
-           return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
-         });
 }
 
 std::optional<int64_t> parse_whole_number(std::string_view text) {

@@ -37,7 +37,6 @@ absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file);
 
 inline constexpr char kTopicNameRule[] =
     "a name of 1 to 249 ASCII letters, digits, '.', '_' and '-'";
-bool follows_topic_name_rule(std::string_view name);
 
 // A decimal integer, also with blanks around it or as a spreadsheet formats it: 12.0, 12.00.
 // "1.000" is rejected, because it may mean one or a thousand.

@@ -19,6 +19,7 @@
 #include "cli/kafka_tools/framework/tools.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -90,9 +91,5 @@ class NamePattern {
 std::string pad(std::string_view text, size_t width);  // with spaces on the right
 // The first row has the titles. Each cell is padded to its column's width and ends with a tab.
 void print_tabbed(std::ostream& out, const std::vector<std::vector<std::string>>& rows);
-inline bool is_internal_topic(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" ||
-         name == "__share_group_state";
-}
 
 }  // namespace barnabas::cli::kafka_tools

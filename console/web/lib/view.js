@@ -62,6 +62,7 @@ export class View {
     this.path = path.split("/").map(decode);
     this.query = new URLSearchParams(search.join("?"));
     this.canWrite = !session.read_only;
+    this.internalTopics = session.internal_topics;
     this.signal = signal;
   }
 

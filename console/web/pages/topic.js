@@ -14,8 +14,6 @@ import { topicHealth } from "./topics.js";
 /** @import {View} from "../lib/view.js" */
 /** @import {Topic} from "./topics.js" */
 
-const INTERNAL_TOPICS = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
-
 /** @param {string} topic */
 function deleteTopicDialog(topic) {
   confirmDialog({
@@ -75,7 +73,7 @@ export function topicPage(view) {
     return messages.nodes;
   };
   const actions = view.canWrite &&
-    !INTERNAL_TOPICS.includes(topic) && [
+    !view.internalTopics.includes(topic) && [
       button("Delete topic", () => deleteTopicDialog(topic), "danger"),
       button("Empty topic", () => emptyTopicDialog(topic, () => produced()), "danger"),
       button("Produce", () => produceDialog(topic, () => produced()), "primary"),

@@ -10,12 +10,14 @@
 #include <string_view>
 
 #include "common/utf8.h"
-#include "controller/decide/rules/error_codes.h"
+#include "kafka/errors.h"
 #include "metadata/image.h"
 #include "proto/admin.pb.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::controller {
+
+using kafka::ErrorCode;
 
 template <class Answer>
 struct Decided {
@@ -45,6 +47,8 @@ template <class Answer>
 struct DecidedOrRefused : Decided<Answer> {
   Failure failure;
 };
+
+inline ErrorCode code_of(const proto::Error& error) { return static_cast<ErrorCode>(error.code()); }
 
 inline void set_error(proto::Error* error, ErrorCode code, std::string_view message) {
   error->set_code(static_cast<int32_t>(code));

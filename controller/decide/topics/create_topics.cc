@@ -8,6 +8,7 @@
 #include <numeric>
 #include <set>
 
+#include "common/topic_names.h"
 #include "controller/decide/topics/new_partitions.h"
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/config_keys.h"
@@ -143,7 +144,7 @@ class Names {
     fill();
     const auto taken = taken_.find(collision_key(name));
     if (taken == taken_.end()) return {};
-    return {ErrorCode::kInvalidTopic,
+    return {ErrorCode::kInvalidTopicException,
             absl::StrCat("Topic '", name, "' collides with existing topics: ", taken->second,
                          " ('.' and '_' count as one).")};
   }
