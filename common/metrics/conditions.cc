@@ -4,11 +4,12 @@
 
 #include "common/escape.h"
 #include "common/executor.h"
+#include "common/invariant.h"
 #include "common/metrics/metrics.h"
 
 namespace barnabas {
 
-static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kClockUnconfirmed) + 1);
+static_assert(std::size(kConditionTypes) == static_cast<size_t>(Condition::kInvariantBroken) + 1);
 
 const ConditionType* find_condition_type(std::string_view name) {
   for (const ConditionType& type : kConditionTypes) {
@@ -68,6 +69,9 @@ std::map<Condition, std::string> Conditions::list() const {
       out[condition] = escape_text(detail.substr(0, kMaxDetailBytes));
     }
   };
+  if (const std::string broken = first_broken_invariant(); !broken.empty()) {
+    raise(Condition::kInvariantBroken, broken);
+  }
   const MutexLock lock(mutex_);
   for (const auto& [key, raised] : raised_) raise(key.first, raised.detail);
   for (const auto& source : sources_) source(raise);

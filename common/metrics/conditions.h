@@ -67,6 +67,7 @@ enum class Condition : uint8_t {
   kMetadataRolledBack,
   kClockWrong,
   kClockUnconfirmed,
+  kInvariantBroken,
 };
 
 enum class Severity : uint8_t {
@@ -221,6 +222,12 @@ inline constexpr ConditionType kConditionTypes[] = {
      "no majority of the clocks agrees, so a broker whose clock was set or that has restarted "
      "expires nothing by time",
      "synchronize the clocks of all nodes, and make sure that the quorum runs"},
+    {"invariant_broken", Severity::kDegraded,
+     "this node has found a bug in itself, and has fenced a replica, failed a log directory or "
+     "refused a metadata change",
+     "keep the node's log for a bug report, and restart the node. See \"An invariant is broken\" "
+     "in "
+     "docs/guide/runbooks.md"},
 };
 
 inline const ConditionType& type_of(Condition condition) {

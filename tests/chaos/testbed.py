@@ -286,7 +286,7 @@ class Testbed(harness.Barnabas):
             (self.path / node.name).mkdir(exist_ok=True)
             # A copy of the log goes outside the data directory, where it survives disk faults.
             environment = {key: value for key, value in os.environ.items() if not key.startswith("KAFKA_")}
-            environment |= {"GLOG_alsologtostderr": "1", **node.environment}
+            environment |= {"GLOG_alsologtostderr": "1", "BARNABAS_ABORT_ON_BROKEN_INVARIANT": "1", **node.environment}
             with open(self.output_of(node), "ab") as output:
                 node.log_start = output.tell()
                 node.child = subprocess.Popen(

@@ -31,6 +31,7 @@ from secure_mode import command_config, plaintext_only  # noqa: E402,F401
 
 # A daemon that is killed has said everything up to then.
 os.environ["GLOG_logbuflevel"] = "-1"
+os.environ["BARNABAS_ABORT_ON_BROKEN_INVARIANT"] = "1"
 slow_disk.apply_if_requested()
 
 BINARIES = {"barnabas-controller": "controller", "barnabas-broker": "broker", "barnabas": "cli",

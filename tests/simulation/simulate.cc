@@ -25,6 +25,7 @@
 #include <string>
 #include <vector>
 
+#include "common/invariant.h"
 #include "tests/simulation/runner/names.h"
 #include "tests/simulation/runner/settings.h"
 #include "tests/simulation/runner/shrink.h"
@@ -216,6 +217,7 @@ int main(int argc, char** argv) {
   gflags::ParseCommandLineFlags(&argc, &argv, /*remove_flags=*/true);
   google::InitGoogleLogging(argv[0]);
   FLAGS_logtostderr = true;
+  setenv(barnabas::kAbortVariable, "1", /*overwrite=*/1);
   if (!FLAGS_trace) FLAGS_minloglevel = google::GLOG_FATAL;
   if (argc > 1) refuse(absl::StrCat(argv[1], " is no option; one seed is run with --seed N"));
   if (FLAGS_settings) {

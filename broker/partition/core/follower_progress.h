@@ -107,16 +107,16 @@ class FollowerProgress {
   // Restarts the flush-lag timer: in `replicated` mode the follower sent no durable reports.
   void disk_counts_from(Instant now) { awaited_since_ = std::max(awaited_since_, now); }
   // The leader was paused for `time`, which must not count as follower lag.
-  void excuse(Duration time, Instant now) {
+  void discount_pause(Duration time, Instant now) {
     awaited_since_ = std::min(awaited_since_ + time, now);
     caught_up_at_ = std::min(caught_up_at_ + time, now);
   }
   // True if fetched records have waited for the follower's fsync beyond the flush-lag limit.
   bool flush_is_stuck(Instant now) const;
   // The follower is being removed from the ISR because its flush is stuck.
-  void bar() {
-    barred_ = true;
-    well_since_.reset();
+  void mark_disk_stuck() {
+    disk_was_stuck_ = true;
+    healthy_since_.reset();
   }
   // Whether the follower's disk is healthy enough to rejoin the ISR.
   bool disk_is_healthy(Instant now) const;
@@ -141,8 +141,8 @@ class FollowerProgress {
   // The fetched end that the follower's fsync must reach next, and when the wait began.
   std::optional<Offset> awaited_;
   Instant awaited_since_;
-  std::optional<Instant> well_since_;
-  bool barred_ = false;
+  std::optional<Instant> healthy_since_;
+  bool disk_was_stuck_ = false;
 };
 
 }  // namespace barnabas::partition

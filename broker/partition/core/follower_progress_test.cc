@@ -78,7 +78,7 @@ TEST(FollowerProgress, S20_ADiskThatKeepsUpUnderSteadyLoadIsNeverStuck) {
 TEST(FollowerProgress, S20_AfterBeingStuckItMustBeWellForAsLongBeforeItReturns) {
   FollowerProgress progress = follower();
   progress.fetched(Offset{10}, kStart);
-  progress.bar();
+  progress.mark_disk_stuck();
   EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(100)));
   progress.reported(Offset{10}, kStart + seconds(100));
   EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(109)));
@@ -88,7 +88,7 @@ TEST(FollowerProgress, S20_AfterBeingStuckItMustBeWellForAsLongBeforeItReturns) 
 TEST(FollowerProgress, S20_AnotherFitStartsTheWaitAnew) {
   FollowerProgress progress = follower();
   progress.fetched(Offset{10}, kStart);
-  progress.bar();
+  progress.mark_disk_stuck();
   progress.reported(Offset{10}, kStart);
   progress.fetched(Offset{20}, kStart + seconds(1));
   EXPECT_FALSE(progress.disk_is_healthy(kStart + seconds(15)));  // stuck again

@@ -1,7 +1,5 @@
 #include "broker/partition/core/in_sync.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -37,7 +35,6 @@ void InSync::commit(std::vector<BrokerId> members, PartitionEpoch epoch) {
 }
 
 void InSync::propose(InSyncProposal proposal, Instant now) {
-  CHECK(settled()) << "a second change of the in-sync set while one is in flight";
   proposed_.clear();
   for (const InSyncProposal::Member& member : proposal.in_sync) proposed_.push_back(member.broker);
   proposal_ = std::move(proposal);

@@ -1,7 +1,7 @@
 // The leader's view of one partition's ISR: the set that the controller has committed, and at most
 // one proposed change in flight.
 //
-//   [settled] --propose()--> [in flight] --newer partition epoch committed--> [settled]
+//   [stable] ---propose()--> [in flight] --newer partition epoch committed--> [stable]
 //       ^                        |  ^  \ unknown outcome, or "done": stay, resend after a while
 //       |                        |   `--/
 //       +------------------------+
@@ -27,12 +27,12 @@ namespace barnabas::partition {
 
 class InSync {
  public:
-  // A committed state. Settles the proposal if `epoch` is newer than the one it was made at.
+  // A committed state. Ends the proposal if `epoch` is newer than the one it was made at.
   void commit(std::vector<BrokerId> members, PartitionEpoch epoch);
   // Call when leadership ends, so that the next one starts with no proposal in flight.
   void forget_proposal() { proposal_.reset(); }
 
-  // Only when settled. `proposal.partition_epoch` is the committed one.
+  // Only while no proposal is in flight. `proposal.partition_epoch` is the committed one.
   void propose(InSyncProposal proposal, Instant now);
   // `error` is nullopt if the outcome is unknown. True if the proposal was dropped.
   bool answered(const InSyncProposal& proposal, std::optional<kafka::ErrorCode> error);
@@ -40,7 +40,7 @@ class InSync {
   // is safe: with the same partition epoch, the proposal can be committed only once.
   std::optional<InSyncProposal> due_again(Instant now, Duration patience);
 
-  bool settled() const { return !proposal_.has_value(); }
+  bool has_proposal() const { return proposal_.has_value(); }
   const std::vector<BrokerId>& committed() const { return committed_; }
   PartitionEpoch epoch() const { return epoch_; }
   const std::optional<InSyncProposal>& proposal() const { return proposal_; }

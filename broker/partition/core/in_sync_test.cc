@@ -38,11 +38,11 @@ TEST(InSync, S14_AProposalWithUnknownOutcomeStaysInFlightUntilANewerPartitionEpo
   const InSyncProposal sent = proposal(PartitionEpoch{7}, {kA, kB});
   set.propose(sent, kT0);
   EXPECT_FALSE(set.answered(sent, std::nullopt));
-  EXPECT_FALSE(set.settled());
+  EXPECT_TRUE(set.has_proposal());
   set.commit({kA}, PartitionEpoch{7});  // the same state once more says nothing
   EXPECT_TRUE(set.in_maximal(kB));
   set.commit({kA, kC}, PartitionEpoch{8});
-  EXPECT_TRUE(set.settled());
+  EXPECT_FALSE(set.has_proposal());
   EXPECT_FALSE(set.in_maximal(kB));
 }
 
@@ -65,7 +65,7 @@ TEST(InSync, ARefusalOnTheVeryEpochFreesTheProposal) {
   const InSyncProposal sent = proposal(PartitionEpoch{7}, {kA, kB});
   set.propose(sent, kT0);
   EXPECT_TRUE(set.answered(sent, ErrorCode::kIneligibleReplica));
-  EXPECT_TRUE(set.settled());
+  EXPECT_FALSE(set.has_proposal());
   EXPECT_FALSE(set.in_maximal(kB));
 }
 

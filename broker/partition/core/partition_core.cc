@@ -36,6 +36,7 @@ PartitionCore::PartitionCore(BrokerId self, metadata::TopicPartition id, Offset 
       limits_(limits),
       high_watermark_(high_watermark),
       high_watermark_lineage_(lineage),
+      checked_high_watermark_(high_watermark),
       samples_(limits.replica_lag_max * 2, limits.replica_lag_max / 32) {}
 
 // ---- Metadata ----
@@ -111,6 +112,7 @@ void PartitionCore::lead(const LogView& log, Effects& effects) {
   epoch_start_ = log.end;
   high_watermark_lineage_ = state_.lineage;
   high_watermark_.cut(log.end);
+  checked_high_watermark_ = std::min(checked_high_watermark_, log.end);
   followers_.clear();
   // A switch point recorded as a follower may be too low: this log lagged behind the leader's,
   // which may have acknowledged more records without fsync. This log has them now.
@@ -186,7 +188,7 @@ void PartitionCore::tick(const LogView& log, Instant now, Effects& effects) {
 
 bool PartitionCore::needs_ticks(const LogView& log) const {
   if (role_ != Role::kLeading) return false;
-  if (!in_sync_.settled() || state_.recovering || switch_end_.has_value()) return true;
+  if (in_sync_.has_proposal() || state_.recovering || switch_end_.has_value()) return true;
   if (!state_.unconfirmed.empty()) return true;
   return std::ranges::any_of(followers_, [&](const FollowerProgress& follower) {
     return !in_sync_.is_committed(follower.broker()) || follower.end(durable()) < log.end;
@@ -340,9 +342,9 @@ Offset PartitionCore::counted_end(const LogView& log) const {
 // Ticks are normally a second apart, or a little more with many thousands of partitions.
 void PartitionCore::discount_process_pause(Instant now) {
   const Duration usual = std::max<Duration>(limits_.flush_lag_max / 2, std::chrono::seconds(2));
-  const Duration unseen = now - std::exchange(looked_at_, now) - usual;
+  const Duration unseen = now - std::exchange(last_step_at_, now) - usual;
   if (unseen <= Duration::zero()) return;
-  for (FollowerProgress& follower : followers_) follower.excuse(unseen, now);
+  for (FollowerProgress& follower : followers_) follower.discount_pause(unseen, now);
 }
 
 void PartitionCore::update_leader_state(const LogView& log, Instant now, Effects& effects) {
@@ -374,7 +376,10 @@ void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects)
     if (view.proposed.has_value()) view.committed = *view.proposed;
     view.proposed.reset();
   });
-  if (high_watermark_.advance(view, progress)) effects.high_watermark_moved = true;
+  HighWatermark next = high_watermark_;
+  if (!next.advance(view, progress) || !is_valid_high_watermark(next.value(), log)) return;
+  high_watermark_ = next;
+  effects.high_watermark_moved = true;
 }
 
 bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& log,
@@ -433,7 +438,7 @@ bool PartitionCore::switch_has_passed(const LogView& log) const {
 }
 
 void PartitionCore::propose_isr_changes(const LogView& log, Instant now, Effects& effects) {
-  if (!in_sync_.settled() || now < hold_proposals_until_) return;
+  if (in_sync_.has_proposal() || now < hold_proposals_until_) return;
   // The new ISR, in replica preference order. Only one replica joins per proposal: the controller
   // rejects a fenced broker, and that must not block another replica.
   std::vector<BrokerId> members;
@@ -454,7 +459,7 @@ void PartitionCore::propose_isr_changes(const LogView& log, Instant now, Effects
       reached("partition: a replica is to leave the in-sync set");
       if (durable() && follower->flush_is_stuck(now)) {
         reached("partition: a stuck disk is to leave the in-sync set");
-        follower->bar();
+        follower->mark_disk_stuck();
       }
       member = false;
       changed = true;
@@ -486,6 +491,7 @@ void PartitionCore::propose(const std::vector<BrokerId>& members, bool recovered
     proposal.in_sync.push_back(
         {member, known, follower != nullptr && may_confirm(*follower, log, now)});
   }
+  if (!is_valid_proposal(proposal)) return;
   in_sync_.propose(proposal, now);
   effects.propose = std::move(proposal);
 }
@@ -516,6 +522,7 @@ bool PartitionCore::may_truncate(Offset to) const {
 void PartitionCore::truncated(Offset to) {
   agreed_end_.reset();
   high_watermark_.cut(to);
+  checked_high_watermark_ = std::min(checked_high_watermark_, to);
 }
 
 // ---- State ----

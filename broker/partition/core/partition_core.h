@@ -34,6 +34,7 @@
 #include "broker/partition/core/replication_types.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/invariant.h"
 #include "metadata/image.h"
 
 namespace barnabas::partition {
@@ -133,6 +134,9 @@ class PartitionCore {
   bool has_agreed() const { return agreed_end_.has_value(); }
 
   // ---- State ----
+  // Call after each step. Returns the first invariant that was broken in any step, or nullptr. The
+  // caller then fences the replica. Until then, the high watermark stays where it last was valid.
+  const char* check_invariants(const LogView& log);
   void fence(std::string trouble, Effects& effects);
   Role role() const { return role_; }
   bool leading() const { return role_ == Role::kLeading; }
@@ -165,6 +169,10 @@ class PartitionCore {
   // Runs after any change: proposes ISR changes, then advances the high watermark.
   void update_leader_state(const LogView& log, Instant now, Effects& effects);
   void advance_high_watermark(const LogView& log, Effects& effects);
+  void check_leader(const LogView& log);
+  // These two judge a result without the code that computed it.
+  bool is_valid_high_watermark(Offset end, const LogView& log);
+  bool is_valid_proposal(const InSyncProposal& proposal);
   void propose_isr_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool may_advance_high_watermark() const;
@@ -191,6 +199,9 @@ class PartitionCore {
 
   HighWatermark high_watermark_;
   std::optional<Lineage> high_watermark_lineage_;
+  Invariants invariants_;
+  Offset checked_high_watermark_;  // at the last check, or truncation
+  LeaderEpoch checked_leader_epoch_ = kNoLeaderEpoch;
 
   // Leader.
   Offset epoch_start_ = kNoOffset;
@@ -198,7 +209,7 @@ class PartitionCore {
   std::vector<FollowerProgress> followers_;
   LogEndSamples samples_;
   Instant hold_proposals_until_;
-  Instant looked_at_;
+  Instant last_step_at_;
 
   // Follower: how far the log equals the leader's; nullopt: not known yet in this epoch.
   std::optional<Offset> agreed_end_;
