@@ -48,7 +48,7 @@ std::string printed_value(const ConfigView& view, const std::string& text) {
   return shortest.size() == 1 ? shortest + ".0" : shortest;
 }
 
-void settle(ConfigView& view) {
+void use_first_synonym(ConfigView& view) {
   if (view.synonyms.empty()) return;
   ConfigSynonym& first = view.synonyms[0];
   view.source = first.source;
@@ -144,7 +144,7 @@ ConfigView other_unit_view(const OtherUnit& unit, const Defaults& defaults) {
   defaults.add_other_units(unit.into, view);
   view.synonyms.erase(view.synonyms.begin(),
                       std::ranges::find(view.synonyms, unit.key, &ConfigSynonym::name));
-  settle(view);
+  use_first_synonym(view);
   return view;
 }
 
@@ -178,7 +178,7 @@ ConfigView file_view(const ConfigKey& key, const Image& image, const Options& op
     view.synonyms.push_back({key.name, *std::move(line), ConfigSource::kFile});
   }
   add_file_key_default(key, options, view);
-  settle(view);
+  use_first_synonym(view);
   return view;
 }
 
@@ -194,7 +194,7 @@ void add_foreign_views(const Options& options, std::vector<ConfigView>& views) {
     ConfigView& view = views.emplace_back(key.name, key.type);
     add_if_set(&options.file, key.name, ConfigSource::kFile, view);
     add_kafka_default(key.name, view);
-    settle(view);
+    use_first_synonym(view);
   }
   for (const auto& [name, value] : options.file) {
     if (index.contains(name)) continue;
@@ -225,7 +225,7 @@ void add_runtime_values(const Image& image, const Options& options,
       if (view == views.end()) view = views.emplace(views.end(), *key);
       view->name = name;
       view->synonyms.insert(view->synonyms.begin(), {name, value, source});
-      settle(*view);
+      use_first_synonym(*view);
     }
   }
   for (ConfigView& view : views) {
@@ -253,7 +253,7 @@ std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic
     for (ConfigSynonym& synonym : view.synonyms) {
       if (is_hidden_from_mirrors(synonym)) synonym.source = ConfigSource::kFile;
     }
-    settle(view);
+    use_first_synonym(view);
   }
   return out;
 }
@@ -268,7 +268,7 @@ std::vector<ConfigView> group_configs(const Image& image, std::string_view group
     ConfigView& view = out.emplace_back(key);
     add_if_set(own, key.name, ConfigSource::kGroup, view);
     defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);
-    settle(view);
+    use_first_synonym(view);
   }
   return out;
 }
@@ -279,7 +279,7 @@ std::vector<ConfigView> broker_configs(const Image& image, const Options& option
   for (const ConfigKey& key : metadata::broker_keys()) {
     ConfigView& view = out.emplace_back(key);
     defaults.add(key.name, key.default_value, view);
-    settle(view);
+    use_first_synonym(view);
     if (metadata::is_throttle_rate(key.name) && !view.value.has_value()) out.pop_back();
   }
   for (const auto& keys : {metadata::static_broker_keys(), metadata::controller_keys()}) {
@@ -298,7 +298,7 @@ std::vector<ConfigView> client_metrics_configs(const Image& image, std::string_v
     view.value = key.default_value;
     add_if_set(image.configs(ResourceType::kClientMetrics, name), key.name,
                ConfigSource::kClientMetrics, view);
-    settle(view);
+    use_first_synonym(view);
   }
   return out;
 }

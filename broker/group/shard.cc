@@ -285,8 +285,8 @@ std::string Shard::stored_state() const {
                         offset.topic_id.is_none() ? "" : " " + offset.topic_id.text(), "\n");
       }
     }
-    const bool settled = group->state == GroupState::kStable || group->state == GroupState::kEmpty;
-    if (!settled || !group->record_committed || group->modern != nullptr) continue;
+    const bool is_idle = group->state == GroupState::kStable || group->state == GroupState::kEmpty;
+    if (!is_idle || !group->record_committed || group->modern != nullptr) continue;
     const StoredGroup stored = group->to_store(nullptr);
     absl::StrAppend(&out, "group ", name, " ", stored.protocol_type, " ", stored.generation, " ",
                     stored.protocol.value_or("-"), " ", stored.leader.value_or("-"), " ",

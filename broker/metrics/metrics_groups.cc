@@ -125,7 +125,7 @@ const UnreadSearch& GroupCollector::find_unread(const group::OffsetFacts& commit
     args.offset = from;
     args.max_bytes = bytes;
     args.at_least_one = args.read_committed = args.any_replica = true;
-    const partition::FetchAnswer answer = replica->fetch(args);
+    const partition::FetchResult answer = replica->fetch(args);
     std::vector<std::pair<ProducerId, Offset>> aborted;
     aborted.reserve(answer.aborted.size());
     for (const auto& one : answer.aborted) aborted.emplace_back(one.producer, one.first);

@@ -238,12 +238,12 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   });
   for (const auto& [name, found] : found_) mirrored.insert(name);
   // The ACLs that name a promoted topic stay as they are.
-  const auto is_settled = [&](const acl::Acl& acl) {
+  const auto names_promoted_topic = [&](const acl::Acl& acl) {
     return acl.resource == acl::Resource::kTopic && acl.pattern == acl::Pattern::kLiteral &&
            promoted.contains(acl.name);
   };
   for (const acl::Acl& acl : owned) {
-    if (is_settled(acl) && existing->contains(acl)) wanted.insert(acl);
+    if (names_promoted_topic(acl) && existing->contains(acl)) wanted.insert(acl);
   }
   for (const auto& resource : response.resources) {
     for (const auto& entry : resource.acls) {
@@ -257,7 +257,7 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
            std::string(entry.host), acl::from_number<acl::Operation>(entry.operation),
            acl::from_number<acl::Effect>(entry.permission_type)},
           mirrored);
-      if (copy.has_value() && !is_settled(*copy)) wanted.insert(*std::move(copy));
+      if (copy.has_value() && !names_promoted_topic(*copy)) wanted.insert(*std::move(copy));
     }
   }
   context_.with_image([&](const metadata::Image& image) {

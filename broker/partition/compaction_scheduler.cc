@@ -17,7 +17,7 @@ struct CompactionScheduler::Round {
   size_t next = 0;
   uint64_t io_bytes = 0;
 
-  static void go_on(std::shared_ptr<Round> self) {
+  static void compact_next(std::shared_ptr<Round> self) {
     Executor& loop = self->loop;
     loop.post([self = std::move(self)]() mutable {
       if (*self->stopped) return;
@@ -27,7 +27,7 @@ struct CompactionScheduler::Round {
       if (self->io_bytes > self->io_bytes_max) return self->done(self->next, self->io_bytes);
       all[self->next++]->compact(
           self->disk, self->keys_bytes, [&self] { return self->stopped->load(); }, self->io_bytes);
-      go_on(std::move(self));
+      compact_next(std::move(self));
     });
   }
 };
@@ -60,7 +60,7 @@ void CompactionScheduler::tick(Shells here, Instant now) {
     });
   };
   const UpkeepSettings& settings = *options_.environment.upkeep;
-  Round::go_on(std::make_shared<Round>(
+  Round::compact_next(std::make_shared<Round>(
       Round{std::move(here), stopped_, settings.compaction_keys_bytes, disk_, *options_.background,
             std::move(done), settings.compaction_bytes_per_second, next_}));
 }

@@ -8,7 +8,7 @@ namespace barnabas::partition {
 
 void DiskWatch::step(Instant now, const Observation& seen) {
   CHECK_GE(seen.syncs.completed, before_.completed);
-  const bool excused = std::exchange(excused_, false);
+  const bool excused = std::exchange(after_pause_, false);
   // Checkpoints that complete do not excuse a flush that hangs on one file.
   if (excused || seen.syncs.completed != before_.completed) flush_progress_ = any_progress_ = now;
   if (seen.syncs.completed_waiting != before_.completed_waiting) any_progress_ = now;

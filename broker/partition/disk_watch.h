@@ -34,7 +34,7 @@ class DiskWatch {
   void step(Instant now, const Observation& seen);
   // The process has stood still (SIGSTOP, a paused virtual machine) or a loop was busy, so the next
   // step's waits say nothing about the disk.
-  void excuse_pause() { excused_ = true; }
+  void discount_process_pause() { after_pause_ = true; }
 
   // How long work has waited without progress, as of the last step.
   Duration stalled() const { return stalled_; }
@@ -42,7 +42,7 @@ class DiskWatch {
   Duration slow_sync() const;
 
  private:
-  bool excused_ = true;
+  bool after_pause_ = true;
   storage::SyncActivity before_;
   Instant flush_progress_;  // when a sync call of a flush was last seen to return
   Instant any_progress_;

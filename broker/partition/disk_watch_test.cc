@@ -36,7 +36,7 @@ TEST_F(DiskWatchTest, CheckpointsDoNotExcuseAFlushThatHangs) {
     step();
     EXPECT_EQ(watch_.stalled(), i * kSecond);
   }
-  watch_.excuse_pause();
+  watch_.discount_process_pause();
   step();
   EXPECT_EQ(watch_.stalled(), Duration::zero());
 }

@@ -54,13 +54,13 @@ Leaders::Leader& Leaders::leader(Source source) {
 void Leaders::follow(const std::shared_ptr<PartitionShell>& partition,
                      const metadata::PartitionImage& state, replication::Lane lane) {
   if (state.leader == options_.self || state.leader == kNoBroker) {
-    return let_go(partition->id());
+    return unfollow(partition->id());
   }
   const Source source{state.leader, lane};
   auto known = followed_.find(partition->id());
   if (known != followed_.end()) {
     if (known->second.source == source && known->second.epoch == state.leader_epoch) return;
-    if (known->second.source != source) let_go(partition->id());
+    if (known->second.source != source) unfollow(partition->id());
   }
   Leader& to = leader(source);
   if (!followed_.contains(partition->id())) ++to.followed;
@@ -68,7 +68,7 @@ void Leaders::follow(const std::shared_ptr<PartitionShell>& partition,
   to.to_assign.push_back(partition);
 }
 
-void Leaders::let_go(const metadata::TopicPartition& id) {
+void Leaders::unfollow(const metadata::TopicPartition& id) {
   auto known = followed_.find(id);
   if (known == followed_.end()) return;
   Leader& from = leaders_.at(known->second.source);

@@ -28,8 +28,8 @@ class Leaders {
   // Follows the leader in `state`, or stops following if this broker leads or there is no leader.
   void follow(const std::shared_ptr<PartitionShell>& partition,
               const metadata::PartitionImage& state, replication::Lane lane);
-  void let_go(const metadata::TopicPartition& id);
-  // Applies the changes queued by follow() and let_go(), in one message to each leader's loop.
+  void unfollow(const metadata::TopicPartition& id);
+  // Applies the changes queued by follow() and unfollow(), in one message to each leader's loop.
   void commit(const metadata::Image& image, BrokerEpoch own_epoch);
   void stop();
 

@@ -122,7 +122,7 @@ uint64_t LogDirectory::restore_files() {
 }
 
 void LogDirectory::watch_disk(Instant now, Duration file_wait, bool paused) {
-  if (paused) watch_.excuse_pause();
+  if (paused) watch_.discount_process_pause();
   watch_.step(now, {.syncs = disk_.take_sync_activity(),
                     .flush_wait = flusher_.oldest_wait(now),
                     .file_wait = file_wait});

@@ -54,7 +54,7 @@ TEST_F(PartitionCompaction, OnlyTheLastRecordOfAKeyStaysWhereTheTopicWantsThat) 
   from_the_start.max_bytes = 1;
   EXPECT_TRUE(partitions->find(compacted)->fetch(from_the_start).records.empty());
   from_the_start.at_least_one = true;
-  const FetchAnswer whole = partitions->find(compacted)->fetch(from_the_start);
+  const FetchResult whole = partitions->find(compacted)->fetch(from_the_start);
   ASSERT_EQ(whole.error, kafka::ErrorCode::kNone);
   const auto first = kafka::BatchView::parse(whole.records.view());
   ASSERT_TRUE(first.ok()) << first.status();
@@ -82,7 +82,7 @@ TEST_F(PartitionCompaction, ConsumersAreSentOnlyBatchesWithRecords) {
   int records = 0;
   int answers = 0;
   for (; args.offset < Offset{500}; ++answers) {
-    const FetchAnswer answer = partitions->find(id)->fetch(args);
+    const FetchResult answer = partitions->find(id)->fetch(args);
     ASSERT_EQ(answer.error, kafka::ErrorCode::kNone);
     ASSERT_FALSE(answer.records.empty());
     kafka::BatchStream batches(answer.records.view());

@@ -160,7 +160,7 @@ TEST_F(PartitionFetch, ABatchThatNobodyCanOpenTakesNoReplicaOutOfService) {
          {ListOffsetsKind::kTimestamp, ListOffsetsKind::kMaxTimestamp}) {
       args.kind = kind;
       args.timestamp_ms = now;
-      const ListOffsetsAnswer answer = node.partition->list_offsets(args);
+      const ListOffsetsResult answer = node.partition->list_offsets(args);
       EXPECT_EQ(answer.error, ErrorCode::kNone);
       EXPECT_EQ(answer.offset, Offset{0});
       EXPECT_EQ(answer.timestamp_ms, now);
@@ -223,7 +223,7 @@ TEST_F(PartitionWithoutTail, AReadThatWaitsForTheDiskLetsProducersGoOn) {
 
 TEST_F(PartitionWithoutTail, WhatChangesWhileAReadWaitsForTheDiskCounts) {
   a.disk.make_cold(".log", [&] { lead(kOther); });
-  const FetchAnswer answer = a.fetch(0);
+  const FetchResult answer = a.fetch(0);
   EXPECT_EQ(answer.error, ErrorCode::kNotLeaderOrFollower);
   EXPECT_EQ(answer.records.size(), 0u);
 }
@@ -258,7 +258,7 @@ class PartitionOnABadDisk : public PartitionWithoutTail {
 };
 
 TEST_F(PartitionOnABadDisk, S25_ADamagedBatchIsServedToNoConsumer) {
-  const FetchAnswer answer = a.fetch(0);
+  const FetchResult answer = a.fetch(0);
   EXPECT_EQ(answer.error, ErrorCode::kKafkaStorageError);
   EXPECT_EQ(answer.records.size(), 0u);
   expect_that_another_is_to_lead();
@@ -270,7 +270,7 @@ TEST_F(PartitionOnABadDisk, S25_ADamagedBatchIsServedToNoReplica) {
   args.max_bytes = 1000;
   args.leader_epoch = image.leader_epoch;
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{12}, {}};
-  const FetchAnswer answer = a.partition->fetch(args);
+  const FetchResult answer = a.partition->fetch(args);
   EXPECT_EQ(answer.error, ErrorCode::kKafkaStorageError);
   EXPECT_EQ(answer.records.size(), 0u);
   expect_that_another_is_to_lead();
@@ -293,7 +293,7 @@ TEST_F(PartitionOnABadDisk, S25_NoTimestampIsLookedUpInADamagedBatch) {
 
 class ClosestReplica : public TwoNodes {
  protected:
-  FetchAnswer ask(Node& node, int64_t offset, std::vector<BrokerId> nearby = {}) {
+  FetchResult ask(Node& node, int64_t offset, std::vector<BrokerId> nearby = {}) {
     FetchArgs args;
     args.offset = Offset{offset};
     args.max_bytes = 1 << 20;
@@ -374,7 +374,7 @@ TEST_F(ClosestReplica, ADebuggingClientMayAskAFollowerForItsOffsets) {
   args.replica = true;
   EXPECT_EQ(b.partition->list_offsets(args).error, ErrorCode::kNotLeaderOrFollower);
   args.any_replica = true;
-  const ListOffsetsAnswer answer = b.partition->list_offsets(args);
+  const ListOffsetsResult answer = b.partition->list_offsets(args);
   EXPECT_EQ(answer.error, ErrorCode::kNone);
   EXPECT_EQ(answer.offset, b.partition->view().log_end);
 }

@@ -197,7 +197,7 @@ TEST_F(PartitionProduce, LogAppendTimeIsStampedAndTold) {
   run();
   ASSERT_EQ(a.answers.size(), 1u);
   EXPECT_GE(a.answers[0].log_append_time_ms, 0);
-  const FetchAnswer answer = a.fetch(0);
+  const FetchResult answer = a.fetch(0);
   auto batch = kafka::BatchView::parse(answer.records.view());
   ASSERT_TRUE(batch.ok());
   EXPECT_EQ(batch->timestamp_type(), kafka::TimestampType::kLogAppendTime);
@@ -210,7 +210,7 @@ TEST_F(PartitionProduce, ATopicsCodecIsAppliedToWhatComesInAnother) {
   lead_alone();
   a.produce({.producer = 5, .sequence = 0, .count = 10, .value = std::string(500, 'x')});
   run();
-  const FetchAnswer answer = a.fetch(0);
+  const FetchResult answer = a.fetch(0);
   auto batch = kafka::BatchView::parse(answer.records.view());
   ASSERT_TRUE(batch.ok());
   EXPECT_EQ(batch->codec(), kafka::Codec::kZstd);
@@ -226,7 +226,7 @@ TEST_F(PartitionProduce, ATopicsLevelOfCompressionIsUsed) {
   lead_alone();
   a.produce({.value = std::string(500, 'x')});
   run();
-  const FetchAnswer answer = a.fetch(0);
+  const FetchResult answer = a.fetch(0);
   auto batch = kafka::BatchView::parse(answer.records.view());
   ASSERT_TRUE(batch.ok());
   EXPECT_EQ(batch->codec(), kafka::Codec::kGzip);

@@ -67,14 +67,14 @@ class PartitionStart : public TwoNodes {
 TEST_F(PartitionStart, ALeaderLetsGoOfSegmentsWhoseRecordsAreAllTooOld) {
   lead(kSelf);
   fill(5);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 0);
   run(seconds(7));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_GE(start(a), 1);
   EXPECT_LE(start(a), 3);
   run(seconds(20));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 5) << "the active segment too";
   EXPECT_EQ(a.fetch(4).error, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(a.fetch(5).error, ErrorCode::kNone);
@@ -86,7 +86,7 @@ TEST_F(PartitionStart, ALogThatHasLostAllItsRecordsTakesNewOnesAndItsOldFilesGo)
   lead(kSelf);
   fill(3);
   run(seconds(30));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   run();
   a.partition->tick();
   const auto files = [&] {
@@ -110,7 +110,7 @@ TEST_F(PartitionStart, WhatIsNotCommittedIsNeverTooOld) {
   fill(2);
   a.produce({.value = std::string(200, 'x')}, 1);  // the follower does not get it
   run(seconds(100));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 2);
 }
 
@@ -120,7 +120,7 @@ TEST_F(PartitionStart, BySizeTheOldestGo) {
   set(a.settings);
   lead(kSelf);
   fill(6);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_GT(start(a), 0);
   EXPECT_LT(start(a), 6);
 }
@@ -131,11 +131,11 @@ TEST_F(PartitionStart, SettingsThatChangeHoldFromTheNextLookOn) {
   lead(kSelf);
   fill(3);
   run(seconds(1000));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 0);
   a.settings.retention_ms = 1000;
   set(a.settings);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 3);
 }
 
@@ -148,11 +148,11 @@ TEST_F(PartitionStart, ACompactedTopicIsShortenedOnlyIfItsPolicyHasDeleteToo) {
   for (int i = 0; i < 3; ++i) a.produce({.value = std::string(200, 'x')}, 1);
   replicate(a, b);
   run(seconds(100));
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 0);
   a.settings.deletes = true;
   set(a.settings);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(start(a), 3);
 }
 
@@ -160,9 +160,9 @@ TEST_F(PartitionStart, AFollowerDecidesNothingAndStartsWhereItsLeaderDoes) {
   lead(kSelf);
   fill(3);
   run(seconds(100));
-  b.partition->look_at_retention();
+  b.partition->check_retention();
   EXPECT_EQ(start(b), 0);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   follow();
   EXPECT_EQ(start(b), start(a));
 }

@@ -98,7 +98,7 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
         FetchArgs args;
         args.offset = Offset{i};
         args.max_bytes = 1000;
-        const FetchAnswer fetched = partition->fetch(args);
+        const FetchResult fetched = partition->fetch(args);
         if (fetched.error == kafka::ErrorCode::kNone && fetched.records.empty()) {
           partition->watch(args, waiter);
         }

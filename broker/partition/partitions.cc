@@ -189,7 +189,7 @@ void LocalPartitions::apply(const metadata::Image& image, const metadata::Delta&
 
 void LocalPartitions::remove(const TopicPartition& id) {
   table_.erase(id);
-  leaders_.let_go(id);
+  leaders_.unfollow(id);
   throttles_.forget(id);
   options_.sizes->set_size(id, 0);
 }

@@ -121,7 +121,7 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
     }
     table.insert(*opened);
   }
-  RETURN_IF_ERROR(settle_journals(journaled, unopened));
+  RETURN_IF_ERROR(remove_replayed_journals(journaled, unopened));
   if (!found.empty()) {
     LOG(INFO) << "recovered " << found.size() - unopened.damaged.size() << " of " << found.size()
               << " partitions after " << (clean ? "a clean" : "an unclean") << " stop";
@@ -131,8 +131,8 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
 
 // Removes the journals, whose records are in the logs now. The entries of a log that could not be
 // opened are saved in its directory, until a later start opens it.
-absl::Status ReplicaFiles::settle_journals(const storage::JournaledTails& journaled,
-                                           const UnopenedReplicas& unopened) {
+absl::Status ReplicaFiles::remove_replayed_journals(const storage::JournaledTails& journaled,
+                                                    const UnopenedReplicas& unopened) {
   for (const auto& [id, directory] : unopened.damaged) {
     const auto tail = journaled.find({id.topic, id.index});
     if (tail == journaled.end()) continue;

@@ -59,8 +59,8 @@ class ReplicaFiles {
                              const std::string& path, Origin origin, Checkpoints::Known known,
                              const metadata::TopicSettings& settings,
                              const storage::JournaledTails& tails);
-  absl::Status settle_journals(const storage::JournaledTails& journaled,
-                               const UnopenedReplicas& unopened);
+  absl::Status remove_replayed_journals(const storage::JournaledTails& journaled,
+                                        const UnopenedReplicas& unopened);
 
   PartitionEnvironment environment_;
   LogDirectory& directory_;

@@ -18,15 +18,15 @@ constexpr size_t kRetirementsPerStep = 2048;  // a rename each, and one checkpoi
 void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
   image_ = &image;
-  for (auto& [id, fate] : creating_) {
+  for (auto& [id, assignment] : creating_) {
     const bool removed = delta.removed_topics.contains(id.topic);
     if (!all && !removed && !delta.partitions.contains(id)) continue;
     if (directory_.assigned(image, id) != nullptr) {
-      fate = Fate::kWanted;
+      assignment = Assignment::kWanted;
     } else if (image.partition(id) != nullptr || removed) {
-      fate = Fate::kDeleted;
-    } else if (fate == Fate::kWanted) {
-      fate = Fate::kUnknown;
+      assignment = Assignment::kDeleted;
+    } else if (assignment == Assignment::kWanted) {
+      assignment = Assignment::kUnknown;
     }
   }
   std::erase_if(awaited_,
@@ -71,7 +71,7 @@ void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadat
 }
 
 void ReplicaLifecycle::create(const TopicPartition& id) {
-  if (creating_.try_emplace(id, Fate::kWanted).second) to_create_.push_back({id, ++queued_});
+  if (creating_.try_emplace(id, Assignment::kWanted).second) to_create_.push_back({id, ++queued_});
 }
 
 void ReplicaLifecycle::retire(Retirement retirement) {
@@ -79,18 +79,20 @@ void ReplicaLifecycle::retire(Retirement retirement) {
   to_retire_.push_back(std::move(retirement));
 }
 
-ReplicaLifecycle::Fate ReplicaLifecycle::fate_of(const TopicPartition& id) const {
-  const Fate fate = creating_.at(id);
+ReplicaLifecycle::Assignment ReplicaLifecycle::assignment_of(const TopicPartition& id) const {
+  const Assignment assignment = creating_.at(id);
   // A broker that is shutting down applies no more images.
-  return fate == Fate::kWanted && image_->partition(id) == nullptr ? Fate::kUnknown : fate;
+  return assignment == Assignment::kWanted && image_->partition(id) == nullptr
+             ? Assignment::kUnknown
+             : assignment;
 }
 
 void ReplicaLifecycle::when_settled(Task then) {
   settle_waiters_.emplace_back(queued_, std::move(then));
-  run_settle_waiters();
+  run_apply_waiters();
 }
 
-void ReplicaLifecycle::run_settle_waiters() {
+void ReplicaLifecycle::run_apply_waiters() {
   const auto pending = [this](uint64_t queued) {
     return (!to_create_.empty() && to_create_.front().number <= queued) ||
            (!to_retire_.empty() && to_retire_.front().number <= queued);
@@ -104,7 +106,7 @@ void ReplicaLifecycle::run_settle_waiters() {
 
 void ReplicaLifecycle::advance() {
   next_step();
-  run_settle_waiters();
+  run_apply_waiters();
 }
 
 void ReplicaLifecycle::tick() {
@@ -123,7 +125,7 @@ void ReplicaLifecycle::abandon() {
   creating_.clear();
   to_retire_.clear();
   awaited_.clear();
-  run_settle_waiters();
+  run_apply_waiters();
 }
 
 void ReplicaLifecycle::next_step() {
@@ -131,7 +133,7 @@ void ReplicaLifecycle::next_step() {
   if (stepping_) return;
   if (!to_retire_.empty()) return begin_retirements();
   if (topics_stale_) return write_topics();
-  while (!to_create_.empty() && fate_of(to_create_.front().id) != Fate::kWanted) {
+  while (!to_create_.empty() && assignment_of(to_create_.front().id) != Assignment::kWanted) {
     creating_.erase(to_create_.front().id);
     to_create_.pop_front();
   }
@@ -175,7 +177,8 @@ void ReplicaLifecycle::begin_creations() {
   stepping_ = true;
   std::vector<NewReplica> step;
   for (const Creation& creation : to_create_) {
-    if (step.size() == kCreationsPerStep || fate_of(creation.id) != Fate::kWanted) break;
+    if (step.size() == kCreationsPerStep || assignment_of(creation.id) != Assignment::kWanted)
+      break;
     const std::string& topic = image_->topic(creation.id.topic)->name;
     const bool same_topic = !step.empty() && step.back().id.topic == creation.id.topic;
     metadata::TopicSettings settings =
@@ -199,13 +202,13 @@ void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
     CHECK(!to_create_.empty() && to_create_.front().id == replica.id);
     CHECK(table_.find(replica.id) == nullptr);
     to_create_.pop_front();
-    const Fate fate = fate_of(replica.id);
+    const Assignment assignment = assignment_of(replica.id);
     creating_.erase(replica.id);
-    if (fate != Fate::kWanted) {
+    if (assignment != Assignment::kWanted) {
       if (replica.opened.ok()) (*replica.opened)->abandon();
       if (replica.has_directory) {
         retire({.directory = directory_of(replica.id, replica.topic),
-                .stray = fate == Fate::kUnknown});
+                .stray = assignment == Assignment::kUnknown});
       }
       continue;
     }

@@ -61,9 +61,9 @@ class ReplicaLifecycle {
     uint64_t number;
   };
   // The current image's verdict on a replica that is queued for creation.
-  enum class Fate { kWanted, kDeleted, kUnknown };
+  enum class Assignment { kWanted, kDeleted, kUnknown };
 
-  Fate fate_of(const TopicPartition& id) const;
+  Assignment assignment_of(const TopicPartition& id) const;
   void update_topics(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void next_step();
   void end_step();
@@ -72,7 +72,7 @@ class ReplicaLifecycle {
   void begin_creations();
   void created(const std::vector<NewReplica>& step);
   void creation_failed(const NewReplica& replica);
-  void run_settle_waiters();
+  void run_apply_waiters();
 
   const PartitionsOptions& options_;
   LogDirectory& directory_;
@@ -84,7 +84,7 @@ class ReplicaLifecycle {
   uint64_t queued_ = 0;             // numbers the entries of both queues in one sequence
   std::deque<Creation> to_create_;  // entries of both queues stay until their step is done
   std::deque<Retirement> to_retire_;
-  std::map<TopicPartition, Fate> creating_;  // the ids in to_create_
+  std::map<TopicPartition, Assignment> creating_;  // the ids in to_create_
   std::set<TopicPartition> awaited_;
   std::deque<std::pair<uint64_t, Task>> settle_waiters_;
   storage::TopicCheckpoint topics_;

@@ -52,7 +52,7 @@ class Upkeep::Ticker {
     result.any_active = !active.empty();
     const Instant now = options_.environment.clock.now();
     remove_deleted(active, now);
-    look_at_retention(here, now);
+    check_retention(here, now);
     if (!leftovers) return result;
     const absl::StatusOr<bool> more = remove_leftovers();
     result.leftovers = more.value_or(true);
@@ -76,14 +76,14 @@ class Upkeep::Ticker {
     }
   }
 
-  void look_at_retention(const std::vector<Shell>& here, Instant now) {
+  void check_retention(const std::vector<Shell>& here, Instant now) {
     if (!retention_at_.has_value()) retention_at_ = now + options_.retention_check;
     if (now >= *retention_at_) {
       retention_at_ = now + options_.retention_check;
       to_look_at_ = here.size();
     }
     for (size_t i = 0; i < kLookedAtOnce && to_look_at_ > 0 && !here.empty(); ++i, --to_look_at_) {
-      here[next_look_++ % here.size()]->look_at_retention();
+      here[next_retention_check_++ % here.size()]->check_retention();
     }
   }
 
@@ -108,7 +108,7 @@ class Upkeep::Ticker {
   size_t next_deleted_ = 0;
   std::optional<Instant> retention_at_;  // when the next retention pass begins
   size_t to_look_at_ = 0;                // replicas left in the current pass
-  size_t next_look_ = 0;
+  size_t next_retention_check_ = 0;
 };
 
 Upkeep::Upkeep(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,

@@ -17,9 +17,9 @@ using kafka::ErrorCode;
 
 constexpr int16_t kVersion = 17;  // the first with the replica's directory id
 // The recheck delay for a partition with too much unflushed data, unless a flush comes first.
-constexpr Duration kPausedLook = Fetcher::kLastBackoff / 50;
+constexpr Duration kPausedRecheck = Fetcher::kLastBackoff / 50;
 
-bool same_place(const FetchPosition& a, const FetchPosition& b) {
+bool same_position(const FetchPosition& a, const FetchPosition& b) {
   return a.leader_epoch == b.leader_epoch && a.offset == b.offset && a.last_epoch == b.last_epoch &&
          a.log_start == b.log_start;
 }
@@ -27,30 +27,30 @@ bool same_place(const FetchPosition& a, const FetchPosition& b) {
 }  // namespace
 
 Fetcher::Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer,
-                 Executor& loop, Random& random, UnreportedCallback untold)
+                 Executor& loop, Random& random, UnreportedCallback unreported)
     : options_(options),
       leader_(leader),
       loop_(loop),
-      on_unreported_(std::move(untold)),
+      on_unreported_(std::move(unreported)),
       link_(dialer, loop, Channel::kFetch, random, *this) {}
 
 Fetcher::~Fetcher() {
   loop_.cancel(timer_);
-  loop_.cancel(hurry_timer_);
+  loop_.cancel(interrupt_timer_);
 }
 
 void Fetcher::assign(const std::vector<std::shared_ptr<Follower>>& followers) {
   for (const std::shared_ptr<Follower>& follower : followers) {
     if (auto known = entries_.find(follower->id()); known != entries_.end()) remove(known);
     entries_[follower->id()].follower = follower;
-    unsettled_.insert(follower->id());
+    to_examine_.insert(follower->id());
   }
   const bool large = entries_.size() >= kLargeSession;
   if (large) burst_until_ = loop_.now() + kAssignmentBurst;
   if (!link_.waiting()) return poll();
   if (large && asked_wait_ <= kGrace) return;
   unasked_ = true;
-  hurry();
+  interrupt_parked_fetch();
 }
 
 void Fetcher::unassign(const std::vector<metadata::TopicPartition>& ids) {
@@ -62,7 +62,7 @@ void Fetcher::unassign(const std::vector<metadata::TopicPartition>& ids) {
 void Fetcher::remove(Entries::iterator entry) {
   if (entry->second.sent.has_value()) forgotten_.push_back(entry->first);
   set_sent(entry->second, std::nullopt);
-  unsettled_.erase(entry->first);
+  to_examine_.erase(entry->first);
   entries_.erase(entry);
 }
 
@@ -74,24 +74,26 @@ void Fetcher::set_sent(Entry& entry, std::optional<FetchPosition> position) {
 
 // The outstanding request lacks the newly assigned partitions. Its response may still arrive within
 // kGrace. After that the request counts as parked, and is abandoned by reconnecting.
-void Fetcher::hurry() {
-  if (hurry_timer_ != 0) return;
-  hurry_timer_ = loop_.at(std::max(loop_.now(), sent_at_ + kGrace), [this] {
-    hurry_timer_ = 0;
+void Fetcher::interrupt_parked_fetch() {
+  if (interrupt_timer_ != 0) return;
+  interrupt_timer_ = loop_.at(std::max(loop_.now(), sent_at_ + kGrace), [this] {
+    interrupt_timer_ = 0;
     if (!unasked_ || !link_.waiting()) return;
-    if (loop_.now() < sent_at_ + kGrace) return hurry();  // a newer request is outstanding
+    if (loop_.now() < sent_at_ + kGrace)
+      return interrupt_parked_fetch();  // a newer request is outstanding
     link_.reconnect();
   });
 }
 
 void Fetcher::flushed(const std::vector<metadata::TopicPartition>& ids) {
   for (const metadata::TopicPartition& id : ids) {
-    if (entries_.contains(id)) unsettled_.insert(id);
+    if (entries_.contains(id)) to_examine_.insert(id);
   }
   if (!link_.waiting()) poll();
 }
 
-bool Fetcher::tells(const metadata::TopicPartition& id, const DurableReport& report) const {
+bool Fetcher::carries_report(const metadata::TopicPartition& id,
+                             const DurableReport& report) const {
   const auto entry = entries_.find(id);
   if (!link_.waiting() || entry == entries_.end()) return false;
   const std::optional<FetchPosition>& sent = entry->second.sent;
@@ -117,12 +119,12 @@ void Fetcher::reset_session() {
   leader_accepts_on_disk_ = false;
   forgotten_.clear();
   in_request_.clear();
-  std::vector<metadata::TopicPartition> untold;
+  std::vector<metadata::TopicPartition> unreported;
   for (auto& [id, entry] : entries_) {
-    if (entry.sent.has_value() && entry.sent->on_disk) untold.push_back(id);
+    if (entry.sent.has_value() && entry.sent->on_disk) unreported.push_back(id);
     set_sent(entry, std::nullopt);
   }
-  if (!untold.empty()) on_unreported_(untold);
+  if (!unreported.empty()) on_unreported_(unreported);
 }
 
 void Fetcher::poll_at(Instant when) {
@@ -135,27 +137,29 @@ void Fetcher::poll_at(Instant when) {
   });
 }
 
-void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& look) {
+void Fetcher::add_to_request(const metadata::TopicPartition& id, Entry& entry,
+                             RequestDraft& draft) {
   std::optional<FetchPosition> position;
-  if (entry.not_before <= look.now) position = entry.follower->fetch_position(leader_);
+  if (entry.not_before <= draft.now) position = entry.follower->fetch_position(leader_);
   if (!position.has_value()) {
     // The partition is backing off, is paused, or has another leader now.
-    const Instant due = entry.not_before > look.now ? entry.not_before : look.now + kPausedLook;
-    if (!look.next.has_value() || due < *look.next) look.next = due;
+    const Instant due =
+        entry.not_before > draft.now ? entry.not_before : draft.now + kPausedRecheck;
+    if (!draft.next.has_value() || due < *draft.next) draft.next = due;
     if (entry.sent.has_value() && session_id_ != 0) forgotten_.push_back(id);
     set_sent(entry, std::nullopt);
-    unsettled_.insert(id);
+    to_examine_.insert(id);
     return;
   }
   position->on_disk &= leader_accepts_on_disk_;
   INJECTED_BUG("broker: what is flushed is not reported at once", position->on_disk = false);
-  if (!position->agreed) look.wait = Duration::zero();
+  if (!position->agreed) draft.wait = Duration::zero();
   const bool behind = position->high_watermark < position->offset;
-  if (behind) look.wait = std::min(look.wait, high_watermark_wait_);
-  if (behind || !position->agreed) unsettled_.insert(id);
+  if (behind) draft.wait = std::min(draft.wait, high_watermark_wait_);
+  if (behind || !position->agreed) to_examine_.insert(id);
   // A log that restarts at the same offset needs another response to become `agreed`.
   if (session_id_ != 0 && position->agreed && entry.sent.has_value() &&
-      same_place(*entry.sent, *position)) {
+      same_position(*entry.sent, *position)) {
     entry.sent->durable = position->durable;
     return;
   }
@@ -170,7 +174,7 @@ void Fetcher::look_at(const metadata::TopicPartition& id, Entry& entry, Look& lo
   line.partition_max_bytes = static_cast<int32_t>(options_.partition_bytes);
   line.replica_directory_id = options_.directory;
   if (position->on_disk) kafka::say_on_disk(line.unknown_tags);
-  look.changed[id.topic].push_back(std::move(line));
+  draft.changed[id.topic].push_back(std::move(line));
 }
 
 void Fetcher::recheck_some() {
@@ -178,7 +182,7 @@ void Fetcher::recheck_some() {
   for (size_t i = 0; i < std::min(entries_.size(), options_.quiet_rechecks); ++i, ++next) {
     if (next == entries_.end()) next = entries_.begin();
     rechecked_ = next->first;
-    unsettled_.insert(rechecked_);
+    to_examine_.insert(rechecked_);
   }
 }
 
@@ -191,26 +195,28 @@ void Fetcher::poll() {
     return poll_at(now + RateLimit::kLongestPause);
   }
   const bool whole = session_id_ == 0;
-  Look look{.now = now, .wait = options_.wait, .next = {}, .changed = {}};
-  if (now < burst_until_) look.wait = std::min(look.wait, kGrace);
+  RequestDraft draft{.now = now, .wait = options_.wait, .next = {}, .changed = {}};
+  if (now < burst_until_) draft.wait = std::min(draft.wait, kGrace);
   if (now >= recheck_at_) {
     recheck_at_ = now + kRecheckEvery;
     recheck_some();
   }
-  const std::set<metadata::TopicPartition> unsettled = std::exchange(unsettled_, {});
+  const std::set<metadata::TopicPartition> to_examine = std::exchange(to_examine_, {});
   if (whole) {
-    for (auto& [id, entry] : entries_) look_at(id, entry, look);
+    for (auto& [id, entry] : entries_) add_to_request(id, entry, draft);
   } else {
-    for (const metadata::TopicPartition& id : unsettled) look_at(id, entries_.at(id), look);
+    for (const metadata::TopicPartition& id : to_examine)
+      add_to_request(id, entries_.at(id), draft);
   }
-  if (look.next.has_value()) look.wait = std::clamp(*look.next - now, Duration::zero(), look.wait);
+  if (draft.next.has_value())
+    draft.wait = std::clamp(*draft.next - now, Duration::zero(), draft.wait);
   if (asked_ == 0) {
-    if (look.next.has_value()) poll_at(*look.next);
+    if (draft.next.has_value()) poll_at(*draft.next);
     return;
   }
 
   kafka::FetchRequest request;
-  for (auto& [topic, lines] : look.changed) {
+  for (auto& [topic, lines] : draft.changed) {
     request.topics.emplace_back();
     request.topics.back().topic_id = topic;
     request.topics.back().partitions = std::move(lines);
@@ -232,7 +238,7 @@ void Fetcher::poll() {
   request.replica_state.replica_id = options_.self.value();
   request.replica_state.replica_epoch = own_epoch_.value();
   request.max_wait_ms = static_cast<int32_t>(
-      std::chrono::duration_cast<std::chrono::milliseconds>(look.wait).count());
+      std::chrono::duration_cast<std::chrono::milliseconds>(draft.wait).count());
   request.min_bytes = 1;
   request.max_bytes = static_cast<int32_t>(response_bytes());
   request.session_id = session_id_;
@@ -240,11 +246,11 @@ void Fetcher::poll() {
 
   sent_at_ = now;
   unasked_ = false;
-  asked_wait_ = look.wait;
+  asked_wait_ = draft.wait;
   const std::string_view client_id =
       options_.lane == Lane::kThrottled ? kThrottledClientId : "barnabas-replica";
   link_.call<kafka::FetchResponse>(request, {kVersion, client_id, 128 + 48 * in_request_.size()},
-                                   look.wait, std::bind_front(&Fetcher::answered, this));
+                                   draft.wait, std::bind_front(&Fetcher::answered, this));
 }
 
 size_t Fetcher::response_bytes() const {
@@ -257,7 +263,7 @@ size_t Fetcher::response_bytes() const {
 }
 
 void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response) {
-  if (status.ok()) status = read_answer(response);
+  if (status.ok()) status = read_response(response);
   if (!status.ok()) {
     LOG(WARNING) << "fetch answer of broker " << leader_ << ": " << status.message();
     reset_session();
@@ -280,7 +286,7 @@ void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response
   poll();
 }
 
-absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
+absl::Status Fetcher::read_response(const kafka::FetchResponse& response) {
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error == ErrorCode::kClusterAuthorizationFailed) {
     link_.report_refusal("it does not accept this one as a broker; its audit log says why");
@@ -308,7 +314,7 @@ absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
       const metadata::TopicPartition id{topic.topic_id, PartitionIndex(line.partition_index)};
       answered.insert(id);
       if (options_.limit != nullptr) options_.limit->charge(id, data.records.size(), loop_.now());
-      bring(id, data);
+      deliver_to_follower(id, data);
     }
   }
   if (options_.limit != nullptr) {
@@ -319,7 +325,7 @@ absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
   }
   // In a session, the leader omits a partition if it accepts the position and has nothing new.
   for (const metadata::TopicPartition& id : std::exchange(in_request_, {})) {
-    if (!answered.contains(id)) bring(id, FetchedData{});
+    if (!answered.contains(id)) deliver_to_follower(id, FetchedData{});
   }
   session_id_ = response.session_id;
   if (session_id_ == 0) {
@@ -331,11 +337,11 @@ absl::Status Fetcher::read_answer(const kafka::FetchResponse& response) {
   return absl::OkStatus();
 }
 
-void Fetcher::bring(const metadata::TopicPartition& id, const FetchedData& data) {
+void Fetcher::deliver_to_follower(const metadata::TopicPartition& id, const FetchedData& data) {
   auto found = entries_.find(id);
   if (found == entries_.end() || !found->second.sent.has_value()) return;
   Entry& entry = found->second;
-  unsettled_.insert(id);
+  to_examine_.insert(id);
   switch (entry.follower->fetched(leader_, *entry.sent, data)) {
     case AfterFetch::kContinueAfterFlush:
       ++partitions_with_one_batch_;
@@ -348,12 +354,12 @@ void Fetcher::bring(const metadata::TopicPartition& id, const FetchedData& data)
       entry.backoff = kFirstBackoff;
       break;
     case AfterFetch::kWait:
-      put_off(entry);
+      back_off(entry);
       break;
   }
 }
 
-void Fetcher::put_off(Entry& entry) {
+void Fetcher::back_off(Entry& entry) {
   entry.not_before = loop_.now() + entry.backoff;
   entry.backoff = std::min(entry.backoff * 2, kLastBackoff);
 }

@@ -14,7 +14,7 @@
 // request, so the fetcher replaces the connection.
 //
 // The cost grows with the active partitions, not with all partitions. Each request examines only
-// those that were in the last response, were flushed or are unsettled (see unsettled_), and
+// those that were in the last response, were flushed or have changed (see to_examine_), and
 // periodically a few others.
 //
 // Lives on one loop.
@@ -68,7 +68,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   // The initial max wait while the high watermark is below the log end. A new high watermark alone
   // does not wake a parked fetch, and consumers may be reading from this follower (KIP-392).
   static constexpr Duration kFirstHighWatermarkWait = std::chrono::milliseconds(10);
-  // The interval between two rechecks of a few settled partitions.
+  // The interval between two rechecks of a few idle partitions.
   static constexpr Duration kRecheckEvery = std::chrono::milliseconds(500);
   // How long an outstanding request may still bring data before an assignment cuts it short.
   static constexpr Duration kGrace = std::chrono::milliseconds(10);
@@ -81,7 +81,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   using UnreportedCallback = absl::AnyInvocable<void(const std::vector<metadata::TopicPartition>&)>;
 
   Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer, Executor& loop,
-          Random& random, UnreportedCallback untold);
+          Random& random, UnreportedCallback unreported);
   ~Fetcher();
 
   void set_epoch(BrokerEpoch own) { own_epoch_ = own; }
@@ -91,7 +91,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   // These partitions were flushed: a paused one may resume, and a held request is sent.
   void flushed(const std::vector<metadata::TopicPartition>& ids);
   // Whether the outstanding fetch already carries this report.
-  bool tells(const metadata::TopicPartition& id, const DurableReport& report) const;
+  bool carries_report(const metadata::TopicPartition& id, const DurableReport& report) const;
 
  private:
   struct Entry {
@@ -102,8 +102,8 @@ class Fetcher final : private peer::RequestLinkEvents {
     std::optional<FetchPosition> sent;
   };
   using Entries = std::map<metadata::TopicPartition, Entry>;
-  // The input for the next request, which look_at() collects from the partitions.
-  struct Look {
+  // The input for the next request, which add_to_request() collects from the partitions.
+  struct RequestDraft {
     Instant now;
     Duration wait{};
     std::optional<Instant> next;  // the earliest retry of a partition that is left out
@@ -114,18 +114,18 @@ class Fetcher final : private peer::RequestLinkEvents {
   void link_lost() override;
   void link_closed_by_peer() override;
 
-  void look_at(const metadata::TopicPartition& id, Entry& entry, Look& look);
+  void add_to_request(const metadata::TopicPartition& id, Entry& entry, RequestDraft& draft);
   void set_sent(Entry& entry, std::optional<FetchPosition> position);
   void remove(Entries::iterator entry);
   void recheck_some();
   void poll();
   void poll_at(Instant when);
   void reset_session();
-  void hurry();
+  void interrupt_parked_fetch();
   void answered(absl::Status status, const kafka::FetchResponse& response);
-  absl::Status read_answer(const kafka::FetchResponse& response);
-  void bring(const metadata::TopicPartition& id, const FetchedData& data);
-  void put_off(Entry& entry);
+  absl::Status read_response(const kafka::FetchResponse& response);
+  void deliver_to_follower(const metadata::TopicPartition& id, const FetchedData& data);
+  void back_off(Entry& entry);
   size_t response_bytes() const;
 
   const FetcherOptions options_;
@@ -137,7 +137,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   Entries entries_;
   size_t asked_ = 0;  // the number of entries with `sent`
   // Partitions to examine for the next request: changed, paused, or behind in the high watermark.
-  std::set<metadata::TopicPartition> unsettled_;
+  std::set<metadata::TopicPartition> to_examine_;
   Instant recheck_at_;
   metadata::TopicPartition rechecked_;                // the last partition that was rechecked
   std::vector<metadata::TopicPartition> in_request_;  // listed in the outstanding request
@@ -160,7 +160,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   Instant timer_at_;
   bool unasked_ = false;  // a partition was assigned after the outstanding request was sent
   Instant burst_until_;
-  TimerId hurry_timer_ = 0;
+  TimerId interrupt_timer_ = 0;
 };
 
 }  // namespace barnabas::replication

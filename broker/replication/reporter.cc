@@ -85,7 +85,7 @@ void Reporter::send() {
       continue;
     }
     entry.sent = entry.follower->report_due(leader_);
-    if (entry.sent.has_value() && fetcher_.tells(*id, *entry.sent)) entry.sent.reset();
+    if (entry.sent.has_value() && fetcher_.carries_report(*id, *entry.sent)) entry.sent.reset();
     if (entry.sent.has_value()) {
       kafka::DurableReportRequest::PartitionReport line;
       line.partition = id->index.value();
@@ -113,7 +113,7 @@ void Reporter::send() {
 }
 
 void Reporter::answered(absl::Status status, const kafka::DurableReportResponse& response) {
-  if (status.ok()) status = read_answer(response);
+  if (status.ok()) status = read_response(response);
   if (!status.ok()) {
     LOG(WARNING) << "answer of broker " << leader_ << " to a durable report: " << status.message();
   }
@@ -121,13 +121,13 @@ void Reporter::answered(absl::Status status, const kafka::DurableReportResponse&
   for (const metadata::TopicPartition& id : std::exchange(outstanding_, {})) {
     auto found = entries_.find(id);
     if (found == entries_.end()) continue;
-    if (std::exchange(found->second.sent, std::nullopt).has_value()) put_off(found->second);
+    if (std::exchange(found->second.sent, std::nullopt).has_value()) back_off(found->second);
     due_.insert(id);
   }
   send();
 }
 
-absl::Status Reporter::read_answer(const kafka::DurableReportResponse& response) {
+absl::Status Reporter::read_response(const kafka::DurableReportResponse& response) {
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));
@@ -149,7 +149,7 @@ absl::Status Reporter::read_answer(const kafka::DurableReportResponse& response)
   return absl::OkStatus();
 }
 
-void Reporter::put_off(Entry& entry) {
+void Reporter::back_off(Entry& entry) {
   entry.not_before = loop_.now() + entry.backoff;
   entry.backoff = std::min(entry.backoff * 2, kLastBackoff);
 }

@@ -52,8 +52,8 @@ class Reporter final : private peer::RequestLinkEvents {
   void send();
   void send_at(Instant when);
   void answered(absl::Status status, const kafka::DurableReportResponse& response);
-  absl::Status read_answer(const kafka::DurableReportResponse& response);
-  void put_off(Entry& entry);
+  absl::Status read_response(const kafka::DurableReportResponse& response);
+  void back_off(Entry& entry);
 
   const BrokerId self_;
   const BrokerId leader_;

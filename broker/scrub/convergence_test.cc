@@ -32,7 +32,8 @@ class RepairedNodes : public partition::AbsentNodes {
     std::optional<storage::SegmentSnapshot> segment;
     const auto look = [&](storage::LogDamage& log) { segment = log.segment_at(offset); };
     RepairTarget(*node.partition).inspect(look);
-    if (!segment.has_value() || !segment->closed || segment->settled_end < segment->end.offset) {
+    if (!segment.has_value() || !segment->closed ||
+        segment->file_synced_end < segment->end.offset) {
       return false;
     }
     node.disk.flip_bit(segment->path, position % segment->end.position, 0);

@@ -115,7 +115,7 @@ void Repairer::begin(const SegmentKey& key) {
   const std::shared_ptr<partition::Partition> replica = job.replica.lock();
   auto segment = replica == nullptr ? std::nullopt : snapshot_of(*replica, key.second);
   // Only a closed and synced segment can be replaced: the journal must not be needed for it.
-  if (!segment.has_value() || !segment->closed || segment->settled_end < segment->end.offset) {
+  if (!segment.has_value() || !segment->closed || segment->file_synced_end < segment->end.offset) {
     if (segment.has_value()) {
       RepairTarget(*replica).change(
           [&](storage::LogDamage& log) { return log.close_segment(key.second); });

@@ -31,7 +31,7 @@ void MetadataFollower::begin_stream() {
   snapshot_index_ = LogIndex{0};
 }
 
-absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
+absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
     const proto::ImageChunk& chunk) {
   const LogIndex index{chunk.index()};
   if (is_older_image(index, applied())) {
@@ -72,7 +72,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
   return std::optional<metadata::Delta>(std::move(delta));
 }
 
-absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::take(
+absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
     const proto::Committed& committed) {
   const LogIndex index{committed.index()};
   if (!snapshot_.empty()) {

@@ -39,8 +39,8 @@ class MetadataFollower {
   // Discards any partial snapshot from the previous stream.
   void begin_stream();
   // Returns the change; nullopt: more chunks will follow, or the decision was already applied.
-  absl::StatusOr<std::optional<metadata::Delta>> take(const proto::ImageChunk& chunk);
-  absl::StatusOr<std::optional<metadata::Delta>> take(const proto::Committed& committed);
+  absl::StatusOr<std::optional<metadata::Delta>> apply(const proto::ImageChunk& chunk);
+  absl::StatusOr<std::optional<metadata::Delta>> apply(const proto::Committed& committed);
 
  private:
   mutable SharedMutex mutex_;

@@ -31,10 +31,10 @@ proto::ImageChunk whole(metadata::Image image, int64_t index) {
 TEST(MetadataFollower, AWholeImageTellsWhichTopicsWereDeletedMeanwhile) {
   const Uuid stays({1}), goes({2}), again({3});
   MetadataFollower follower;
-  const auto first = follower.take(whole(with_topics({{"stays", stays}, {"goes", goes}}), 5));
+  const auto first = follower.apply(whole(with_topics({{"stays", stays}, {"goes", goes}}), 5));
   ASSERT_TRUE(first.ok() && first->has_value()) << first.status();
   EXPECT_TRUE((*first)->missed_topics.empty());
-  const auto second = follower.take(whole(with_topics({{"stays", stays}, {"goes", again}}), 9));
+  const auto second = follower.apply(whole(with_topics({{"stays", stays}, {"goes", again}}), 9));
   ASSERT_TRUE(second.ok() && second->has_value()) << second.status();
   EXPECT_EQ((*second)->missed_topics, (std::map<Uuid, std::string>{{goes, "goes"}}));
 }

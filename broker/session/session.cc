@@ -109,10 +109,10 @@ void Session::start(std::vector<metadata::ListenerAddress> listeners) {
   unasked_ = learned_;
   std::erase_if(unasked_, [&](const Endpoint& endpoint) { return candidates_.contains(endpoint); });
   if (unasked_.empty()) return;
-  unasked_timer_ = loop_.after(options_.learned_grace, [this] { ask_learned(); });
+  unasked_timer_ = loop_.after(options_.learned_grace, [this] { dial_learned_controllers(); });
 }
 
-void Session::ask_learned() {
+void Session::dial_learned_controllers() {
   loop_.cancel(std::exchange(unasked_timer_, 0));
   for (const Endpoint& endpoint : std::exchange(unasked_, {})) {
     candidates_[endpoint].backoff = options_.backoff_min;
@@ -148,7 +148,7 @@ void Session::retry_later(const Endpoint& to) {
   if (!unasked_.empty() &&
       std::all_of(options_.controllers.begin(), options_.controllers.end(),
                   [&](const Endpoint& each) { return candidates_[each].failed; })) {
-    post([this] { ask_learned(); });
+    post([this] { dial_learned_controllers(); });
   }
   loop_.cancel(candidate.timer);
   const Duration wait =
@@ -379,7 +379,7 @@ void Session::update_known_controllers(
 template <class Message>
 void Session::follow(const Message& message) {
   is_applying_ = true;
-  take(follower_.take(message));
+  on_metadata_applied(follower_.apply(message));
   is_applying_ = false;
   image_waiters_.applied(follower_.applied());
 }
@@ -441,7 +441,7 @@ void Session::link_message(ControllerLink& link, const proto::ControllerMessage&
   }
 }
 
-void Session::take(absl::StatusOr<std::optional<metadata::Delta>> changed) {
+void Session::on_metadata_applied(absl::StatusOr<std::optional<metadata::Delta>> changed) {
   if (!changed.ok()) return detach(std::string(changed.status().message()));
   if (!changed->has_value()) return;
   const LogIndex applied = follower_.applied();

@@ -167,7 +167,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // Runs `task` on the loop, unless this object is gone by then.
   void post(Task task);
 
-  void ask_learned();
+  void dial_learned_controllers();
   void search();
   void dial(const Endpoint& to);
   void retry_later(const Endpoint& to);
@@ -184,7 +184,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
 
   template <class Message>
   void follow(const Message& message);
-  void take(absl::StatusOr<std::optional<metadata::Delta>> changed);
+  void on_metadata_applied(absl::StatusOr<std::optional<metadata::Delta>> changed);
   void heartbeat_soon();
   void send_heartbeat();
   std::string describe_offline_replicas(bool only_replicas) const;

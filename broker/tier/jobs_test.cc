@@ -23,7 +23,7 @@ TEST_F(TierJobs, UploadsWaitForTheCopyLagButNotBeyondLocalRetention) {
     topic.copy_lag_bytes = lag_bytes;
     topic.local_retention_bytes = local_bytes;
     configure(topic);
-    a.partition->look_at_retention();
+    a.partition->check_retention();
     return TierSource(a.partition).work().upload_end;
   };
   constexpr int64_t kCentury = int64_t{100} * 365 * 86'400'000;
@@ -43,7 +43,7 @@ TEST_F(TierJobs, S39_OnlyCommittedRecordsAreDue) {
   image.in_sync = {partition::kSelf, partition::kOther};
   commit();
   produce_records(20);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(TierSource(a.partition).work().upload_end, Offset{0});
   EXPECT_GT(TierSource(a.partition).work().backlog_bytes, 0);
 }
@@ -81,14 +81,14 @@ TEST_F(TierJobs, TotalRetentionCountsBothTiersAndNeedsNoStoreForAWholeTier) {
   topic.retention_bytes =
       image.tier->bytes - static_cast<int64_t>(manifest->objects(0).record_bytes());
   configure(topic);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(TierSource(a.partition).work().start.value(), manifest->objects(0).end());
 
   loader.forget({});
   bucket.failure = absl::UnavailableError("down");
   topic.retention_ms = 1;
   configure(topic);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(TierSource(a.partition).work().start, Offset{30});
 }
 
@@ -144,7 +144,7 @@ TEST_F(TierJobs, WithCopiesDisabledTheTierStaysAndNothingElseLeavesTheDisk) {
   topic.copy_disabled = true;
   configure(topic);
   produce_records(10);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(TierSource(a.partition).work().upload_end, kNoOffset);
   EXPECT_EQ(consume_all(a).records.size(), 20);
   EXPECT_EQ(a.partition->view().local_start, Offset{10});
@@ -278,7 +278,7 @@ TEST_F(TierJobs, RetentionDoesNotCountTheProducerSnapshots) {
   configure(topic);
   tier_all(a);
   consume_all(a);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(image.tier->bytes, topic.retention_bytes);
   EXPECT_EQ(TierSource(a.partition).work().start, Offset{0});
 }

@@ -34,8 +34,8 @@ bool describes(const Manifest& manifest, const metadata::Image& image,
 
 }  // namespace
 
-bool PartitionTier::look(const metadata::Image& image, const TierSource& replica,
-                         proto::ChangeTiers& message) {
+bool PartitionTier::advance(const metadata::Image& image, const TierSource& replica,
+                            proto::ChangeTiers& message) {
   const metadata::PartitionImage& state = *image.partition(id_);
   const Now now{image, state, *state.tier, replica, replica.work()};
   follow_image(now);

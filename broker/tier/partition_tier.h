@@ -42,7 +42,8 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
 
   // Starts the job that is due, and adds to `message`. True: a job waits for a thread, or for the
   // limit on the rate.
-  bool look(const metadata::Image& image, const TierSource& replica, proto::ChangeTiers& message);
+  bool advance(const metadata::Image& image, const TierSource& replica,
+               proto::ChangeTiers& message);
 
   uint64_t backlog_bytes() const { return backlog_bytes_; }
   // Why its work does not advance; empty if it does.
@@ -56,7 +57,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
     int64_t version = 0;
     LeaderEpoch epoch;
   };
-  // The state that one look() works with.
+  // The state that one advance() works with.
   struct Now {
     const metadata::Image& image;
     const metadata::PartitionImage& state;

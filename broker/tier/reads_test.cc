@@ -31,7 +31,7 @@ TEST_F(TierReads, S45_AnOutageParksTheFetchUntilTheStoreIsBack) {
   const Consumed during = consume_all(a);
   EXPECT_EQ(during.error, ErrorCode::kNone);
   EXPECT_EQ(during.values(), "");
-  const partition::ListOffsetsAnswer search = list(Kind::kTimestamp, 0);
+  const partition::ListOffsetsResult search = list(Kind::kTimestamp, 0);
   EXPECT_TRUE(search.awaits_store && kafka::is_retriable(search.error));
   EXPECT_EQ(list(Kind::kEarliest).offset, Offset{0});
 
@@ -105,7 +105,7 @@ TEST_F(TierReads, AFollowerSendsATieredReadToTheLeader) {
 TEST_F(TierReads, S39_AnOpenTransactionStaysLocalAndAnAbortedOneStaysHidden) {
   ASSERT_EQ(write(a, {1, 0, 0, "x"}), ErrorCode::kNone);
   produce_records(20);
-  a.partition->look_at_retention();
+  a.partition->check_retention();
   EXPECT_EQ(TierSource(a.partition).work().upload_end, Offset{0});
   ASSERT_EQ(write(a, {2, 0, 0, "c"}), ErrorCode::kNone);
   ASSERT_EQ(mark(a, marker_of(1, 0, /*commit=*/false)), ErrorCode::kNone);

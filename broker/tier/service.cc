@@ -54,7 +54,7 @@ void Service::stop() {
 void Service::wanted(const TopicPartition& id) {
   parts_.loop.post([this, alive = std::weak_ptr<char>(alive_), id] {
     if (alive.expired() || !is_running()) return;
-    look(id);
+    advance(id);
     send();
   });
 }
@@ -83,17 +83,17 @@ void Service::update(const TopicPartition& id) {
   }
   std::shared_ptr<PartitionTier>& tier = tiers_[id];
   if (tier == nullptr) tier = std::make_shared<PartitionTier>(context_, id);
-  look(id);
+  advance(id);
 }
 
-void Service::look(const TopicPartition& id) {
+void Service::advance(const TopicPartition& id) {
   const auto found = tiers_.find(id);
   if (found == tiers_.end()) return;
   const std::shared_ptr<partition::Partition> replica = partitions_->find(id);
   // The image may change unannounced while the broker registers again.
   const metadata::PartitionImage* state = image_->partition(id);
   if (replica == nullptr || state == nullptr || !state->tier) return;
-  if (found->second->look(*image_, TierSource(replica), message_) &&
+  if (found->second->advance(*image_, TierSource(replica), message_) &&
       is_waiting_.insert(id).second) {
     waiting_.push_back(id);
   }
@@ -102,14 +102,14 @@ void Service::look(const TopicPartition& id) {
 
 void Service::use_free_threads() {
   if (keeper_.has_value()) {
-    keeper_->look(*image_);
+    keeper_->advance(*image_);
     keeper_->add_to(*image_, message_);
   }
   while (copiers_.has_room() && !waiting_.empty() && parts_.loop.now() >= context_.next_upload_at) {
     const TopicPartition id = waiting_.front();
     waiting_.pop_front();
     is_waiting_.erase(id);
-    look(id);
+    advance(id);
   }
   send();
 }
@@ -124,7 +124,7 @@ void Service::tick() {
   if (!is_running()) return;
   if (store_ != nullptr) loader_.tick();
   use_free_threads();
-  for (const auto& [id, tier] : tiers_) look(id);
+  for (const auto& [id, tier] : tiers_) advance(id);
   send();
   report();
 }

@@ -62,7 +62,7 @@ class Service final : public partition::LogStarts {
  private:
   bool is_running() const { return image_ != nullptr; }
   void update(const TopicPartition& id);
-  void look(const TopicPartition& id);
+  void advance(const TopicPartition& id);
   void use_free_threads();
   void send();
   void report();

@@ -25,7 +25,7 @@ bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
 
 }  // namespace
 
-void StoreKeeper::look(const metadata::Image& image) {
+void StoreKeeper::advance(const metadata::Image& image) {
   const std::string owner = metadata::tier_owner(image);
   if (claimed_in_place_of_ != owner) claimed_in_place_of_.reset();
   if (owner != checked_) mismatch_.clear();

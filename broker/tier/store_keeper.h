@@ -29,7 +29,7 @@ class StoreKeeper {
         random_(random) {}
 
   // Starts the next job, if one is due.
-  void look(const metadata::Image& image);
+  void advance(const metadata::Image& image);
   // Adds what the controller has not done yet.
   void add_to(const metadata::Image& image, proto::ChangeTiers& message);
   // Not empty: the store responds, and is not the cluster's.

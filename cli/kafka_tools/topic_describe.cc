@@ -166,7 +166,7 @@ struct Filter {
   std::set<int32_t> live;
 
   bool any() const { return under_replicated || unavailable || under_min || at_min; }
-  bool passes(const Topic& topic, const Partition& partition) const {
+  bool matches(const Topic& topic, const Partition& partition) const {
     const auto in_sync = static_cast<int64_t>(partition.in_sync.size());
     return (under_replicated && partition.in_sync.size() < partition.replication_factor()) ||
            (unavailable && live.count(partition.leader) == 0) ||
@@ -237,7 +237,7 @@ absl::Status describe_topics(WireCluster& cluster, const Arguments& arguments,
     if (!filter.any()) print_head(topic, streams);
     if (heads_only) continue;
     for (const auto& [index, partition] : topic.partitions) {
-      if (!filter.any() || filter.passes(topic, partition)) {
+      if (!filter.any() || filter.matches(topic, partition)) {
         print(topic, index, partition, streams);
       }
     }

@@ -24,7 +24,7 @@ bool is_unconfirmed(const proto::BrokerView& broker) {
 }
 
 // Gives the brokers a second to find a new active controller.
-Result<proto::DescribeClusterAnswer> describe_settled_cluster(AdminClient& client) {
+Result<proto::DescribeClusterAnswer> describe_cluster_after_failover(AdminClient& client) {
   constexpr Milliseconds kInterval{100};
   constexpr int kMaxWaits = 10;
   for (int waits = 0;; ++waits) {
@@ -200,7 +200,7 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
   }
   if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller answers");
   status.quorum = quorum.value();
-  const auto answer = describe_settled_cluster(client);
+  const auto answer = describe_cluster_after_failover(client);
   if (!answer.ok()) {
     return without_cluster(answer.problem(), kStatusDegraded, "no controller is active");
   }

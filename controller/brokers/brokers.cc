@@ -72,14 +72,14 @@ void Brokers::register_broker(const proto::Register& command, Registered done) {
     waiting.deadline = before->second.deadline;
     waiting.old_is_dead = before->second.old_is_dead;
   }
-  settle(broker, std::nullopt);
+  finish_registration(broker, std::nullopt);
   waiting_[broker] = std::move(waiting);
   try_register(broker);
   if (waiting_.count(broker) > 0) check_waiting(broker);
   arm();
 }
 
-void Brokers::settle(BrokerId broker, std::optional<Outcome> outcome) {
+void Brokers::finish_registration(BrokerId broker, std::optional<Outcome> outcome) {
   const auto found = waiting_.find(broker);
   if (found == waiting_.end()) return;
   Registered done = std::move(found->second.done);
@@ -166,7 +166,7 @@ void Brokers::check_waiting(BrokerId broker) {
         absl::StrCat("Another process is broker ", broker.value(),
                      " and still sends heartbeats. Stop it, or give this one another node.id.")};
     outcome.final = true;
-    return settle(broker, outcome);
+    return finish_registration(broker, outcome);
   }
   if (waiting.probe_at > now()) return;
   waiting.probe_at = now() + options_.probe_again;

@@ -102,7 +102,7 @@ class Brokers {
   };
 
   void try_register(BrokerId broker);
-  void settle(BrokerId broker, std::optional<Outcome> outcome);
+  void finish_registration(BrokerId broker, std::optional<Outcome> outcome);
   void commit_registration(BrokerId broker, const Registration& decided);
   void check_waiting(BrokerId broker);
   bool must_wait(const Waiting& waiting) const;

@@ -460,7 +460,7 @@ TEST_F(PartitionChangeTest, WhatTheShortLookFindsSettledTheRulesWouldNotChange) 
     PartitionIntent nothing;
     nothing.in_sync = partition.in_sync;
     const bool unchanged = after(partition, nothing) == partition;
-    if (is_settled(partition, rules)) {
+    if (needs_no_repair(partition, rules)) {
       ++settled;
       ASSERT_TRUE(unchanged) << "round " << round;
     } else if (unchanged) {

@@ -22,22 +22,22 @@ constexpr Duration kStoreDelay = std::chrono::milliseconds(10);
 constexpr Duration kStoreAgain = std::chrono::milliseconds(1000);
 
 // Raft may refuse a request synchronously. This defers the callback until the call has returned.
-class Settlement {
+class Completion {
  public:
-  Settlement(Ledger::Settled settled, Executor& loop) : settled_(std::move(settled)), loop_(loop) {}
+  Completion(Ledger::Done done, Executor& loop) : done_(std::move(done)), loop_(loop) {}
   void left() { inside_ = false; }
-  void settle(Fate fate) {
-    if (!inside_) return settled_(fate);
-    loop_.post([settled = std::move(settled_), fate]() mutable { settled(fate); });
+  void complete(Fate fate) {
+    if (!inside_) return done_(fate);
+    loop_.post([done = std::move(done_), fate]() mutable { done(fate); });
   }
 
  private:
-  Ledger::Settled settled_;
+  Ledger::Done done_;
   Executor& loop_;
   bool inside_ = true;
 };
 
-Fate fate_of(const absl::Status& status) {
+Fate commit_result_of(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return Fate::kCommitted;
@@ -60,24 +60,24 @@ absl::Status Ledger::load() {
   return absl::OkStatus();
 }
 
-void Ledger::commit(const proto::Decision& decision, Settled settled) {
+void Ledger::commit(const proto::Decision& decision, Done done) {
   CHECK(is_active()) << "a decision of a controller that is not active";
   if (decision.records().empty()) {
     INJECTED_BUG("controller: answers before what it saw is committed", {
-      loop_.post([settled = std::move(settled)]() mutable { settled(Fate::kCommitted); });
+      loop_.post([done = std::move(done)]() mutable { done(Fate::kCommitted); });
       return;
     });
-    waiting_.push_back({node_->last_index(), std::move(settled)});
+    waiting_.push_back({node_->last_index(), std::move(done)});
     release_waiting();
     return;
   }
   const LogIndex index = next_index();
-  auto once = std::make_shared<Settlement>(std::move(settled), loop_);
+  auto once = std::make_shared<Completion>(std::move(done), loop_);
   node_->propose(metadata::serialize(decision), [once](absl::StatusOr<LogIndex> result) {
-    once->settle(fate_of(result.status()));
+    once->complete(commit_result_of(result.status()));
   });
   once->left();
-  if (node_->last_index() < index) {  // `settled` reports the refusal
+  if (node_->last_index() < index) {  // `done` reports the refusal
     reached("controller: a decision was refused by the quorum");
     return;
   }
@@ -87,20 +87,20 @@ void Ledger::commit(const proto::Decision& decision, Settled settled) {
   if (decision.has_unfinished()) unfinished_ = true;
 }
 
-void Ledger::read(Settled settled) {
-  auto once = std::make_shared<Settlement>(std::move(settled), loop_);
+void Ledger::read(Done done) {
+  auto once = std::make_shared<Completion>(std::move(done), loop_);
   node_->read_index([once](const absl::Status& status) {
-    const Fate fate = fate_of(status);
-    once->settle(fate == Fate::kUnknown ? Fate::kNotActive : fate);
+    const Fate fate = commit_result_of(status);
+    once->complete(fate == Fate::kUnknown ? Fate::kNotActive : fate);
   });
   once->left();
 }
 
 void Ledger::release_waiting() {
   while (!waiting_.empty() && waiting_.front().index <= committed_.index()) {
-    Settled settled = std::move(waiting_.front().settled);
+    Done done = std::move(waiting_.front().done);
     waiting_.pop_front();
-    read(std::move(settled));
+    read(std::move(done));
   }
 }
 
@@ -194,7 +194,7 @@ void Ledger::following(Term term, std::optional<ControllerId>) {
   working_.reset();
   std::deque<Waiting> waiting = std::exchange(waiting_, {});
   watcher_.passive();
-  for (Waiting& one : waiting) one.settled(Fate::kNotActive);
+  for (Waiting& one : waiting) one.done(Fate::kNotActive);
 }
 
 std::string Ledger::snapshot() { return committed_.serialized(committed_term_); }

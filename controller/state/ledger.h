@@ -81,12 +81,12 @@ class Ledger final : public raft::StateMachine {
   bool take_unfinished() { return std::exchange(unfinished_, false); }
   void mark_unfinished() { unfinished_ = true; }
 
-  using Settled = absl::AnyInvocable<void(Fate)>;
-  // An empty decision appends nothing (S3). `settled` never runs before this call returns.
-  void commit(const proto::Decision& decision, Settled settled);
-  // When `settled` says kCommitted, committed() holds everything that was committed when read()
+  using Done = absl::AnyInvocable<void(Fate)>;
+  // An empty decision appends nothing (S3). `done` never runs before this call returns.
+  void commit(const proto::Decision& decision, Done done);
+  // When `done` says kCommitted, committed() holds everything that was committed when read()
   // was called.
-  void read(Settled settled);
+  void read(Done done);
 
   // raft::StateMachine
   void apply(LogIndex index, Term term, std::string_view payload) override;
@@ -103,7 +103,7 @@ class Ledger final : public raft::StateMachine {
  private:
   struct Waiting {
     LogIndex index;
-    Settled settled;
+    Done done;
   };
 
   void release_waiting();

@@ -37,10 +37,10 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   void begin_round(Executor& here) EXCLUDES(mutex);
   void collect(const std::shared_ptr<FlushClient>& client, Round& round);
   void collect_within_limit(const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round);
-  void settle_old_logs(Round& round);
+  void sync_old_journal_logs(Round& round);
   void advise(Round round, const Executor& here);
   void end_round(std::vector<Participant> round, const absl::Status& status) EXCLUDES(mutex);
-  void look_for_files();
+  void prepare_journal_files();
   void schedule_journal_check(Duration age);
 
   Disk& disk;
@@ -106,14 +106,14 @@ void FlushScheduler::State::begin_round(Executor& here) {
   }
   Round round;
   if (journal != nullptr && failed.ok()) {
-    look_for_files();
+    prepare_journal_files();
     round.room = journal->room(loop.now());
   }
   round.participants.reserve(clients.size());
   collect_within_limit(clients, round);
   if (!failed.ok()) reached("storage: nothing is flushed after a failure");
   if (!failed.ok()) return end_round(std::move(round.participants), failed);
-  if (journal != nullptr) settle_old_logs(round);
+  if (journal != nullptr) sync_old_journal_logs(round);
   if (round.participants.empty()) return end_round({}, absl::OkStatus());
   SyncSet set = std::exchange(round.set, {});
   if (!round.entries.empty()) set.write = journal->write(round.entries, round.journaled);
@@ -172,20 +172,20 @@ void FlushScheduler::State::collect(const std::shared_ptr<FlushClient>& client, 
 void FlushScheduler::State::collect_within_limit(
     const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round) {
   const auto syncs = [&] { return round.set.files.size() + round.set.directories.size(); };
-  const auto take = [&](const std::shared_ptr<FlushClient>& client) {
+  const auto add_client = [&](const std::shared_ptr<FlushClient>& client) {
     // Clear before begin_flush(), so that any later append marks the client dirty again.
     client->queued_.store(false);
     collect(client, round);
   };
   auto next = clients.begin();
-  for (; next != clients.end() && syncs() < kSyncsPerRound; ++next) take(*next);
+  for (; next != clients.end() && syncs() < kSyncsPerRound; ++next) add_client(*next);
   for (; !backlog.empty() && syncs() < 2 * kSyncsPerRound; backlog.pop_front()) {
-    take(backlog.front());
+    add_client(backlog.front());
   }
   backlog.insert(backlog.end(), next, clients.end());
 }
 
-void FlushScheduler::State::settle_old_logs(Round& round) {
+void FlushScheduler::State::sync_old_journal_logs(Round& round) {
   for (const std::shared_ptr<FlushClient>& client : journal->due(loop.now())) {
     const bool goes_already =
         std::any_of(round.participants.begin(), round.participants.end(),
@@ -194,12 +194,12 @@ void FlushScheduler::State::settle_old_logs(Round& round) {
     const size_t before = round.participants.size();
     round.room = 0;
     collect(client, round);
-    if (round.participants.size() == before) journal->settled(client.get());  // nothing to sync
+    if (round.participants.size() == before) journal->log_synced(client.get());  // nothing to sync
   }
 }
 
 // Creating a journal file is slow, so `maker` does it, and a later round picks up the result.
-void FlushScheduler::State::look_for_files() {
+void FlushScheduler::State::prepare_journal_files() {
   std::optional<Made> ready;
   {
     MutexLock lock(mutex);
@@ -221,7 +221,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
   if (journal != nullptr && status.ok()) {
     journal->synced();
     for (const Participant& participant : round) {
-      if (!participant.ticket.journaled) journal->settled(participant.client.get());
+      if (!participant.ticket.journaled) journal->log_synced(participant.client.get());
     }
     journal->reuse();
   }
@@ -235,18 +235,19 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
   for (const Participant& participant : round) {
     participant.client->flushed(participant.ticket, status);
   }
-  std::optional<Duration> look_again;
+  std::optional<Duration> check_after;
   {
     MutexLock lock(mutex);
     if (stopped) return;
-    const bool unsettled = journal != nullptr && failure.ok() && !journal->due(loop.now()).empty();
-    busy = !dirty.empty() || !backlog.empty() || unsettled;
+    const bool has_due_logs =
+        journal != nullptr && failure.ok() && !journal->due(loop.now()).empty();
+    busy = !dirty.empty() || !backlog.empty() || has_due_logs;
     if (busy) return begin_round_on(dirty.empty() || newest == nullptr ? loop : *newest);
     if (journal != nullptr && journal->holds_rounds() && !std::exchange(timer_set, true)) {
-      look_again = journal->next_look();
+      check_after = journal->next_check();
     }
   }
-  if (look_again.has_value()) schedule_journal_check(*look_again);
+  if (check_after.has_value()) schedule_journal_check(*check_after);
 }
 
 // Runs a round on a timer, so that journaled logs are synced even when appends have stopped.

@@ -72,7 +72,7 @@ void Journal::add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant n
   } else if (absl::IsResourceExhausted(made.status())) {
     not_before_ = now + kTryAgain;
   } else {
-    give_up(made.status());
+    disable(made.status());
   }
 }
 
@@ -81,7 +81,7 @@ void Journal::add_spare(const std::string& name, FilePtr file) {
   if (given_up_) return;
   const JournalUse use{next_number_++, random_->next()};
   const absl::Status renamed = disk_.rename(name, path(use));
-  if (!renamed.ok()) return give_up(renamed);
+  if (!renamed.ok()) return disable(renamed);
   spares_.push_back({use, std::move(file)});
 }
 
@@ -161,7 +161,7 @@ std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now) const {
   return {old_->logs.end() - static_cast<std::ptrdiff_t>(count), old_->logs.end()};
 }
 
-void Journal::settled(const FlushClient* log) {
+void Journal::log_synced(const FlushClient* log) {
   if (!old_.has_value()) return;
   std::vector<std::shared_ptr<FlushClient>>& logs = old_->logs;
   // Search from the end, where the logs that due() returns are.
@@ -182,7 +182,7 @@ void Journal::recycle() {
   add_spare(path(free.use), std::move(free.file));
 }
 
-void Journal::give_up(const absl::Status& why) {
+void Journal::disable(const absl::Status& why) {
   LOG(WARNING) << "the journal in " << options_.directory
                << " is not written to any more until the "
                << "next start: " << why.message()

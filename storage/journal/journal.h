@@ -77,13 +77,13 @@ class Journal {
   std::vector<std::shared_ptr<FlushClient>> due(Instant now) const;
   bool is_done() const { return !old_.has_value() || old_->logs.empty(); }
   // Reports that everything `log` had at its last begin_flush() is durable in its own files.
-  void settled(const FlushClient* log);
-  // Frees the old file once all its logs are settled. Call only between rounds: a failed rename
+  void log_synced(const FlushClient* log);
+  // Frees the old file once all its logs are synced. Call only between rounds: a failed rename
   // disables the journal, even for entries that were already collected. room() also calls this.
   void reuse();
 
   // The delay after which the scheduler must check the journal again, even without appends.
-  Duration next_look() const { return is_done() ? options_.age : options_.age / 60; }
+  Duration next_check() const { return is_done() ? options_.age : options_.age / 60; }
   // Whether recovery would find any round to replay.
   bool holds_rounds() const { return old_.has_value() || (current_ && current_->rounds > 0); }
 
@@ -104,7 +104,7 @@ class Journal {
   void begin_file(Instant now);
   void add_spare(const std::string& name, FilePtr file);
   void recycle();
-  void give_up(const absl::Status& why);
+  void disable(const absl::Status& why);
 
   Disk& disk_;
   const JournalOptions options_;

@@ -192,8 +192,8 @@ class World {
         if (expected[j].first < replicas_[i]->log().durable_end()) sure.push_back(expected[j]);
       }
       // As a broker writes it down now and then; it binds until a truncation lowers it.
-      if (random_->below(2) == 0) recovery_points_[i] = replicas_[i]->log().settled_end();
-      recovery_points_[i] = std::min(recovery_points_[i], replicas_[i]->log().settled_end());
+      if (random_->below(2) == 0) recovery_points_[i] = replicas_[i]->log().file_synced_end();
+      recovery_points_[i] = std::min(recovery_points_[i], replicas_[i]->log().file_synced_end());
     }
     epoch_ = LeaderEpoch{epoch_.value() + 2};  // S9
     simulation_.kill("node");

@@ -128,7 +128,7 @@ TEST_F(Journals, ACutMayGoThroughAnEntry) {
 TEST_F(Journals, S22_WhatIsLeftOfAnEarlierUseOfAFileIsNoContinuation) {
   for (int i = 0; i < 500; ++i) {
     write({entry(kBoard, i, std::string(300, 'v'))});
-    while (!journal->is_done()) journal->settled(log.get());
+    while (!journal->is_done()) journal->log_synced(log.get());
   }
   const auto numbers = journal_files(disk, kDataPath);
   ASSERT_EQ(numbers->size(), 2u);
@@ -155,7 +155,7 @@ TEST_F(Journals, S22_NothingThatAClientWritesIsTakenForARound) {
                     round_bytes({{last + block, 0}, 1000}, {}, forged));
     }
     write({entry(kBoard, i, value)});
-    while (!journal->is_done()) journal->settled(log.get());
+    while (!journal->is_done()) journal->log_synced(log.get());
     ASSERT_EQ(found(kOther), std::vector<int64_t>{}) << "round " << i;
     ASSERT_EQ(found(kBoard).back(), i);
   }
@@ -169,7 +169,7 @@ TEST_F(Journals, AFileIsNotUsedAgainBeforeAllItsLogsAreSynced) {
   EXPECT_FALSE(journal->is_done());
   EXPECT_EQ(found(kBoard).size(), static_cast<size_t>(at));
   ASSERT_EQ(journal->due(now).size(), 1u);
-  journal->settled(log.get());
+  journal->log_synced(log.get());
   // Its new name is to be on disk before anything is written to it.
   EXPECT_EQ(journal->room(now), 0u);
   SyncSet set;
@@ -208,7 +208,7 @@ TEST_F(Journals, AFileThatHasVeryManyLogsIsFull) {
   EXPECT_FALSE(journal->is_done());
   (void)journal->write(entries, logs);
   EXPECT_EQ(journal->room(now), 0u);
-  for (const std::shared_ptr<FlushClient>& one : logs) journal->settled(one.get());
+  for (const std::shared_ptr<FlushClient>& one : logs) journal->log_synced(one.get());
   EXPECT_TRUE(journal->is_done());
 }
 
@@ -268,7 +268,7 @@ TEST_F(Journals, FilesAreUsedInTheOrderOfTheirNumbers) {
   int64_t at = 0;
   for (int round = 0; round < 200; ++round) {
     write({entry(kBoard, at++, "v")});
-    while (!journal->is_done()) journal->settled(log.get());
+    while (!journal->is_done()) journal->log_synced(log.get());
   }
   const std::vector<int64_t> offsets = found(kBoard);
   EXPECT_EQ(offsets.back(), at - 1);

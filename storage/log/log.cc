@@ -95,7 +95,7 @@ absl::Status Log::recover(const RecoveryHints& hints) {
 void Log::check_offsets() const {
   CHECK_GT(segments_.size(), 0U) << directory();
   CHECK_LE(start_, end_) << directory();
-  CHECK_LE(settled_end(), durable_end()) << directory();
+  CHECK_LE(file_synced_end(), durable_end()) << directory();
 }
 
 absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpoch epoch,
@@ -202,7 +202,7 @@ absl::Status Log::append(const Batches& batches, absl::Span<const std::string_vi
   epochs_.prepare_append(epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch, end_);
   RETURN_IF_ERROR(files_.failed_with(files_.mark_identity_dirty()));
   RETURN_IF_ERROR(files_.failed_with(epochs_.write_if_owed()));
-  RETURN_IF_ERROR(files_.failed_with(files_.settle_truncation()));
+  RETURN_IF_ERROR(files_.failed_with(files_.sync_pending_truncation()));
   RETURN_IF_ERROR(files_.failed_with(roll_before(batches, size, now)));
   if (!active().active()) {
     absl::Status activated = active().activate().status();

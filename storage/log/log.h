@@ -1,7 +1,7 @@
 // A log of Kafka v2 record batches in segments, in Kafka's layout (docs/reference/formats.md).
 // Partitions, the coordinators' topics and the Raft log all use this class.
 //
-//   start <= readable_start <= end        settled_end <= durable_end <= end
+//   start <= readable_start <= end        file_synced_end <= durable_end <= end
 //
 //   start             retention or DeleteRecords has deleted all below it. It may pass durable_end,
 //                     because records can be deleted before they are synced.
@@ -9,7 +9,7 @@
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
 //                     start it covers only data that was read past the page cache and synced (S18).
-//   settled_end       like durable_end, but without batches that are durable only in the journal
+//   file_synced_end   like durable_end, but without batches that are durable only in the journal
 //
 // A synchronous state machine over the Disk interface, with no thread, clock or lock of its own.
 // The caller holds the partition's lock for every call; the result of read() owns its bytes. After
@@ -145,7 +145,7 @@ class Log {
   Offset readable_start() const { return std::max(start_, segments_[0].base()); }
   Offset end() const { return end_; }
   Offset durable_end() const { return flush_.durable_end(); }
-  Offset settled_end() const { return flush_.settled_end(); }
+  Offset file_synced_end() const { return flush_.file_synced_end(); }
   uint64_t size_bytes() const { return segments_.bytes(); }
   const std::string& directory() const { return home_.directory; }
   const RecoveryReport& recovery() const { return report_; }

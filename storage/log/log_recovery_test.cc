@@ -362,7 +362,7 @@ TEST_F(LogRecovery, S22_TheJournalGoesOnOnlyWhereItFollowsWhatIsThere) {
   open({.journaled = &tail});
   EXPECT_EQ(log_->end(), Offset{5});
   EXPECT_EQ(log_->last_epoch(), LeaderEpoch{1});
-  EXPECT_EQ(log_->settled_end(), Offset{5});
+  EXPECT_EQ(log_->file_synced_end(), Offset{5});
   // It is on disk now, and no second start needs the journal.
   disk_.crash(*random);
   open({});

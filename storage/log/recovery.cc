@@ -276,7 +276,7 @@ class Recovery {
     }
     ASSIGN_OR_RETURN(FilePtr file, segment.file());
     to_sync_.files.push_back(std::move(file));
-    const auto take = [&](const kafka::BatchView& batch, uint64_t position) {
+    const auto on_batch = [&](const kafka::BatchView& batch, uint64_t position) {
       if (!first_timestamp.has_value()) first_timestamp = batch.max_timestamp();
       index.add(batch, batch.base_offset(), position, home_.index_interval_bytes);
       note(batch, position);
@@ -293,7 +293,7 @@ class Recovery {
           wrong = absl::DataLossError("an epoch that the next batches contradict");
         }
         if (wrong.ok()) {
-          take(**batch, batches.position());
+          on_batch(**batch, batches.position());
           continue;
         }
       }
@@ -306,7 +306,7 @@ class Recovery {
         break;
       }
       ASSIGN_OR_RETURN(const std::optional<uint64_t> resume,
-                       pass_damage(read, begin, segment, next, take));
+                       pass_damage(read, begin, segment, next, on_batch));
       if (!resume.has_value()) break;
       batches.skip_to(*resume);
     }
@@ -416,18 +416,19 @@ class Recovery {
     return false;
   }
 
-  using TakeBatch = absl::FunctionRef<void(const kafka::BatchView&, uint64_t position)>;
+  using OnBatch = absl::FunctionRef<void(const kafka::BatchView&, uint64_t position)>;
 
   // Restores the batches at `begin` from the journal, or makes a gap of them. Returns the position
   // at which the scan goes on; nullopt: the damage cannot be passed.
   absl::StatusOr<std::optional<uint64_t>> pass_damage(ReadAt read, Boundary begin, Segment& segment,
-                                                      const Segment* next, TakeBatch take) {
+                                                      const Segment* next, OnBatch on_batch) {
     ASSIGN_OR_RETURN(const auto header, read_unchecked_header(read, begin, segment.size()));
     ASSIGN_OR_RETURN(const auto resumed, find_resumption(read, begin, header, segment, next));
     if (!resumed.has_value()) return std::nullopt;
     // The journal of another replica may hold batches of a history that a truncation has ended.
     if (sole_) {
-      ASSIGN_OR_RETURN(const uint64_t end, restore_from_journal(begin, *resumed, segment, take));
+      ASSIGN_OR_RETURN(const uint64_t end,
+                       restore_from_journal(begin, *resumed, segment, on_batch));
       if (end > begin.position) return end;
     }
     // The checkpoint is written lazily, so an epoch may have begun in the gap.
@@ -478,7 +479,7 @@ class Recovery {
   // A power cut leaves holes in a segment whose batches were durable only in the journal. Returns
   // the position after the restored batches.
   absl::StatusOr<uint64_t> restore_from_journal(Boundary begin, const Resumption& resumed,
-                                                Segment& segment, TakeBatch take) {
+                                                Segment& segment, OnBatch on_batch) {
     uint64_t position = begin.position;
     RETURN_IF_ERROR(visit_journal([&](const kafka::BatchView& batch, bool linked) {
       const Boundary end{position + batch.size(), batch.next_offset()};
@@ -489,7 +490,7 @@ class Recovery {
         return absl::OkStatus();
       }
       RETURN_IF_ERROR(segment.overwrite(position, batch.bytes()));
-      take(batch, std::exchange(position, end.position));
+      on_batch(batch, std::exchange(position, end.position));
       return absl::OkStatus();
     }));
     return position;
@@ -555,8 +556,8 @@ class Recovery {
     // Below the checkpoint's last entry, batch and checkpoint must agree, whichever is wrong (S25).
     // From that entry on, epochs can only grow.
     const LeaderEpoch before = log_.epochs.epoch_at(batch.base_offset());
-    const bool settled = batch.base_offset() < log_.epochs.last_start();
-    if (batch.leader_epoch() < before || (settled && batch.leader_epoch() != before)) {
+    const bool below_last_epoch = batch.base_offset() < log_.epochs.last_start();
+    if (batch.leader_epoch() < before || (below_last_epoch && batch.leader_epoch() != before)) {
       return absl::DataLossError(
           absl::StrCat("epoch ", batch.leader_epoch().value(), " after ", before.value()));
     }

@@ -41,7 +41,7 @@ class FetchWaiter final : public partition::Waiter {
   void wake() override {
     if (woken_.exchange(true, std::memory_order_acq_rel)) return;
     loop_.post([call = call_] {
-      if (const std::shared_ptr<FetchCall> alive = call.lock()) alive->go_on();
+      if (const std::shared_ptr<FetchCall> alive = call.lock()) alive->read_or_wait();
     });
   }
 
@@ -111,7 +111,7 @@ void FetchCall::run(const FetchRequest& message) {
   const Duration wait = std::clamp<Duration>(std::chrono::milliseconds(message.max_wait_ms),
                                              Duration::zero(), services_.options.fetch_wait_max);
   deadline_ = connection_->loop->now() + wait;
-  take_from_message(message);
+  add_requested_partitions(message);
   begin({});
 }
 
@@ -131,7 +131,7 @@ void FetchCall::begin(ReplicaWait wait) {
   }
   if (!replica_.has_value()) throttle_ = nullptr;
   if (throttle_ != nullptr) apply_throttle();
-  go_on();
+  read_or_wait();
 }
 
 void FetchCall::apply_throttle() {
@@ -154,7 +154,7 @@ int32_t FetchCall::charge_throttle() {
       std::chrono::duration_cast<std::chrono::milliseconds>(throttle_->pause(now)).count());
 }
 
-void FetchCall::go_on() {
+void FetchCall::read_or_wait() {
   if (done_ || on_reader_) return;
   add_woken_partitions();
   if (!worth_reading()) return wait_for_records();
@@ -180,7 +180,7 @@ bool FetchCall::has_room_to_read() {
     const std::shared_ptr<FetchCall> self = weak.lock();
     if (self == nullptr) return;
     self->room_timer_ = 0;
-    self->go_on();
+    self->read_or_wait();
   });
   return false;
 }
@@ -196,7 +196,7 @@ void FetchCall::wait_for_records() {
   if (std::exchange(pass_posted_, true)) return;
   connection_->loop->post([self = shared_from_this()] {
     self->pass_posted_ = false;
-    self->go_on();
+    self->read_or_wait();
   });
 }
 
@@ -215,10 +215,10 @@ bool FetchCall::worth_reading() {
   return enough();
 }
 
-partition::FetchAnswer FetchCall::count_new_bytes(FetchItem& item) {
+partition::FetchResult FetchCall::count_new_bytes(FetchItem& item) {
   partition::FetchArgs args = item.args;
   args.count_from = item.counted;
-  partition::FetchAnswer answer = item.at.replica->fetch(args);
+  partition::FetchResult answer = item.at.replica->fetch(args);
   const size_t more = std::min<size_t>(answer.counted_bytes, item.limit_left);
   item.limit_left -= more;
   total_bytes_ += more;
@@ -278,7 +278,7 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   const size_t place = (start_ + turn) % items_.size();
   hold_records(total_bytes_ + items_[place].args.max_bytes);
   const std::weak_ptr<FetchCall> call = weak_from_this();
-  const auto answer = std::make_shared<partition::FetchAnswer>();
+  const auto answer = std::make_shared<partition::FetchResult>();
   services_.readers->run(
       [call, answer, cold = std::move(cold), replica = items_[place].at.replica,
        args = items_[place].args] {
@@ -391,7 +391,7 @@ void FetchCall::park() {
     const std::shared_ptr<FetchCall> alive = self.lock();
     if (alive == nullptr) return;
     alive->timer_ = 0;
-    alive->go_on();
+    alive->read_or_wait();
   });
   responder_.keep(shared_from_this());
 }

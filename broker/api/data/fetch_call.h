@@ -43,7 +43,7 @@ struct FetchItem {
   int32_t index = 0;
   size_t max_bytes = 0;
   partition::FetchArgs args;
-  partition::FetchAnswer answer;
+  partition::FetchResult answer;
   Offset counted;         // total_bytes_ includes the readable bytes below this offset
   size_t limit_left = 0;  // the part of max_bytes that has not been counted yet
 };
@@ -66,8 +66,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool session_fits(const kafka::FetchRequest& message);
   void close_session();
   bool names_too_many(const kafka::FetchRequest& message) const;
-  void take_from_message(const kafka::FetchRequest& message);
-  void take_from_session();
+  void add_requested_partitions(const kafka::FetchRequest& message);
+  void add_session_partitions();
   void add_from_session(size_t place);
   void find_replicas(size_t first);
   // Finds the replicas of all items, and reads once no wait for a new replica is needed.
@@ -78,7 +78,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
 
   bool worth_reading();
   // Adds the bytes after `item.counted` to total_bytes_, without reading them.
-  partition::FetchAnswer count_new_bytes(FetchItem& item);
+  partition::FetchResult count_new_bytes(FetchItem& item);
   // False: the user holds too much memory, and the fetch retries shortly.
   bool has_room_to_read();
   // Reads the items from position `first` of this pass on, and then responds or waits for more.
@@ -96,7 +96,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   bool watch_session();
   void add_woken_partitions();
   bool nothing_asked() const;
-  void go_on();
+  void read_or_wait();
   void park();
   void finish();
   void answer_item(FetchItem& item, kafka::FetchResponse::PartitionData& out);
@@ -134,7 +134,7 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   RecordsRoom room_;          // in this pass over the items
   size_t held_bytes_ = 0;     // as last reported to the connection
   Instant parked_{};          // when the fetch was parked
-  bool pass_posted_ = false;  // a call of go_on() is already posted
+  bool pass_posted_ = false;  // a call of read_or_wait() is already posted
   bool on_reader_ = false;    // an item is being read from the disk, on another thread
   bool done_ = false;
 

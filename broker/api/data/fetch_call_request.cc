@@ -114,7 +114,7 @@ bool FetchCall::names_too_many(const FetchRequest& message) const {
   return named > kAlwaysTaken + 2 * there;
 }
 
-void FetchCall::take_from_message(const FetchRequest& message) {
+void FetchCall::add_requested_partitions(const FetchRequest& message) {
   if (session_ == nullptr) {
     size_t named = 0;
     for (const FetchRequest::FetchTopic& topic : message.topics) named += topic.partitions.size();
@@ -159,11 +159,11 @@ void FetchCall::take_from_message(const FetchRequest& message) {
       session_->forget({topic.topic_id, PartitionIndex{index}});
     }
   }
-  take_from_session();
+  add_session_partitions();
 }
 
 // Makes an item of each partition that is not quiet. In a new session, that is all of them.
-void FetchCall::take_from_session() {
+void FetchCall::add_session_partitions() {
   const std::vector<size_t> awake = session_->awake(connection_->loop->now());
   items_.reserve(awake.size());
   for (const size_t place : awake) add_from_session(place);

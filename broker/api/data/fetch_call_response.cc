@@ -14,7 +14,7 @@ using kafka::FetchRequest;
 using kafka::FetchResponse;
 
 bool FetchCall::has_news(const FetchItem& item) {
-  const partition::FetchAnswer& answer = item.answer;
+  const partition::FetchResult& answer = item.answer;
   if (!incremental_ || answer.error != ErrorCode::kNone || answer.diverging.has_value() ||
       answer.preferred != kNoBroker || !answer.records.empty()) {
     return true;
@@ -28,7 +28,7 @@ bool FetchCall::has_news(const FetchItem& item) {
 }
 
 void FetchCall::answer_item(FetchItem& item, FetchResponse::PartitionData& out) {
-  partition::FetchAnswer& answer = item.answer;
+  partition::FetchResult& answer = item.answer;
   out.partition_index = item.index;
   ErrorCode error = answer.error;
   if (error == ErrorCode::kKafkaStorageError && version_ <= 5) {

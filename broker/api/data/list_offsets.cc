@@ -20,9 +20,9 @@ namespace {
 using kafka::ErrorCode;
 using kafka::ListOffsetsRequest;
 using kafka::ListOffsetsResponse;
-using partition::ListOffsetsAnswer;
 using partition::ListOffsetsArgs;
 using partition::ListOffsetsKind;
+using partition::ListOffsetsResult;
 
 // Negative timestamps select special offsets. Some need a minimum request version.
 constexpr int64_t kLatest = -1;
@@ -82,9 +82,9 @@ std::set<Place> named_twice(const ListOffsetsRequest& request) {
   return out;
 }
 
-ListOffsetsAnswer ask(ReplicaLookup& at, const ListOffsetsRequest& request,
+ListOffsetsResult ask(ReplicaLookup& at, const ListOffsetsRequest& request,
                       const ListOffsetsRequest::ListOffsetsPartition& asked, int16_t version) {
-  ListOffsetsAnswer answer;
+  ListOffsetsResult answer;
   answer.error = at.error;
   if (answer.error != ErrorCode::kNone) return answer;
   if (version < first_version_of(asked.timestamp)) {
@@ -166,7 +166,7 @@ void OffsetsLookup::run(Services& services) {
       if (twice.contains({topic.name, asked.partition_index})) {
         lookups[t][p].error = ErrorCode::kInvalidRequest;
       }
-      const ListOffsetsAnswer answer = ask(lookups[t][p], message, asked, request.version);
+      const ListOffsetsResult answer = ask(lookups[t][p], message, asked, request.version);
       if (answer.awaits_store) awaited.emplace(topic.name, asked.partition_index);
       auto& out = topic.partitions[p];
       out.partition_index = asked.partition_index;

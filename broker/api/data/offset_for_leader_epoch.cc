@@ -31,7 +31,7 @@ void handle_offset_for_leader_epoch(Services& services, Request request, Respond
       const auto& asked = message.topics[t].partitions[p];
       ReplicaLookup& at = lookups[t][p];
       find_replica(services, at);
-      partition::EpochEndAnswer answer;
+      partition::EpochEndResult answer;
       answer.error = at.error;
       if (answer.error == kafka::ErrorCode::kNone) {
         answer = at.replica->epoch_end(LeaderEpoch{asked.leader_epoch},

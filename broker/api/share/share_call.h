@@ -99,7 +99,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   // Both return true if the partition may have more.
   bool read(ShareItem& item);
   bool take(ShareItem& item, const partition::FetchArgs& args,
-            const partition::FetchAnswer& answer);
+            const partition::FetchResult& answer);
   void end_pass();
   Instant collection_deadline() const;
   ShareItem& current() { return items_[(first_ + turn_) % items_.size()]; }

@@ -102,7 +102,7 @@ bool ShareCall::has_min_bytes() {
     if (!item.log_end.has_value()) continue;
     partition::FetchArgs args = *item.log_end;
     args.count_from = args.offset;
-    const partition::FetchAnswer answer = item.runner->replica().fetch(args);
+    const partition::FetchResult answer = item.runner->replica().fetch(args);
     if (answer.error != ErrorCode::kNone) return true;  // the read pass handles the error
     bytes += answer.counted_bytes;
     item.log_end->offset = std::max(args.offset, answer.readable_end);
@@ -131,13 +131,13 @@ bool ShareCall::read(ShareItem& item) {
   args->at_least_one = true;
   storage::ColdBytes cold;
   if (services_.readers != nullptr) args->cold = &cold;
-  const partition::FetchAnswer answer = item.runner->replica().fetch(*args);
+  const partition::FetchResult answer = item.runner->replica().fetch(*args);
   args->cold = nullptr;
   if (!cold.missed()) return take(item, *args, answer);
 
   on_reader_ = true;
   responder_.hold_records(bytes_ + args->max_bytes);
-  const auto late = std::make_shared<partition::FetchAnswer>();
+  const auto late = std::make_shared<partition::FetchResult>();
   services_.readers->run(
       [weak = weak_from_this(), late, cold = std::move(cold), args = *args,
        replica = item.runner->replica().shared_from_this()] {
@@ -158,7 +158,7 @@ bool ShareCall::read(ShareItem& item) {
 }
 
 bool ShareCall::take(ShareItem& item, const partition::FetchArgs& args,
-                     const partition::FetchAnswer& answer) {
+                     const partition::FetchResult& answer) {
   if (session_->fetches != fetch_number_) return false;
   const bool out_of_range = answer.error == ErrorCode::kOffsetOutOfRange;
   if (out_of_range && args.offset < answer.log_start) {

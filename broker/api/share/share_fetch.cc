@@ -38,7 +38,7 @@ class ShareFetchCall final : public ShareCall {
         acquired.last_offset = range.end - 1;
         acquired.delivery_count = range.delivery_count;
       }
-      partition::FetchAnswer sent;
+      partition::FetchResult sent;
       if (!item.records.empty()) {
         sent.records =
             item.records.size() == 1 ? item.records.front() : Buffer::own(flatten(item.records));

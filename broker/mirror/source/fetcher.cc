@@ -37,13 +37,13 @@ void Fetcher::unassign(const Target& target) {
   const auto found = slots_.find(key_of(target));
   if (found == slots_.end() || found->second.target.id != target.id) return;
   needs_full_ |= found->second.sent.has_value();
-  unsettled_.erase(found->first);
+  to_examine_.erase(found->first);
   slots_.erase(found);
 }
 
 void Fetcher::touch(const Target& target) {
   if (!slots_.contains(key_of(target))) return;
-  unsettled_.insert(key_of(target));
+  to_examine_.insert(key_of(target));
   held_wait_ = Duration::zero();
   poll_at(loop_.now());
 }
@@ -64,9 +64,9 @@ void Fetcher::poll_at(Instant when) {
   });
 }
 
-// Leaves the partitions that cannot fetch now in `unsettled_`.
+// Leaves the partitions that cannot fetch now in `to_examine_`.
 std::vector<Fetcher::Line> Fetcher::changed_lines(bool is_full) {
-  std::set<Key> keys = std::exchange(unsettled_, {});
+  std::set<Key> keys = std::exchange(to_examine_, {});
   if (is_full) {
     names_.clear();
     for (auto& [key, slot] : slots_) {
@@ -81,7 +81,7 @@ std::vector<Fetcher::Line> Fetcher::changed_lines(bool is_full) {
     Slot& slot = slots_.at(key);
     const bool forgets = std::exchange(slot.must_repeat, false) && slot.sent.has_value();
     const std::optional<Ask> ask = forgets ? std::nullopt : sink_.ask(slot.target.id);
-    if (!ask.has_value()) unsettled_.insert(key);
+    if (!ask.has_value()) to_examine_.insert(key);
     slot.is_answered &= ask.has_value();
     if (std::exchange(slot.sent, ask) != ask) lines.push_back({key, slot.target, ask});
   }
@@ -103,8 +103,8 @@ void Fetcher::poll() {
   std::vector<Line> lines = changed_lines(/*is_full=*/session_epoch_ == 0);
   // A partition that is held back must not wait for a parked request.
   held_wait_ = std::clamp(held_wait_ * 2, kShortestWait, kFetchWait);
-  const Duration wait = unsettled_.empty() ? kFetchWait : held_wait_;
-  if (unsettled_.size() == slots_.size() && (lines.empty() || session_epoch_ == 0)) {
+  const Duration wait = to_examine_.empty() ? kFetchWait : held_wait_;
+  if (to_examine_.size() == slots_.size() && (lines.empty() || session_epoch_ == 0)) {
     needs_full_ = session_epoch_ == 0;
     if (!slots_.empty()) poll_at(now + wait);
     return;
@@ -218,7 +218,7 @@ size_t Fetcher::deliver(const kafka::FetchResponse& response) {
       bytes += data.records.size();
       if (!data.records.empty()) served_last_ = key;
       slot.is_answered = true;
-      unsettled_.insert(key);
+      to_examine_.insert(key);
       slot.must_repeat = !sink_.fetched(slot.target.id, *slot.sent, data);
     }
   }

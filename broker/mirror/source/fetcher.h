@@ -100,7 +100,7 @@ class Fetcher {
   std::unique_ptr<Connection> connection_;
   std::map<Key, Slot> slots_;
   std::map<Uuid, std::string> names_;  // of the topics in the session
-  std::set<Key> unsettled_;
+  std::set<Key> to_examine_;
   Key served_last_;
 
   int32_t session_id_ = 0;

@@ -38,7 +38,7 @@ class Activity {
 
   // Everything that a checkpoint, a size report or a tick depends on.
   struct State {
-    Offset start, end, settled_end, compacted_to, high_watermark;
+    Offset start, end, file_synced_end, compacted_to, high_watermark;
     PartitionEpoch epoch;
     std::optional<Lineage> lineage;
     uint32_t settings_version = 0;
@@ -50,7 +50,7 @@ class Activity {
     const storage::Log& log = replica.log();
     const PartitionCore& core = replica.core();
     return {log.start(),           log.end(),
-            log.settled_end(),     log.compaction().compacted_to(),
+            log.file_synced_end(), log.compaction().compacted_to(),
             core.high_watermark(), core.partition_epoch(),
             core.lineage(),        replica.settings_version()};
   }

@@ -86,7 +86,7 @@ void LogStartMover::tick(Instant now, Outcome& outcome) {
 
 // ---- Retention ----
 
-void LogStartMover::look_at_retention(Outcome& outcome) {
+void LogStartMover::check_retention(Outcome& outcome) {
   absl::Status status = log().roll_if_all_deleted();
   if (status.ok()) status = log().drop_idle_index();
   if (!status.ok()) {
@@ -94,7 +94,7 @@ void LogStartMover::look_at_retention(Outcome& outcome) {
   }
   outcome.dirty = true;
   if (core_.leading() && replica_.remote() != nullptr) {
-    status = replica_.remote()->look_at_retention();
+    status = replica_.remote()->check_retention();
     if (!status.ok()) replica_.read_failed(status, "looking for old records", outcome);
   } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered &&
              !replica_.write_policy().is_copy) {

@@ -34,7 +34,7 @@ class LogStartMover {
   void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
   void adopt(Offset start);
-  void look_at_retention(Outcome& outcome);
+  void check_retention(Outcome& outcome);
   // For a leader: deletes the records below `to`, in the remote log too.
   void trim(Offset to);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.

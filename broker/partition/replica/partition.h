@@ -111,7 +111,7 @@ struct FetchArgs {
   storage::ColdBytes* cold = nullptr;
 };
 
-struct FetchAnswer {
+struct FetchResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
@@ -157,7 +157,7 @@ struct ListOffsetsArgs {
   bool replica = false;      // a follower or debugging client, which sees up to the log end
   bool any_replica = false;  // a debugging client, which a follower may serve
 };
-struct ListOffsetsAnswer {
+struct ListOffsetsResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset offset = kNoOffset;
   int64_t timestamp_ms = -1;
@@ -171,7 +171,7 @@ struct DeleteRecordsAnswer {
 };
 using DeleteRecordsDone = absl::AnyInvocable<void(DeleteRecordsAnswer)>;
 
-struct EpochEndAnswer {
+struct EpochEndResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   storage::EpochEnd end;
 };
@@ -317,9 +317,9 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual void was_refused(const Buffer& records, kafka::ErrorCode error) = 0;
   // The same for a batch that was refused before this replica was open.
   virtual void note_refused(const RefusedBatch& batch) = 0;
-  virtual FetchAnswer fetch(const FetchArgs& args) = 0;
+  virtual FetchResult fetch(const FetchArgs& args) = 0;
   // Counts the final response to a client in the metrics. A long poll calls fetch() repeatedly.
-  virtual void count_fetch(const FetchAnswer& answer) = 0;
+  virtual void count_fetch(const FetchResult& answer) = 0;
   // Wakes `waiter` when records may be readable at args.offset (below the high watermark for
   // consumers, the log end for replicas), or the role changes. Returns true, and does not keep the
   // waiter, if the fetch is ready now. A waiter is dropped after one wake or once it has expired.
@@ -330,13 +330,13 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // deadline, or the end of the leadership.
   virtual bool await_acknowledged(Offset end, Instant deadline, Executor& loop,
                                   CommitDone done) = 0;
-  virtual ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) = 0;
+  virtual ListOffsetsResult list_offsets(const ListOffsetsArgs& args) = 0;
   // Deletes the records below `to` (-1: the high watermark). Returns the response, or posts `done`
   // to `loop` once the whole ISR starts there or the deadline has passed.
   virtual std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline,
                                                             Executor& loop,
                                                             DeleteRecordsDone done) = 0;
-  virtual EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;
+  virtual EpochEndResult epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;
 
   // ---- Transactions (see producers/transaction_types.h) ----
   virtual TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) = 0;

@@ -14,7 +14,7 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
   out.log_start = log().start();
   // Truncation within a lineage stops at the high watermark, so the log below it is never
   // rewritten, as a recovery point requires.
-  out.recovery_point = std::min(replica_.core().high_watermark(), log().settled_end());
+  out.recovery_point = std::min(replica_.core().high_watermark(), log().file_synced_end());
   // A crash during a log restart may leave any part of the old log.
   if (restart_pending) out.recovery_point = std::min(out.recovery_point, promised_);
   CHECK_LE(out.recovery_point, log().durable_end()) << "recovery would trust unsynced records";

@@ -18,16 +18,16 @@ class RemoteReader {
  public:
   virtual ~RemoteReader() = default;
   virtual bool holds(Offset offset) const = 0;
-  // Completes an answer that has FetchAnswer::remote set.
-  virtual void fetch(const FetchArgs& args, FetchAnswer& answer) const = 0;
+  // Completes an answer that has FetchResult::remote set.
+  virtual void fetch(const FetchArgs& args, FetchResult& answer) const = 0;
   // True if a fetch from `offset` would return records or an error now.
   virtual bool is_ready(Offset offset) const = 0;
   // As Partition::read_log(). kUnavailable: not yet.
   virtual absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below) const = 0;
   // `answer` is that of the local log, without an error.
-  virtual void list_offsets(const ListOffsetsArgs& args, ListOffsetsAnswer& answer) const = 0;
+  virtual void list_offsets(const ListOffsetsArgs& args, ListOffsetsResult& answer) const = 0;
   // For an epoch before the first one of the local log.
-  virtual EpochEndAnswer epoch_end(LeaderEpoch asked) const = 0;
+  virtual EpochEndResult epoch_end(LeaderEpoch asked) const = 0;
   virtual std::optional<int64_t> timestamp_near(Offset offset) const = 0;
 };
 
@@ -50,7 +50,7 @@ class RemoteLog {
 
   // ---- For a leader ----
   // Applies the topic's retention to both logs.
-  virtual absl::Status look_at_retention() = 0;
+  virtual absl::Status check_retention() = 0;
   virtual void raise_log_start(Offset to) = 0;
   // How far the local log may be trimmed.
   virtual Offset allowed_local_start() const = 0;

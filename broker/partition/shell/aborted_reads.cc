@@ -8,7 +8,7 @@
 
 namespace barnabas::partition {
 
-absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer,
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchResult& answer,
                                        storage::ColdBytes* cold) {
   Offset from = kNoOffset;
   Offset to = kNoOffset;
@@ -26,7 +26,7 @@ absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& 
   return absl::OkStatus();
 }
 
-void list_aborted_transactions(const storage::AbortedLookup& aborted, FetchAnswer& answer) {
+void list_aborted_transactions(const storage::AbortedLookup& aborted, FetchResult& answer) {
   if (aborted.empty()) return;
   // By producer: the transaction that the consumer is dropping at this point.
   absl::flat_hash_map<int64_t, const storage::AbortedTransaction*> dropping;

@@ -14,9 +14,9 @@
 namespace barnabas::partition {
 
 // Sets `answer.aborted` for `answer.records`, which it may shorten.
-absl::Status list_aborted_transactions(ProducerTracker& producers, FetchAnswer& answer,
+absl::Status list_aborted_transactions(ProducerTracker& producers, FetchResult& answer,
                                        storage::ColdBytes* cold);
 // The same, from the aborted transactions that overlap `answer.records`.
-void list_aborted_transactions(const storage::AbortedLookup& aborted, FetchAnswer& answer);
+void list_aborted_transactions(const storage::AbortedLookup& aborted, FetchResult& answer);
 
 }  // namespace barnabas::partition

@@ -128,24 +128,24 @@ void PartitionShell::note_refused(const RefusedBatch& batch) {
 
 // ---- Reads ----
 
-FetchAnswer PartitionShell::fetch(const FetchArgs& args) {
+FetchResult PartitionShell::fetch(const FetchArgs& args) {
   const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
-  FetchAnswer answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
+  FetchResult answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
   if (answer.remote != nullptr) std::exchange(answer.remote, nullptr)->fetch(args, answer);
   if (!answer.records.empty())
     parts_.traffic.bytes_read.add(static_cast<int64_t>(answer.records.size()));
   return answer;
 }
 
-void PartitionShell::count_fetch(const FetchAnswer& answer) {
+void PartitionShell::count_fetch(const FetchResult& answer) {
   parts_.traffic.fetch_requests.add(1);
   parts_.traffic.bytes_out.add(static_cast<int64_t>(answer.records.size()));
   if (answer.error != ErrorCode::kNone) parts_.traffic.failed_fetch_requests.add(1);
 }
 
-FetchAnswer PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold) {
+FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold) {
   Outcome outcome;
-  FetchAnswer answer;
+  FetchResult answer;
   {
     MutexLock lock(parts_.mutex);
     if (!serve_fetch(parts_.replica, parts_.producers, args, cold, answer, outcome)) return answer;
@@ -179,11 +179,11 @@ bool PartitionShell::await_acknowledged(Offset end, Instant deadline, Executor& 
   return parts_.appender.await_acknowledged(end, deadline, loop, done, step.outcome);
 }
 
-ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
+ListOffsetsResult PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   std::shared_ptr<const RemoteReader> remote;
-  ListOffsetsAnswer answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
+  ListOffsetsResult answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
     ReplicaStep step(parts_);
-    ListOffsetsAnswer local =
+    ListOffsetsResult local =
         serve_list_offsets(parts_.replica, parts_.producers, args, cold, step.outcome);
     remote = parts_.replica.remote_reader();
     parts_.after_step(step.outcome);
@@ -193,9 +193,9 @@ ListOffsetsAnswer PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   return answer;
 }
 
-EpochEndAnswer PartitionShell::epoch_end(LeaderEpoch asked, LeaderEpoch current) {
+EpochEndResult PartitionShell::epoch_end(LeaderEpoch asked, LeaderEpoch current) {
   MutexLock lock(parts_.mutex);
-  const EpochEndAnswer local = serve_epoch_end(parts_.replica, asked, current);
+  const EpochEndResult local = serve_epoch_end(parts_.replica, asked, current);
   if (local.error != ErrorCode::kNone || asked == kNoLeaderEpoch) return local;
   const auto remote = parts_.replica.remote_reader();
   if (remote == nullptr) return local;

@@ -54,14 +54,14 @@ class PartitionShell final : public Partition, public Follower {
   kafka::ErrorCode check_guard(const TransactionGuard& guard) override;
   kafka::ErrorCode check_marker(const MarkerArgs& args);
   ActiveProducers describe_producers() override;
-  void count_fetch(const FetchAnswer& answer) override;
-  FetchAnswer fetch(const FetchArgs& args) override;
+  void count_fetch(const FetchResult& answer) override;
+  FetchResult fetch(const FetchArgs& args) override;
   bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) override;
   bool await_acknowledged(Offset end, Instant deadline, Executor& loop, CommitDone done) override;
-  ListOffsetsAnswer list_offsets(const ListOffsetsArgs& args) override;
+  ListOffsetsResult list_offsets(const ListOffsetsArgs& args) override;
   std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
                                                     DeleteRecordsDone done) override;
-  EpochEndAnswer epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
+  EpochEndResult epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) override;
   DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) override;
   LockedReplica& locked() override { return parts_; }
@@ -91,7 +91,7 @@ class PartitionShell final : public Partition, public Follower {
   // ---- Log start (one thread: the broker's metadata loop) ----
   // Finds the old segments that the topic's retention no longer keeps. Only leaders decide;
   // followers adopt their leader's log start offset.
-  void look_at_retention();
+  void check_retention();
   // The new log start offset, if it can advance. The caller checkpoints it, and then calls
   // move_log_start().
   std::optional<Offset> start_due();
@@ -141,7 +141,7 @@ class PartitionShell final : public Partition, public Follower {
                                                    Instant deadline, Executor& loop,
                                                    ProduceDone done) EXCLUDES(parts_.mutex);
   // fetch() without the traffic counters. `cold`: as in Log::read.
-  FetchAnswer look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(parts_.mutex);
+  FetchResult look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(parts_.mutex);
 
   LockedReplica parts_;
 };

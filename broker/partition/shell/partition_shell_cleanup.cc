@@ -72,10 +72,10 @@ void PartitionShell::remove(const storage::DeletedFile& file) {
 
 // ---- Retention ----
 
-void PartitionShell::look_at_retention() {
+void PartitionShell::check_retention() {
   ReplicaStep step(parts_);
   if (parts_.replica.is_out_of_service()) return;
-  parts_.log_start.look_at_retention(step.outcome);
+  parts_.log_start.check_retention(step.outcome);
   parts_.after_step(step.outcome);
 }
 

@@ -22,8 +22,8 @@ Offset start_for(const Replica& replica, const FetchArgs& args) {
                                                        : replica.log_start();
 }
 
-FetchAnswer failed_fetch(const Replica& replica, const FetchArgs& args, ErrorCode error) {
-  FetchAnswer answer;
+FetchResult failed_fetch(const Replica& replica, const FetchArgs& args, ErrorCode error) {
+  FetchResult answer;
   answer.error = error;
   if (replica.has_log()) answer.log_start = start_for(replica, args);
   if (error == ErrorCode::kNotLeaderOrFollower || error == ErrorCode::kFencedLeaderEpoch) {
@@ -96,8 +96,8 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
 }
 
 // Reads the records below `below`, or only counts their bytes, as `args` requests.
-absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offset below,
-                           FetchAnswer& answer, storage::ColdBytes* cold) {
+absl::Status read_or_count_records(const storage::Log& log, const FetchArgs& args, Offset below,
+                                   FetchResult& answer, storage::ColdBytes* cold) {
   if (args.count_from != kNoOffset) {
     ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
@@ -111,7 +111,7 @@ absl::Status look_into_log(const storage::Log& log, const FetchArgs& args, Offse
 }
 
 // The epoch of a remote offset is added later, if it is known.
-ListOffsetsAnswer offset_with_epoch(const Replica& replica, Offset offset) {
+ListOffsetsResult offset_with_epoch(const Replica& replica, Offset offset) {
   const storage::Log& log = replica.log();
   return {.offset = offset,
           .leader_epoch = offset < log.end() ? log.epoch_before(offset.next()) : log.last_epoch()};
@@ -130,7 +130,7 @@ bool may_read_above_high_watermark(const FetchArgs& args) {
 }  // namespace
 
 bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
-                 storage::ColdBytes* cold, FetchAnswer& answer, Outcome& outcome) {
+                 storage::ColdBytes* cold, FetchResult& answer, Outcome& outcome) {
   const auto reject = [&](ErrorCode error) {
     answer = failed_fetch(replica, args, error);
     return false;
@@ -182,7 +182,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.readable_end = all ? log.end() : core.high_watermark();
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
-  absl::Status status = look_into_log(log, args, answer.readable_end, answer, cold);
+  absl::Status status = read_or_count_records(log, args, answer.readable_end, answer, cold);
   if (status.ok() && read_committed && producers.has_aborted()) {
     status = list_aborted_transactions(producers, answer, cold);
   }
@@ -253,10 +253,10 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   return true;
 }
 
-ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
+ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& producers,
                                      const ListOffsetsArgs& args, storage::ColdBytes* cold,
                                      Outcome& outcome) {
-  ListOffsetsAnswer answer;
+  ListOffsetsResult answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
 
@@ -317,8 +317,8 @@ ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& pr
   return answer;
 }
 
-EpochEndAnswer serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current) {
-  EpochEndAnswer answer;
+EpochEndResult serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current) {
+  EpochEndResult answer;
   answer.error = replica.check_epoch(current);
   if (answer.error == ErrorCode::kNone) answer.end = replica.log().epoch_end(asked);
   return answer;

@@ -12,21 +12,21 @@
 
 namespace barnabas::partition {
 
-// Fills `answer`. Returns false if the request ended early and `outcome` needs no settling.
+// Fills `answer`. Returns false if the request ended early and `outcome` needs no carrying out.
 [[nodiscard]] bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
-                               storage::ColdBytes* cold, FetchAnswer& answer, Outcome& outcome);
+                               storage::ColdBytes* cold, FetchResult& answer, Outcome& outcome);
 // True if a fetch would return records or an error now, so that it need not wait.
 bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
                     const FetchArgs& args);
-// Fills `answer`. Returns false if the sender was rejected and `outcome` needs no settling.
+// Fills `answer`. Returns false if the sender was rejected and `outcome` needs no carrying out.
 [[nodiscard]] bool serve_report(Replica& replica, const ReplicaIdentity& from,
                                 const DurableReport& report, DurableReportAnswer& answer,
                                 Outcome& outcome);
 
-ListOffsetsAnswer serve_list_offsets(Replica& replica, const ProducerTracker& producers,
+ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& producers,
                                      const ListOffsetsArgs& args, storage::ColdBytes* cold,
                                      Outcome& outcome);
-EpochEndAnswer serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current);
+EpochEndResult serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current);
 // As Partition::read_log().
 absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
                                       storage::ColdBytes* cold, Outcome& outcome);

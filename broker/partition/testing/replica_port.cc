@@ -81,7 +81,7 @@ class ReplicaPort::Connection final : public LinkSink,
       response.responses.emplace_back();
       response.responses.back().topic_id = topic.topic_id;
       for (const auto& line : topic.partitions) {
-        const FetchAnswer answer = partition_->fetch(args_of(request_, line));
+        const FetchResult answer = partition_->fetch(args_of(request_, line));
         FetchResponse::PartitionData data;
         data.partition_index = line.partition;
         data.error_code = static_cast<int16_t>(answer.error);

@@ -71,7 +71,7 @@ class TransactionalNodes : public TwoNodes {
       args.offset = from;
       args.max_bytes = max_bytes;
       args.at_least_one = args.read_committed = args.any_replica = true;
-      FetchAnswer answer = node.partition->fetch(args);
+      FetchResult answer = node.partition->fetch(args);
       out.error = answer.error;
       if (answer.records.empty()) return out;
       std::set<ProducerId> dropping;

@@ -105,7 +105,7 @@ class Node {
     return partition->produce(records, acks, loop.now() + timeout, loop,
                               [this](ProduceAnswer answer) { answers.push_back(answer); });
   }
-  FetchAnswer fetch(int64_t offset, std::optional<ReplicaIdentity> replica = std::nullopt) {
+  FetchResult fetch(int64_t offset, std::optional<ReplicaIdentity> replica = std::nullopt) {
     FetchArgs args;
     args.offset = Offset{offset};
     args.max_bytes = 1 << 20;
@@ -172,7 +172,7 @@ class TwoNodes : public ::testing::Test {
     args.on_disk = at->on_disk;
     args.max_bytes = 1 << 20;
     args.replica = ReplicaIdentity{follower.id_, BrokerEpoch{10 + follower.id_.value()}, {}};
-    FetchAnswer answer = leader.partition->fetch(args);
+    FetchResult answer = leader.partition->fetch(args);
     FetchedData data{answer.error, answer.high_watermark, answer.log_start, answer.diverging,
                      answer.records.view()};
     return follower.partition->fetched(leader.id_, *at, data);

@@ -25,13 +25,13 @@ SchemaLogResponse failed_with(ErrorCode error) {
 
 SchemaLogResponse read_committed_from(partition::Partition& replica, partition::FetchArgs args) {
   // S26: a new leader's high watermark may still be below what was acknowledged.
-  const partition::ListOffsetsAnswer end =
+  const partition::ListOffsetsResult end =
       replica.list_offsets({.leader_epoch = args.leader_epoch});
   if (end.error != ErrorCode::kNone && !planted("registry: a new leader answers at once")) {
     return failed_with(end.error);
   }
   if (args.offset == Offset{0}) args.offset = replica.view().local_start;
-  const partition::FetchAnswer read = replica.fetch(args);
+  const partition::FetchResult read = replica.fetch(args);
   const bool diverges = read.diverging.has_value() || read.error == ErrorCode::kOffsetOutOfRange;
   SchemaLogResponse response = failed_with(diverges ? ErrorCode::kNone : read.error);
   response.diverges = diverges;

@@ -168,7 +168,7 @@ void Links::end_offsets(const std::vector<metadata::TopicPartition>& partitions,
     for (const auto& [name, id] : named) {
       const std::shared_ptr<partition::Partition> replica = services_.partitions.find(id);
       if (replica == nullptr) continue;
-      const partition::ListOffsetsAnswer answer = replica->list_offsets({});
+      const partition::ListOffsetsResult answer = replica->list_offsets({});
       if (answer.error == ErrorCode::kNone) local[id] = answer.offset.value();
     }
   }

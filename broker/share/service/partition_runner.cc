@@ -70,7 +70,7 @@ void PartitionRunner::refresh_settings() {
   MutexLock lock(mutex_);
   if (std::exchange(settings_, settings) == settings || active_ == nullptr) return;
   active_->partition.configure(std::move(settings));
-  settle();
+  after_change();
 }
 
 void PartitionRunner::stop() {
@@ -89,7 +89,7 @@ bool PartitionRunner::evict_if_idle() {
            0)) {
     // The write is fenced if the group has been reset or deleted.
     active_->writer.request();
-    settle();
+    after_change();
     return false;
   }
   stopped_.store(true, std::memory_order_release);
@@ -174,7 +174,7 @@ void PartitionRunner::read_returned(Result result, Instant sent) {
 // No leader has delivered anything yet, so the kTakeover wait is not needed.
 void PartitionRunner::find_start(int32_t state_epoch) {
   using Kind = metadata::ShareOffsetReset::Kind;
-  const auto found = std::make_shared<partition::ListOffsetsAnswer>();
+  const auto found = std::make_shared<partition::ListOffsetsResult>();
   partition::ListOffsetsArgs args;
   args.leader_epoch = epoch_;
   Task then;
@@ -201,7 +201,7 @@ void PartitionRunner::find_start(int32_t state_epoch) {
         latest.kind = partition::ListOffsetsKind::kLatest;
         *found = replica->list_offsets(latest);
         if (found->error != ErrorCode::kNone || args.kind == latest.kind) return;
-        const partition::ListOffsetsAnswer answer = replica->list_offsets(args);
+        const partition::ListOffsetsResult answer = replica->list_offsets(args);
         if (answer.error != ErrorCode::kNone || answer.offset != kNoOffset) *found = answer;
       },
       std::move(then));
@@ -231,7 +231,7 @@ void PartitionRunner::activate(const StoredState& stored, int32_t state_epoch,
                                             StateWriter(confirmed_at), state_epoch});
   if (confirmed_at == Instant::min()) active_->writer.request();  // the new start offset
   wake_all();
-  settle();
+  after_change();
 }
 
 // ---- Timers and writes ----
@@ -251,7 +251,7 @@ Instant PartitionRunner::next_event() const {
                    has_letters ? active_->retry_at : Instant::max()});
 }
 
-void PartitionRunner::settle() {
+void PartitionRunner::after_change() {
   active_->writer.add(active_->partition.take_changes());
   const uint64_t version = active_->partition.version();
   if (std::exchange(active_->seen_version, version) != version) wake_all();
@@ -269,12 +269,12 @@ void PartitionRunner::step() {
   absl::AnyInvocable<void(DeadLetterOutcome)> job_done;
   {
     MutexLock lock(mutex_);
-    step_posted_ = active_ != nullptr;  // keeps settle() from posting another step
+    step_posted_ = active_ != nullptr;  // keeps after_change() from posting another step
     if (active_ == nullptr) return;
     Active& active = *active_;
     const Now time = now();
     active.partition.tick(time);
-    settle();
+    after_change();
     step_posted_ = false;
     if (auto write = active.writer.take(active.partition.start(), time.steady)) {
       command.emplace(Command::Kind::kWrite, key_);
@@ -331,7 +331,7 @@ void PartitionRunner::write_returned(StateWriter::WriteId id, ErrorCode error) {
   if (error != ErrorCode::kNone) {
     ++failed_writes_;
     active.writer.failed(id, loop_.now());
-    return settle();
+    return after_change();
   }
   active.partition.stored(active.writer.succeeded(id));
   for (auto& acks = active.acks; !acks.empty() && acks.front().write <= id; acks.pop_front()) {
@@ -339,7 +339,7 @@ void PartitionRunner::write_returned(StateWriter::WriteId id, ErrorCode error) {
         [done = std::move(acks.front().done)]() mutable { done(ErrorCode::kNone); });
   }
   if (std::exchange(active.fetch_is_held, false)) wake_all();
-  settle();
+  after_change();
 }
 
 void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
@@ -354,7 +354,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
     active.read_wait_began = began;
     active.cursor.move_to(outcome.letters.front().first);
     active.retry_at = loop_.now() + std::max(kFirstRetry, waited / 5);
-    return settle();
+    return after_change();
   }
   active.cursor.move_to(outcome.letters.back().end);
   // In an outage of the store, the local records must not wait for each tiered one.
@@ -363,7 +363,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
     active.partition.retire(outcome.letters, outcome.gaps);
     active.backoff = kFirstRetry;
     if (active.partition.phase(active.error_offset) != Phase::kArchiving) active.error.clear();
-    return settle();
+    return after_change();
   }
   reached("share: a dead letter was kept");
   static LogLimit limit(std::chrono::seconds(10));
@@ -377,7 +377,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   active.error_offset = outcome.letters.front().first;
   outcome.error.resize(std::min(outcome.error.size(), kafka::kMaxDeadLetterErrorBytes));
   if (std::exchange(active.error, outcome.error) != outcome.error) active.writer.request();
-  settle();
+  after_change();
 }
 
 }  // namespace barnabas::share

@@ -82,7 +82,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // Acquires records from the result of a plan's read, and adds their batches to `records`. False:
   // the runner is not active, or must renew its lease first. `received`: when the fetch arrived.
   bool acquire(Acquisition& acquisition, Instant received, Offset from,
-               const partition::FetchAnswer& read, BufferChain& records);
+               const partition::FetchResult& read, BufferChain& records);
   void log_start_moved(Offset log_start);
   // Wakes `waiter` once, when plan() may change. True: it may have already; the waiter is not kept.
   bool watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter);
@@ -149,7 +149,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   void step();
   Instant next_event() const REQUIRES(mutex_);
   // Call after each change of the active state: queues writes, wakes waiters and schedules step().
-  void settle() REQUIRES(mutex_);
+  void after_change() REQUIRES(mutex_);
   void wake_all() REQUIRES(mutex_);
   void write_returned(StateWriter::WriteId id, kafka::ErrorCode error);
   void dead_letters_returned(DeadLetterOutcome outcome);

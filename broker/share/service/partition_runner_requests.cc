@@ -17,7 +17,7 @@ struct BatchIndex {
   std::vector<size_t> positions = {0};  // of each batch, and of the end of the last
 };
 
-BatchIndex index_batches(const partition::FetchAnswer& read) {
+BatchIndex index_batches(const partition::FetchResult& read) {
   absl::flat_hash_map<int64_t, std::vector<const storage::AbortedTransaction*>> aborted;
   for (const auto& transaction : read.aborted) {
     aborted[transaction.producer.value()].push_back(&transaction);
@@ -65,7 +65,7 @@ void slice_batches(const Buffer& bytes, const BatchIndex& index,
 bool PartitionRunner::confirmed(Instant since) {
   if (active_->writer.confirm(since)) return true;
   active_->fetch_is_held = true;
-  settle();
+  after_change();
   return false;
 }
 
@@ -87,7 +87,7 @@ PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Inst
 }
 
 bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset from,
-                              const partition::FetchAnswer& read, BufferChain& records) {
+                              const partition::FetchResult& read, BufferChain& records) {
   const BatchIndex index = index_batches(read);
   CHECK(!index.batches.empty()) << "the log has returned a partial batch";
   const size_t known = acquisition.ranges.size();
@@ -101,7 +101,7 @@ bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset
     bytes_per_offset_ = index.positions.back() / static_cast<size_t>(offsets) + 1;
     bytes_per_batch_ = index.positions.back() / index.batches.size();
     active_->partition.acquire(acquisition, from.value(), index.batches, now());
-    settle();
+    after_change();
   }
   slice_batches(read.records, index, std::span(acquisition.ranges).subspan(known), records);
   return true;
@@ -111,7 +111,7 @@ void PartitionRunner::log_start_moved(Offset log_start) {
   MutexLock lock(mutex_);
   if (active_ == nullptr) return;
   active_->partition.log_start_moved(log_start.value());
-  settle();
+  after_change();
 }
 
 bool PartitionRunner::watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter) {
@@ -145,7 +145,7 @@ std::optional<kafka::ErrorCode> PartitionRunner::acknowledge(MemberId member,
       std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; }) &&
       !planted("share: an acknowledgement is confirmed before it is stored");
   if (waits) active_->acks.push_back({active_->writer.request(), &loop, std::move(done)});
-  settle();
+  after_change();
   return waits ? std::nullopt : std::optional(ErrorCode::kNone);
 }
 
@@ -165,7 +165,7 @@ void PartitionRunner::release(MemberId member, bool back_off) {
   if (active_ == nullptr) return;
   active_->timed_out.forget(member);
   active_->partition.release(member, back_off, now());
-  settle();
+  after_change();
 }
 
 bool PartitionRunner::holds_locks(MemberId member) const {

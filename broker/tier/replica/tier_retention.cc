@@ -23,7 +23,7 @@ storage::RetentionRules local_retention(const metadata::TopicSettings& settings)
 
 }  // namespace
 
-absl::Status TierRetention::look() {
+absl::Status TierRetention::apply_retention() {
   const metadata::TopicSettings& settings = replica_.settings();
   const storage::RetentionRules total = total_retention(settings);
   // S56: only the source moves the start of a mirrored log.

@@ -23,7 +23,7 @@ class TierRetention {
       : replica_(replica), producers_(producers), loader_(loader) {}
 
   // Applies the total and the local retention settings.
-  absl::Status look();
+  absl::Status apply_retention();
   void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Forgets all decisions. Call it when the role changes.
   void reset() { wanted_start_ = local_start_ = aged_end_ = Offset{0}; }

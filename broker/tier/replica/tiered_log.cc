@@ -25,8 +25,8 @@ std::shared_ptr<const partition::RemoteReader> TieredLog::reader() const {
                                        replica_.core().leading());
 }
 
-absl::Status TieredLog::look_at_retention() {
-  absl::Status status = retention_.look();
+absl::Status TieredLog::check_retention() {
+  absl::Status status = retention_.apply_retention();
   service_.wanted(replica_.context().id);
   return status;
 }

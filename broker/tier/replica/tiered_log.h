@@ -34,7 +34,7 @@ class TieredLog final : public partition::RemoteLog {
   std::shared_ptr<const partition::RemoteReader> reader() const override;
   void role_changed() override { retention_.reset(); }
   void log_restarted() override { service_.wanted(replica_.context().id); }
-  absl::Status look_at_retention() override;
+  absl::Status check_retention() override;
   void raise_log_start(Offset to) override;
   Offset allowed_local_start() const override { return retention_.local_start(); }
 

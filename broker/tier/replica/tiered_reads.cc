@@ -21,7 +21,7 @@ ErrorCode error_of_tier(const absl::Status& status) {
 
 }  // namespace
 
-void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchAnswer& answer) const {
+void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchResult& answer) const {
   Reader reader = new_reader();
   absl::Status status;
   if (args.count_from != kNoOffset) {
@@ -60,7 +60,7 @@ absl::StatusOr<Buffer> TieredReads::read(Offset from, size_t max_bytes, Offset b
 }
 
 void TieredReads::list_offsets(const partition::ListOffsetsArgs& args,
-                               partition::ListOffsetsAnswer& answer) const {
+                               partition::ListOffsetsResult& answer) const {
   const bool by_time = args.kind == partition::ListOffsetsKind::kTimestamp;
   if (!by_time && args.kind != partition::ListOffsetsKind::kMaxTimestamp) {
     if (!holds(answer.offset) || !leading_) return;
@@ -88,7 +88,7 @@ void TieredReads::list_offsets(const partition::ListOffsetsArgs& args,
   }
 }
 
-partition::EpochEndAnswer TieredReads::epoch_end(LeaderEpoch asked) const {
+partition::EpochEndResult TieredReads::epoch_end(LeaderEpoch asked) const {
   // A consumer that has read all tiered records must not wait for the store.
   if (tier_->last_epoch != kNoLeaderEpoch && asked >= tier_->last_epoch) {
     return {ErrorCode::kNone, {tier_->last_epoch, local_start_}};

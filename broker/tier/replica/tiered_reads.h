@@ -23,12 +23,12 @@ class TieredReads final : public partition::RemoteReader {
   bool holds(Offset offset) const override {
     return tier_->start <= offset && offset < local_start_;
   }
-  void fetch(const partition::FetchArgs& args, partition::FetchAnswer& answer) const override;
+  void fetch(const partition::FetchArgs& args, partition::FetchResult& answer) const override;
   bool is_ready(Offset offset) const override;
   absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below) const override;
   void list_offsets(const partition::ListOffsetsArgs& args,
-                    partition::ListOffsetsAnswer& answer) const override;
-  partition::EpochEndAnswer epoch_end(LeaderEpoch asked) const override;
+                    partition::ListOffsetsResult& answer) const override;
+  partition::EpochEndResult epoch_end(LeaderEpoch asked) const override;
   // The first timestamp in the object that holds `offset`.
   std::optional<int64_t> timestamp_near(Offset offset) const override;
 

@@ -97,7 +97,7 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
     return next;
   }
   absl::StatusOr<Written> write_objects(Node& leader) {
-    leader.partition->look_at_retention();
+    leader.partition->check_retention();
     return upload(store, limits, TierSource(leader.partition), *manifest, next_manifest(),
                   TierSource(leader.partition).work().upload_end);
   }
@@ -137,8 +137,8 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
     }
     return all;
   }
-  partition::ListOffsetsAnswer list(partition::ListOffsetsKind kind, int64_t timestamp_ms = -1) {
-    partition::ListOffsetsAnswer answer;
+  partition::ListOffsetsResult list(partition::ListOffsetsKind kind, int64_t timestamp_ms = -1) {
+    partition::ListOffsetsResult answer;
     for (int i = 0; i < 20; ++i, run()) {
       answer = a.partition->list_offsets({.kind = kind, .timestamp_ms = timestamp_ms});
       if (!answer.awaits_store) break;

@@ -151,12 +151,12 @@ class Reader {
     for (;;) {
       const rd_kafka_resp_err_t error = ask_offsets(when, timeout, out);
       // Another leader answers in a moment; the library has noticed by then.
-      const bool passes = error == RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION ||
-                          error == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ||
-                          error == RD_KAFKA_RESP_ERR_REPLICA_NOT_AVAILABLE ||
-                          error == RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE ||
-                          error == RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR;
-      if (!passes || interrupted() || SteadyClock::now() >= deadline) return error;
+      const bool is_transient = error == RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION ||
+                                error == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ||
+                                error == RD_KAFKA_RESP_ERR_REPLICA_NOT_AVAILABLE ||
+                                error == RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE ||
+                                error == RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR;
+      if (!is_transient || interrupted() || SteadyClock::now() >= deadline) return error;
       rd_kafka_poll(handle_, 30);
     }
   }

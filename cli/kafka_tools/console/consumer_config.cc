@@ -67,7 +67,7 @@ absl::Status read_assignors(const ClientConfig& config, ConsumerOptions& options
 }
 
 // Java's consumer refuses these combinations. librdkafka accepts them.
-void settle_group_protocol(const ClientConfig& config, ConsumerOptions& options) {
+void choose_group_protocol(const ClientConfig& config, ConsumerOptions& options) {
   if (options.consumer_protocol) {
     for (const std::string key : {kAssignorsKey, "session.timeout.ms", "heartbeat.interval.ms"}) {
       if (config.java.contains(key))
@@ -159,7 +159,7 @@ absl::StatusOr<ConsumerOptions> consumer_options(const Arguments& arguments,
   read_consumer_numbers(config, out);
   RETURN_IF_ERROR(read_offset_reset(config, out));
   RETURN_IF_ERROR(read_assignors(config, out, err));
-  settle_group_protocol(config, out);
+  choose_group_protocol(config, out);
   if (uses_tls(out.connection.protocol) &&
       is_switched_off(config, "enable.ssl.certificate.verification")) {
     RETURN_IF_ERROR(client::skip_certificate_checks(out.connection.tls));

@@ -26,7 +26,7 @@ class Builder {
 
   PartitionImage build() {
     place();
-    trust();
+    set_durability();
     if (intent_.move) set_move_target(next_, *intent_.move);
     next_.in_sync = in_preference([&](BrokerId broker) {
       return contains(intent_.in_sync ? *intent_.in_sync : now_.in_sync, broker) && stays(broker);
@@ -134,7 +134,7 @@ class Builder {
   }
 
   // A switch to replicated mode is immediate. Durable mode waits for the whole ISR to sync (S11).
-  void trust() {
+  void set_durability() {
     const bool asked_before = now_.durability_wanted == Durability::kDurable;
     next_.durability_wanted = rules_.durability_wanted;
     if (rules_.durability_wanted == Durability::kReplicated) {
@@ -326,7 +326,7 @@ PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas
 
 // Builder changes nothing if the leader may lead and is not draining, the ELR is empty, and the ISR
 // is in replica order and has only brokers that may be in it.
-bool is_settled(const PartitionImage& now, const PartitionRules& rules) {
+bool needs_no_repair(const PartitionImage& now, const PartitionRules& rules) {
   if (now.is_moving() || now.durability_wanted != rules.durability_wanted) return false;
   if (now.durability_wanted == Durability::kReplicated &&
       now.durability != Durability::kReplicated) {
@@ -350,7 +350,7 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
                                                        const PartitionImage& now,
                                                        const PartitionRules& rules,
                                                        const PartitionIntent& intent) {
-  if (is_noop_for(now, intent) && is_settled(now, rules)) return std::nullopt;
+  if (is_noop_for(now, intent) && needs_no_repair(now, rules)) return std::nullopt;
   const PartitionImage next = Builder(now, rules, intent).build();
   if (next == now) return std::nullopt;
   check_partition_change(id, now, next, rules, intent);

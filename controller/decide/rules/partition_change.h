@@ -108,7 +108,7 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
 
 // A fast check that covers most partitions. True: an empty intent would change nothing. False is
 // inconclusive.
-bool is_settled(const metadata::PartitionImage& now, const PartitionRules& rules);
+bool needs_no_repair(const metadata::PartitionImage& now, const PartitionRules& rules);
 
 // Returns `now` with the change applied, for use in responses.
 metadata::PartitionImage changed(const metadata::PartitionImage& now,

@@ -4,20 +4,20 @@ namespace barnabas::controller {
 
 using metadata::TopicPartition;
 
-void PartitionSweep::look_at(const Uuid& topic) {
+void PartitionSweep::load_topic(const Uuid& topic) {
   if (topic_ != nullptr && topic_->id == topic) return;
   topic_ = image_.topic(topic);
   settings_ = metadata::topic_settings(image_, topic_->name);
 }
 
 PartitionRules PartitionSweep::rules(const TopicPartition& id) {
-  look_at(id.topic);
+  load_topic(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
   return rules_of(settings_, now.replication_factor(), eligibility_);
 }
 
 bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& intent) {
-  look_at(id.topic);
+  load_topic(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
   std::optional<proto::PartitionChange> change = partition_change(
       id, now, rules_of(settings_, now.replication_factor(), eligibility_), intent);

@@ -28,7 +28,7 @@ class PartitionSweep {
   bool complete() const { return complete_; }
 
  private:
-  void look_at(const Uuid& topic);
+  void load_topic(const Uuid& topic);
 
   const metadata::Image& image_;
   EligibilityLookup eligibility_;

@@ -43,7 +43,7 @@ struct SegmentSnapshot {
   Boundary end;
   bool closed = false;
   Offset log_start;
-  Offset settled_end;
+  Offset file_synced_end;
   EpochCache epochs;
   int32_t index_interval_bytes = 0;
   std::vector<Gap> gaps;

@@ -58,7 +58,7 @@ bool SegmentWalk::epoch_fits(Offset offset, LeaderEpoch epoch) const {
 }
 
 absl::StatusOr<std::optional<kafka::BatchView>> SegmentWalk::next() {
-  if (source_ == Source::kDevice && at_.offset >= segment_.settled_end) {
+  if (source_ == Source::kDevice && at_.offset >= segment_.file_synced_end) {
     source_ = Source::kPageCache;
     restart_scanner();
   }

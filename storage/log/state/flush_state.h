@@ -14,7 +14,7 @@ class FlushState {
  public:
   FlushState();
   Offset durable_end() const { return durable_end_; }
-  Offset settled_end() const { return settled_end_; }
+  Offset file_synced_end() const { return settled_end_; }
   uint64_t generation() const { return generation_; }  // counts truncations
 
   void set_synced_end(Offset end) { durable_end_ = settled_end_ = end; }

@@ -102,7 +102,7 @@ SyncSet LogFiles::all_unsynced() const {
 // Makes a truncation durable before an append. Otherwise a crash could mix new and dropped batches
 // into a log that never existed, and recovery could not tell: the offsets may line up, and the new
 // batches may have an older epoch. Usually a flush round has already done the work.
-absl::Status LogFiles::settle_truncation() {
+absl::Status LogFiles::sync_pending_truncation() {
   if (!truncation_pending_ && !rollback_pending_) return absl::OkStatus();
   if (planted("storage: what replaces a suffix may be there before it is gone")) {
     return absl::OkStatus();

@@ -47,7 +47,7 @@ class LogFiles {
   void end_round(bool covers_truncations);
   // These three wait for the disk.
   absl::Status sync_directory() const;
-  absl::Status settle_truncation();
+  absl::Status sync_pending_truncation();
   absl::Status close();
 
  private:

@@ -75,7 +75,7 @@ absl::StatusOr<SeenRecords> read_records(partition::Partition& leader, bool comm
   args.read_committed = committed;
   for (args.offset = from;
        args.offset < (committed ? view.last_stable_offset : view.high_watermark);) {
-    const partition::FetchAnswer answer = leader.fetch(args);
+    const partition::FetchResult answer = leader.fetch(args);
     if (answer.records.empty()) {
       return absl::DataLossError(absl::StrCat("no records at offset ", args.offset.value()));
     }

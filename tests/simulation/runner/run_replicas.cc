@@ -20,7 +20,7 @@ namespace {
 constexpr Duration kBetweenComparisons = std::chrono::seconds(1);
 constexpr char kReplicasAreReadable[] = "I63 every replica ends up readable";
 
-void add_committed(const partition::FetchAnswer& answer, Offset& position, ReplicaState& state) {
+void add_committed(const partition::FetchResult& answer, Offset& position, ReplicaState& state) {
   for (kafka::BatchStream batches(answer.records.view()); const auto batch = batches.next();) {
     position = batch->next_offset();
     if (batch->control()) continue;
@@ -66,7 +66,7 @@ absl::StatusOr<ReplicaState> read_replica(partition::Partition& replica, bool co
   args.max_bytes = 1 << 20;
   args.at_least_one = args.read_committed = args.any_replica = true;
   for (args.offset = state.log_start; args.offset < state.last_stable;) {
-    const partition::FetchAnswer answer = replica.fetch(args);
+    const partition::FetchResult answer = replica.fetch(args);
     if (answer.records.empty()) {
       return absl::DataLossError(absl::StrCat("no records at offset ", args.offset.value(), ": ",
                                               std::string(kafka::error_name(answer.error))));
