@@ -47,7 +47,8 @@ inline std::optional<partition::ReplicaIdentity> identify(const metadata::Image&
                                                           BrokerEpoch claimed) {
   const metadata::BrokerImage* const broker = image.broker(id);
   if (broker == nullptr || claimed > broker->epoch) return std::nullopt;
-  if (claimed < broker->epoch && !planted("broker: listens to an earlier incarnation")) {
+  INJECTED_BUG("broker: listens to an earlier incarnation", claimed = broker->epoch);
+  if (claimed < broker->epoch) {
     reached("broker: a request of an earlier incarnation was refused");
     return std::nullopt;
   }

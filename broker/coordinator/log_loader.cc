@@ -24,10 +24,10 @@ absl::StatusOr<LogLoader::Progress> LogLoader::step(size_t bytes, Sink sink) {
     next_ = position.start;
   }
   if (next_ >= *end_) {
-    const bool committed =
-        position.high_watermark >= *end_ || planted("group: serves before its load is committed");
-    if (!committed) reached("group: a load waited for the high watermark");
-    return committed ? Progress::kLoaded : Progress::kAwaiting;
+    if (position.high_watermark >= *end_) return Progress::kLoaded;
+    INJECTED_BUG("group: serves before its load is committed", return Progress::kLoaded);
+    reached("group: a load waited for the high watermark");
+    return Progress::kAwaiting;
   }
 
   absl::StatusOr<Buffer> read = log_->read(next_, bytes, *end_);

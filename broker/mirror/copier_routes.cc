@@ -26,6 +26,13 @@ int64_t tombstone_ms(const Configs& configs) {
   return is_compacted ? ms : INT64_MAX;
 }
 
+// S52. A source without topic ids shows only that a topic is missing, or has fewer partitions.
+bool is_other_topic(const SourceView::Topic& topic, const Uuid& copied_id, size_t index) {
+  if (topic.error_code != 0) return false;
+  INJECTED_BUG("mirror: follows a topic by its name", return false);
+  return copied_id.is_none() ? index >= topic.partitions.size() : topic.id != copied_id;
+}
+
 }  // namespace
 
 using metadata::TopicPartition;
@@ -86,11 +93,8 @@ bool Copier::route(Copied& copied, const SourceView& view) {
     copied.unrouted = std::move(why);
     return false;
   };
-  // S52. A source without topic ids shows only that a topic is missing, or has fewer partitions.
   const auto index = static_cast<size_t>(copied.target.id.index.value());
-  const bool is_other = topic.error_code == 0 && !planted("mirror: follows a topic by its name") &&
-                        (copied.target.topic.is_none() ? index >= topic.partitions.size()
-                                                       : topic.id != copied.target.topic);
+  const bool is_other = is_other_topic(topic, copied.target.topic, index);
   if (is_other || topic.error_code == static_cast<int16_t>(ErrorCode::kUnknownTopicOrPartition)) {
     const Instant now = context_.loop.now();
     copied.missing_since = copied.missing_since.value_or(now);

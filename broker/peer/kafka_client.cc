@@ -100,9 +100,10 @@ void KafkaClient::send(Call call) {
 
 void KafkaClient::frame(Buffer bytes) {
   ByteReader in(bytes.view());
-  const int32_t correlation = ByteReader(bytes.view()).read_int32();
-  if (sent_.empty() || (correlation != sent_.front().correlation &&
-                        !planted("broker: takes an answer to an earlier request"))) {
+  int32_t correlation = ByteReader(bytes.view()).read_int32();
+  INJECTED_BUG("broker: takes an answer to an earlier request",
+               if (!sent_.empty()) correlation = sent_.front().correlation);
+  if (sent_.empty() || correlation != sent_.front().correlation) {
     LOG(WARNING) << "broker " << to_ << " answered a request that was not asked";
     return end(Close::kProtocol);
   }

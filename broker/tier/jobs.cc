@@ -182,7 +182,8 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
     // The store checks the bytes as they arrive. The read shows that they can be found again.
     absl::Status stored = store.put(key, object.bytes);
     if (stored.ok()) stored = read_footer(store, key, object.entry).status();
-    if (!stored.ok() && !planted("tier: commits an upload that failed")) {
+    INJECTED_BUG("tier: commits an upload that failed", stored = absl::OkStatus());
+    if (!stored.ok()) {
       if (i > 0) break;  // the earlier objects can still be committed
       return stored;
     }
@@ -206,7 +207,8 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
     if (found->manifest.topic_id() != manifest.topic_id()) {
       RETURN_IF_ERROR(append_closing_markers(store, manifest, next, *random));
       for (proto::TierObject& object : *manifest.mutable_objects()) {
-        object.set_foreign_producers(!planted("tier: a restore keeps the producer ids"));
+        object.set_foreign_producers(true);
+        INJECTED_BUG("tier: a restore keeps the producer ids", object.set_foreign_producers(false));
       }
     }
   }
@@ -246,8 +248,8 @@ absl::Status sweep(Store& store, const std::string& folder, const Manifest& mani
   const auto is_garbage = [&](const std::string& key) {
     const std::optional<ObjectName> name = ObjectName::parse(key);
     if (!name.has_value() || in_use.contains(key)) return false;
-    return name->version <= version || name->epoch < epoch ||
-           planted("tier: a sweep deletes whatever it does not know");
+    INJECTED_BUG("tier: a sweep deletes whatever it does not know", return true);
+    return name->version <= version || name->epoch < epoch;
   };
   ASSIGN_OR_RETURN(const bool removed, remove_listed(store, folder, is_garbage));
   if (removed) reached("tier: a sweep deleted objects");

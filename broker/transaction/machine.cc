@@ -124,16 +124,15 @@ void Machine::loaded(Now now, Effects& effects) {
   for (auto& [id, entry] : entries_) {
     const Metadata& metadata = entry.metadata;
     if (metadata.state == State::kOngoing) {
-      if (planted("txn: a load forgets timeouts")) continue;
+      INJECTED_BUG("txn: a load forgets timeouts", continue);
       // The clamp bounds the effect of a difference between the two coordinators' clocks.
       const int64_t started = std::clamp(metadata.started_ms, wall - metadata.timeout_ms, wall);
       timers_.set(entry.timer,
                   now.steady + std::chrono::milliseconds(started + metadata.timeout_ms - wall));
     } else if (metadata.prepared()) {
       begin_completion(entry);
-      if (planted("txn: a load forgets the markers of a prepared transaction")) {
-        entry.completion->remaining.clear();
-      }
+      INJECTED_BUG("txn: a load forgets the markers of a prepared transaction",
+                   entry.completion->remaining.clear());
       send_markers(entry, effects);
     }
   }
@@ -225,9 +224,8 @@ void Machine::prepare(Entry& entry, bool commit, Now now, Effects& effects) {
   begin_completion(entry);
   if (entry.metadata.partitions.empty()) return complete(entry, now, effects);
   store(entry, now, effects);
-  if (planted("txn: sends markers before the decision is committed")) {
-    return send_markers(entry, effects);
-  }
+  INJECTED_BUG("txn: sends markers before the decision is committed",
+               return send_markers(entry, effects));
   preparing_.emplace_back(entry.last_append, &entry);
 }
 
@@ -248,9 +246,8 @@ void Machine::run(Token token, MarkerReport& report, Now now, Effects& effects) 
   // A report from before a load has an older stamp.
   if (!completion.in_flight || completion.stamp != report.stamp) return;
   completion.in_flight = false;
-  if (report.failed.empty() || planted("txn: does not retry a marker")) {
-    return complete(*entry, now, effects);
-  }
+  if (report.failed.empty()) return complete(*entry, now, effects);
+  INJECTED_BUG("txn: does not retry a marker", return complete(*entry, now, effects));
   ++counted_.marker_retries;
   completion.remaining = std::move(report.failed);
   completion.retry_at = now.steady + completion.backoff;

@@ -40,7 +40,7 @@ Result repeated_end(const Metadata& metadata, bool commit) {
 
 void Machine::reply(const Entry* entry, Token token, Result result, Effects& effects) {
   AppendId after = entry == nullptr ? last_tombstone_ : entry->last_append;
-  if (planted("txn: responds before the record is committed")) after = 0;
+  INJECTED_BUG("txn: responds before the record is committed", after = 0);
   uncommitted_.answer_after(after, {token, std::move(result)}, effects);
 }
 
@@ -60,7 +60,8 @@ void Machine::force_abort(Entry& entry, bool may_continue, Now now, Effects& eff
   CHECK(metadata.state == State::kOngoing && metadata.producer.epoch < kFinalEpoch);
   metadata.previous = may_continue ? metadata.producer : Producer();
   metadata.forced_abort = true;
-  if (!planted("txn: a forced abort keeps the epoch")) ++metadata.producer.epoch;
+  ++metadata.producer.epoch;
+  INJECTED_BUG("txn: a forced abort keeps the epoch", --metadata.producer.epoch);
   prepare(entry, /*commit=*/false, now, effects);
 }
 
@@ -138,7 +139,7 @@ void Machine::run(Token token, AddCommand& command, Now now, Effects& effects) {
 // Never parked: a write that arrives after EndTxn would then join the next transaction.
 void Machine::verify(Token token, const Entry& entry, const AddCommand& command, Effects& effects) {
   Result result{.stamp = next_stamp()};
-  if (planted("txn: verifies any partition")) return reply(&entry, token, result, effects);
+  INJECTED_BUG("txn: verifies any partition", return reply(&entry, token, result, effects));
   if (entry.metadata.prepared()) {
     result.error = ErrorCode::kConcurrentTransactions;
   } else {

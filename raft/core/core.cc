@@ -8,6 +8,14 @@
 #include "common/probe.h"
 
 namespace barnabas::raft {
+namespace {
+
+bool is_addressed_to(const Message& message, const VoterId& self) {
+  INJECTED_BUG("raft: vote of an unknown directory counted", return message.to.id == self.id);
+  return message.to == self;
+}
+
+}  // namespace
 
 struct Core::Before {
   Term term;
@@ -104,10 +112,7 @@ void Core::on(TimerFired) {
 // Applies Raft's term rules to every message except pre-vote requests and responses.
 void Core::on(Received event) {
   const Message& message = event.message;
-  const bool for_this_node = planted("raft: vote of an unknown directory counted")
-                                 ? message.to.id == options_.self.id
-                                 : message.to == options_.self;
-  if (!for_this_node || message.from == options_.self) return;
+  if (!is_addressed_to(message, options_.self) || message.from == options_.self) return;
   const Body& body = message.body;
   const bool from_leader =
       std::holds_alternative<AppendRequest>(body) || std::holds_alternative<Heartbeat>(body) ||
@@ -155,9 +160,9 @@ void Core::on(HardStateDone event) {
 }
 
 void Core::on(AppendDone event) {
-  const bool covers_this_log = planted("raft: trusts a stale append completion")
-                                   ? event.last.index <= log_.last_index()
-                                   : event.issued_in == hard_.term && log_.matches(event.last);
+  bool covers_this_log = event.issued_in == hard_.term && log_.matches(event.last);
+  INJECTED_BUG("raft: trusts a stale append completion",
+               covers_this_log = event.last.index <= log_.last_index());
   if (!covers_this_log) {
     reached("raft: a completion was too old to count");
     out_->sync_again = log_.durable() < log_.last_index();
@@ -188,7 +193,7 @@ void Core::on(Applied event) {
 
 void Core::on(LinkClosed event) {
   if (role_ == Role::kLeader || leader_ != event.peer || leader_link_closed_) return;
-  if (planted("raft: a closed link hastens nothing")) return;
+  INJECTED_BUG("raft: a closed link hastens nothing", return);
   leader_link_closed_ = true;
   hasten_election();
 }
@@ -232,9 +237,8 @@ void Core::set_hard_state(const HardState& state) {
 void Core::apply_more() {
   if (applying_ != applied_ || installing_) return;
   // S4: a node applies only entries in its own durable log, even if a majority has more.
-  const LogIndex limit = planted("raft: applies what is not on its own disk")
-                             ? commit_
-                             : std::min(commit_, log_.durable());
+  LogIndex limit = std::min(commit_, log_.durable());
+  INJECTED_BUG("raft: applies what is not on its own disk", limit = commit_);
   if (limit <= applying_) return;
   absl::StatusOr<std::vector<Entry>> entries =
       log_.read(applying_.next(), limit.next(), options_.max_apply_bytes);
@@ -253,8 +257,7 @@ void Core::answer_reads() {
 
 void Core::check_invariants(const Before& before) const {
   CHECK(hard_.term >= before.term) << "I3: the term goes back";
-  CHECK(hard_.term > before.term || !before.vote.has_value() || hard_.vote == before.vote ||
-        planted("raft: votes twice"))
+  CHECK(hard_.term > before.term || !before.vote.has_value() || hard_.vote == before.vote)
       << "I2: a second vote in one term";
   CHECK(!before.pre_vote_request.has_value() || hard_ == *before.pre_vote_request)
       << "I18: a pre-vote changed hard state";
@@ -272,12 +275,10 @@ void Core::check_invariants(const Before& before) const {
       << "I7: a leader truncates its log";
   CHECK(before.role != Role::kLeader || log_.last_index() >= before.last) << "I7";
   if (commit_ > before.commit && before.role == Role::kLeader) {
-    CHECK(log_.term_at(commit_) == hard_.term || planted("raft: commits old terms by counting"))
-        << "I8: committed an old term's entry by counting";
+    CHECK(log_.term_at(commit_) == hard_.term) << "I8: committed an old term's entry by counting";
   }
   // Until it commits an entry of its own term, a leader may not know which changes are committed.
-  CHECK(!ready_ || !change_pending() || history_.before_latest().index <= commit_ ||
-        planted("raft: two changes at once"))
+  CHECK(!ready_ || !change_pending() || history_.before_latest().index <= commit_)
       << "I15: two changes of the voters are under way";
   for (const auto& [peer, progress] : progress_) {
     CHECK(progress.match() < progress.next()) << "per peer: match and next";

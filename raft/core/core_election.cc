@@ -38,7 +38,7 @@ bool Core::sticky() const {
 }
 
 bool Core::log_is_up_to_date(const EntryId& last) const {
-  if (planted("raft: ignores the log when voting")) return true;
+  INJECTED_BUG("raft: ignores the log when voting", return true);
   const EntryId own = log_.last();
   return last.term != own.term ? last.term > own.term : last.index >= own.index;
 }
@@ -183,7 +183,7 @@ void Core::become_leader() {
   term_start_ = log_.last_index().next();
   append_own(Buffer(), false);  // the no-op commits earlier terms (P1) and announces the leader
   replicate_to_all();
-  if (planted("raft: decides before its own term is applied")) ready_ = out_->ready = true;
+  INJECTED_BUG("raft: decides before its own term is applied", ready_ = out_->ready = true);
 }
 
 void Core::end_leadership() {
@@ -227,14 +227,17 @@ void Core::handle(const Message& message, const PreVoteReply& reply) {
 }
 
 void Core::handle(const Message& message, const VoteRequest& request) {
-  const bool free = !hard_.vote.has_value() || *hard_.vote == message.from ||
-                    (role_ == Role::kFollower && planted("raft: votes twice"));
+  bool free = !hard_.vote.has_value() || *hard_.vote == message.from;
+  INJECTED_BUG("raft: votes twice", free |= role_ == Role::kFollower);
   const bool granted =
       free && role_ != Role::kLeader && !leader_.has_value() && log_is_up_to_date(request.last);
-  if (granted && planted("raft: vote not persisted")) {
-    hard_.vote = message.from;
-    durable_hard_ = hard_;
-  } else if (granted && hard_.vote != message.from) {
+  INJECTED_BUG("raft: vote not persisted", {
+    if (granted) {
+      hard_.vote = message.from;
+      durable_hard_ = hard_;
+    }
+  });
+  if (granted && hard_.vote != message.from) {
     HardState state = hard_;
     state.vote = message.from;
     set_hard_state(state);
@@ -245,11 +248,11 @@ void Core::handle(const Message& message, const VoteRequest& request) {
 
 void Core::handle(const Message& message, const VoteReply& reply) {
   if (role_ != Role::kCandidate) return;
-  if (planted("raft: vote of an unknown directory counted")) {
+  INJECTED_BUG("raft: vote of an unknown directory counted", {
     for (const auto& [voter, endpoint] : configuration().voters) {
       if (voter.id == message.from.id) votes_.record(voter, reply.granted, reply.conditional);
     }
-  }
+  });
   count(message.from, reply.granted, reply.conditional, reply.remembered);
 }
 

@@ -8,12 +8,20 @@
 #include "raft/core/core.h"
 
 namespace barnabas::raft {
+namespace {
+
+bool names_voters(const ConfigurationAt& at) {
+  INJECTED_BUG("raft: snapshot without configuration", return false);
+  return !at.configuration.voters.empty();
+}
+
+}  // namespace
 
 // The prefix that matches the leader's log and is on this node's disk. A follower never
 // acknowledges more, even for an empty or repeated request (P15).
 LogIndex Core::acknowledgeable() const {
-  if (planted("raft: acknowledges before the sync")) return verified_;
-  if (planted("raft: acknowledges an unverified tail")) return log_.durable();
+  INJECTED_BUG("raft: acknowledges before the sync", return verified_);
+  INJECTED_BUG("raft: acknowledges an unverified tail", return log_.durable());
   return std::min(verified_, log_.durable());
 }
 
@@ -66,7 +74,7 @@ void Core::handle(const Message& message, const AppendRequest& request) {
   commit_to(std::min(request.commit, verified_));
   if (appended) {
     if (!unsynced_since_.has_value()) unsynced_since_ = now_;
-    if (planted("raft: acknowledges before the sync")) acknowledge();
+    INJECTED_BUG("raft: acknowledges before the sync", acknowledge());
   } else {
     acknowledge();
   }
@@ -119,8 +127,7 @@ void Core::on(SnapshotInstalled event) {
   CHECK(installing_);
   installing_ = false;
   log_.restart_behind(event.snapshot.last);
-  const bool tells = !event.snapshot.configuration.configuration.voters.empty() &&
-                     !planted("raft: snapshot without configuration");
+  const bool tells = names_voters(event.snapshot.configuration);
   history_.restart_behind(tells ? event.snapshot.configuration
                                 : ConfigurationAt{LogIndex{0}, options_.configuration});
   out_->configured = true;
@@ -146,7 +153,7 @@ void Core::leader_has_committed(LogIndex commit, uint64_t receiver_boot) {
 // discards those. A weaker condition would be safe only if the lost tail were from earlier terms.
 void Core::end_abstention() {
   if (!hard_.abstaining) return;
-  if (planted("raft: whole before it has what it lost")) abstain_until_ = commit_;
+  INJECTED_BUG("raft: whole before it has what it lost", abstain_until_ = commit_);
   if (role_ == Role::kLeader) {
     if (commit_ < term_start_ || log_.durable() < commit_) return;
   } else {

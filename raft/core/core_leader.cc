@@ -9,6 +9,14 @@
 #include "raft/core/core.h"
 
 namespace barnabas::raft {
+namespace {
+
+bool may_commit_by_counting(std::optional<Term> of_entry, Term own) {
+  INJECTED_BUG("raft: commits old terms by counting", return true);
+  return of_entry == own;
+}
+
+}  // namespace
 
 void Core::on(Propose event) {
   if (!ready()) {
@@ -45,7 +53,7 @@ void Core::append_own(Buffer payload, bool configures) {
   if (configures) configure(entry);
   log_.append(std::move(entry));
   if (!unsynced_since_.has_value()) unsynced_since_ = now_;
-  if (planted("raft: acknowledges before the sync")) advance_commit();
+  INJECTED_BUG("raft: acknowledges before the sync", advance_commit());
 }
 
 void Core::replicate_to_all() {
@@ -188,7 +196,7 @@ void Core::advance_commit() {
   const LogIndex reached = reached_by_majority(
       configuration(), [this](const VoterId& voter) { return match_of(voter); });
   if (reached <= commit_) return;
-  if (log_.term_at(reached) != hard_.term && !planted("raft: commits old terms by counting")) {
+  if (!may_commit_by_counting(log_.term_at(reached), hard_.term)) {
     barnabas::reached("raft: an old term's entry waited for one of the own term");
     return;
   }
@@ -204,11 +212,9 @@ void Core::advance_commit() {
 }
 
 void Core::on(ReadAsked event) {
+  INJECTED_BUG("raft: reads without a round",
+               if (role_ == Role::kLeader) return out_->reads.push_back({event.id, true}));
   // P6: a leader does not know the commit index until it commits an entry of its own term.
-  if (role_ == Role::kLeader && planted("raft: reads without a round")) {
-    out_->reads.push_back({event.id, true});
-    return;
-  }
   if (!ready()) {
     out_->reads.push_back({event.id, false});
     return;

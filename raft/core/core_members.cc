@@ -30,12 +30,17 @@ absl::Status can_be_remembered(const Configuration& configuration) {
                    ": use shorter names, or fewer voters"));
 }
 
+bool has_every_entry(const Progress& progress, LogIndex last) {
+  INJECTED_BUG("raft: transfer without catching up", return true);
+  return progress.match() == last;
+}
+
 }  // namespace
 
 // Responses count only from the electorate and from peers that this leader replicates to.
 bool Core::hears(const VoterId& voter) const {
   if (configuration().contains(voter) || progress_.count(voter) != 0) return true;
-  if (planted("raft: vote of an unknown directory counted")) return true;
+  INJECTED_BUG("raft: vote of an unknown directory counted", return true);
   if (change_pending() && history_.before_latest().configuration.contains(voter)) return true;
   return votes_.asked(voter);
 }
@@ -43,17 +48,17 @@ bool Core::hears(const VoterId& voter) const {
 // The index up to which `voter` has this leader's log on disk.
 LogIndex Core::match_of(const VoterId& voter) const {
   if (voter == options_.self) {
-    return planted("raft: acknowledges before the sync") ? log_.last_index() : own_match();
+    INJECTED_BUG("raft: acknowledges before the sync", return log_.last_index());
+    return own_match();
   }
   const auto found = progress_.find(voter);
   LogIndex match = found == progress_.end() ? LogIndex{0} : found->second.match();
-  if (learner_.has_value() && planted("raft: learner counted")) {
-    match = std::max(match, progress_.at(learner_->voter).match());
-  }
-  for (const auto& [gone, until] : departed_) {
-    if (!planted("raft: removed voter counted")) break;
-    match = std::max(match, progress_.at(gone).match());
-  }
+  INJECTED_BUG("raft: learner counted", {
+    if (learner_.has_value()) match = std::max(match, progress_.at(learner_->voter).match());
+  });
+  INJECTED_BUG("raft: removed voter counted", {
+    for (const auto& [gone, until] : departed_) match = std::max(match, progress_.at(gone).match());
+  });
   return match;
 }
 
@@ -65,13 +70,13 @@ bool Core::works(const VoterId& voter) const {
 }
 
 absl::Status Core::may_change() const {
-  const bool sure =
-      ready() || (role_ == Role::kLeader && planted("raft: change before an own-term commit"));
+  bool sure = ready();
+  INJECTED_BUG("raft: change before an own-term commit", sure |= role_ == Role::kLeader);
   if (!sure) return absl::UnavailableError("not the leader, or not yet sure of its log");
   if (handover_.has_value()) {
     return absl::FailedPreconditionError("leadership is being handed over");
   }
-  if (planted("raft: two changes at once")) return absl::OkStatus();
+  INJECTED_BUG("raft: two changes at once", return absl::OkStatus());
   if (learner_.has_value()) {
     return absl::FailedPreconditionError(
         absl::StrCat("controller ", learner_->voter.id.value(), " is being added"));
@@ -125,7 +130,8 @@ void Core::remember_voters() {
 // The voters to name in a vote. Empty unless the vote is conditional.
 const RememberedVoters& Core::remembered() const {
   static const RememberedVoters kNothing;
-  if (!hard_.abstaining || planted("raft: forgets whom it let vote")) return kNothing;
+  if (!hard_.abstaining) return kNothing;
+  INJECTED_BUG("raft: forgets whom it let vote", return kNothing);
   return hard_.remembered;
 }
 
@@ -296,9 +302,7 @@ void Core::consider_handover() {
     handover_.reset();
     return;
   }
-  const bool complete = progress_.at(handover_->to).match() == log_.last_index() ||
-                        planted("raft: transfer without catching up");
-  if (!complete || handover_->told) return;
+  if (!has_every_entry(progress_.at(handover_->to), log_.last_index()) || handover_->told) return;
   handover_->told = true;
   send(handover_->to, TimeoutNow{});
 }

@@ -14,6 +14,11 @@ bool names(const FoundingConfiguration& founding, const VoterId& voter) {
   return std::find(founding.voters.begin(), founding.voters.end(), voter) != founding.voters.end();
 }
 
+bool may_found(size_t prepared, size_t configured) {
+  INJECTED_BUG("raft: founds without having heard from all", return prepared * 2 > configured);
+  return prepared == configured;
+}
+
 }  // namespace
 
 Formation::Formation(VoterId self, std::vector<ControllerId> configured, FormationState state,
@@ -201,7 +206,8 @@ void Formation::consider(FormationEffects& out) {
   for (const ControllerId id : configured_) {
     if (id != self_.id && known_.count(id) == 0) missing.push_back(id.value());
   }
-  if (!missing.empty() && !planted("raft: founds without having heard from all")) {
+  INJECTED_BUG("raft: founds without having heard from all", missing.clear());
+  if (!missing.empty()) {
     trouble_ = absl::StrCat(
         "a new cluster forms when all configured controllers can be reached; "
         "missing: ",
@@ -221,10 +227,7 @@ void Formation::consider(FormationEffects& out) {
       out.send.emplace_back(id, FormationPrepare{founding_});
     }
   }
-  const bool enough = prepared_.size() + 1 == configured_.size() ||
-                      (planted("raft: founds without having heard from all") &&
-                       (prepared_.size() + 1) * 2 > configured_.size());
-  if (enough) {
+  if (may_found(prepared_.size() + 1, configured_.size())) {
     persist(FormationState::kFormed, founding_, out);
   }
 }

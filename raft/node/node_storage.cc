@@ -99,7 +99,7 @@ class Recovery {
   // Must be durable before the truncation: afterwards the log looks intact to the next start.
   absl::Status abstain() {
     if (out_.record.formation != FormationState::kFormed) return absl::OkStatus();
-    if (planted("raft: a cut tail is forgotten")) return absl::OkStatus();
+    INJECTED_BUG("raft: a cut tail is forgotten", return absl::OkStatus());
     out_.record.hard.abstaining = true;
     return out_.votes->write_and_wait(out_.record);
   }

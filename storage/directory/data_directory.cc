@@ -31,6 +31,11 @@ constexpr char kReserveName[] = "reserve";
 constexpr size_t kReserveBytes = size_t{1} << 20;
 constexpr size_t kMaxNameBytes = 255;  // of every usual file system
 
+bool is_name_taken(Disk& disk, const std::string& directory) {
+  INJECTED_BUG("storage: a namesake takes over what was deleted", return false);
+  return disk.exists(directory);
+}
+
 class RealDataDirectory final : public DataDirectory {
  public:
   RealDataDirectory(Disk& disk, std::string path)
@@ -175,7 +180,7 @@ class RealDataDirectory final : public DataDirectory {
   absl::StatusOr<std::string> make_partition(const std::string& topic, int32_t partition,
                                              const Uuid& topic_id) override {
     std::string directory = file(absl::StrCat(topic, "-", partition));
-    if (disk_.exists(directory) && !planted("storage: a namesake takes over what was deleted")) {
+    if (is_name_taken(disk_, directory)) {
       return absl::AlreadyExistsError(absl::StrCat("the directory ", directory, " is there"));
     }
     RETURN_IF_ERROR(disk_.make_directories(directory));
@@ -190,9 +195,8 @@ class RealDataDirectory final : public DataDirectory {
   }
 
   absl::Status retire(const PartitionDirectory& directory, bool stray, Random& random) override {
-    if (!stray && planted("storage: a namesake takes over what was deleted")) {
-      return absl::OkStatus();
-    }
+    INJECTED_BUG("storage: a namesake takes over what was deleted",
+                 if (!stray) return absl::OkStatus());
     return set_aside(directory, stray ? kStraySuffix : kDeleteSuffix, random);
   }
 

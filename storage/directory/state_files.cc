@@ -32,9 +32,8 @@ std::optional<std::string> parse_copy(std::string_view text) {
 
 absl::StatusOr<std::string> read_state_file(Disk& disk, const std::string& path) {
   const absl::StatusOr<std::string> copy = read_file(disk, path + kCopySuffix);
-  if (absl::IsNotFound(copy.status()) || planted("storage: a checkpoint is believed unverified")) {
-    return read_file(disk, path);
-  }
+  if (absl::IsNotFound(copy.status())) return read_file(disk, path);
+  INJECTED_BUG("storage: a checkpoint is believed unverified", return read_file(disk, path));
   // Any other error says nothing about the copy, which may be newer than the file.
   RETURN_IF_ERROR(copy.status());
   if (std::optional<std::string> content = parse_copy(*copy)) return *std::move(content);

@@ -111,6 +111,12 @@ absl::Status check_partition(Disk& disk, const std::string& directory) {
                       kProducerSnapshotVersion);
 }
 
+bool has_state_file_copies(Disk& disk, const std::string& path) {
+  INJECTED_BUG("storage: a bad version digit counts as a newer format", return false);
+  return disk.exists(path + "/meta.properties" + kCopySuffix) ||
+         disk.exists(path + "/broker-epoch" + kCopySuffix);
+}
+
 }  // namespace
 
 std::string peek_file(Disk& disk, const std::string& path, uint64_t at, size_t size) {
@@ -131,10 +137,7 @@ absl::Status check_formats(Disk& disk, const std::string& path, int32_t newest_l
   const absl::StatusOr<std::vector<std::string>> names = disk.list(path);
   if (!names.ok()) return absl::OkStatus();
   RETURN_IF_ERROR(check_identity(disk, path + "/meta.properties", newest_level));
-  if (disk.exists(path + "/meta.properties" + kCopySuffix) ||
-      disk.exists(path + "/broker-epoch" + kCopySuffix)) {
-    if (!planted("storage: a bad version digit counts as a newer format")) return absl::OkStatus();
-  }
+  if (has_state_file_copies(disk, path)) return absl::OkStatus();
   for (const std::string& name : *names) {
     const std::string file = absl::StrCat(path, "/", name);
     if (name.ends_with("-checkpoint") || name == "broker-epoch" || name == "controllers") {

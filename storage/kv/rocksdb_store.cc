@@ -191,10 +191,12 @@ class RocksDbStore final : public MetadataStore {
       add(batch, write);
       digests_.add(write);
     }
-    const bool apart = planted("storage: the applied index is in another batch than the rows");
-    rocksdb::WriteBatch alone;
-    add_applied(apart ? alone : batch, applied, term, digests_);
-    if (apart) database_->Write({}, &alone).PermitUncheckedError();
+    add_applied(batch, applied, term, digests_);
+    INJECTED_BUG("storage: the applied index is in another batch than the rows", {
+      rocksdb::WriteBatch alone;
+      add_applied(alone, applied, term, digests_);
+      database_->Write({}, &alone).PermitUncheckedError();
+    });
     absl::Status written =
         from_rocksdb(database_->Write({}, &batch), absl::StrCat("write ", directory_));
     if (!written.ok()) {

@@ -189,6 +189,7 @@ class Compactor {
     const auto may_merge = [&](const ClosedSegment& segment) {
       return !job_.rules.merge_only_emptied || segment.size == kafka::kBatchHeaderSize;
     };
+    INJECTED_BUG("storage: compaction merges no segments", return segments.first(1));
     // Compaction may add a little to a batch, and an index holds positions of 31 bits.
     const uint64_t bytes_max = std::min(job_.rules.merged_bytes_max, kMergedBytesMax);
     uint64_t bytes = segments.front().size;
@@ -197,8 +198,7 @@ class Compactor {
       const ClosedSegment& next = segments[count];
       bytes += next.size;
       if (bytes > bytes_max || next.base >= to || next.has_aborts || !may_merge(next) ||
-          distance(segments.front().base, next.end) > INT32_MAX ||
-          planted("storage: compaction merges no segments")) {
+          distance(segments.front().base, next.end) > INT32_MAX) {
         break;
       }
     }
@@ -211,9 +211,9 @@ class Compactor {
   }
 
   bool is_aborted(const kafka::BatchView& batch) const {
-    return batch.transactional() && job_.aborted != nullptr &&
-           job_.aborted->find(batch.producer_id(), batch.base_offset()) != nullptr &&
-           !planted("transactions: compaction takes aborted records for committed");
+    if (!batch.transactional() || job_.aborted == nullptr) return false;
+    INJECTED_BUG("transactions: compaction takes aborted records for committed", return false);
+    return job_.aborted->find(batch.producer_id(), batch.base_offset()) != nullptr;
   }
 
   // Fills `latest_` from the dirty range until it is full. Returns the offset that it has reached.
@@ -328,6 +328,11 @@ class Compactor {
     return replaced;
   }
 
+  static bool never_expires(const kafka::TransactionMarker& marker) {
+    INJECTED_BUG("mirror: compaction removes the end of a copy", return false);
+    return marker.ends_copy();
+  }
+
   // Like a tombstone, a marker waits for its horizon: a coordinator that is loading this log may
   // have read the transaction's batches before they were compacted.
   absl::Status add_marker(const kafka::BatchView& batch, SegmentWriter& out) {
@@ -336,7 +341,7 @@ class Compactor {
         std::min({job_.all_compacted_to, job_.plan.compacted_to, job_.plan.oldest_snapshot});
     if (marker.has_value() && batch.base_offset() < needed_from && batch.has_delete_horizon() &&
         batch.base_timestamp() <= milliseconds(job_.now) && !holds_producer_epoch(batch) &&
-        (!marker->ends_copy() || planted("mirror: compaction removes the end of a copy"))) {
+        !never_expires(*marker)) {
       // A crash must not bring back an older producer snapshot, in which the transaction is open.
       if (!std::exchange(removed_marker_, true)) RETURN_IF_ERROR(sync_directory());
       reached("transactions: compaction removed a marker");
@@ -385,10 +390,11 @@ class Compactor {
   bool holds_producer_epoch(const kafka::BatchView& marker) const {
     const auto end = job_.producer_ends.find(marker.producer_id().value());
     if (end == job_.producer_ends.end() || end->second != kNoOffset ||
-        !with_kept_batch_.contains(end->first) ||
-        planted("transactions: compaction removes the marker with a producer's epoch")) {
+        !with_kept_batch_.contains(end->first)) {
       return false;
     }
+    INJECTED_BUG("transactions: compaction removes the marker with a producer's epoch",
+                 return false);
     const auto seen = last_marker_seen_.find(end->first);
     return seen == last_marker_seen_.end() || marker.last_offset() >= seen->second;
   }
@@ -396,10 +402,9 @@ class Compactor {
   bool ends_producer(const kafka::BatchView& batch) const {
     const auto end = job_.producer_ends.find(batch.producer_id().value());
     if (!batch.has_producer() || end == job_.producer_ends.end()) return false;
-    if (end->second < job_.plan.segments.back().end ||
-        planted("storage: compaction relies on an uncommitted batch")) {
-      return end->second == batch.last_offset();
-    }
+    if (end->second < job_.plan.segments.back().end) return end->second == batch.last_offset();
+    INJECTED_BUG("storage: compaction relies on an uncommitted batch",
+                 return end->second == batch.last_offset());
     // A truncation may remove the producer's later batches, so keep its last one in this range too.
     const auto seen = last_seen_.find(end->first);
     return seen == last_seen_.end() || batch.last_offset() >= seen->second;

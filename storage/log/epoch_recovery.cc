@@ -9,6 +9,15 @@
 #include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
+namespace {
+
+bool fits_epoch_checksum(const std::string& text, const std::string& checksum) {
+  if (checksum.empty()) return true;
+  INJECTED_BUG("storage: the epoch checkpoint is believed unverified", return true);
+  return checksum == epoch_checksum_name(text);
+}
+
+}  // namespace
 
 absl::Status EpochRecovery::load() {
   const absl::StatusOr<std::string> text =
@@ -16,9 +25,7 @@ absl::Status EpochRecovery::load() {
   if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
   absl::StatusOr<EpochCache> epochs =
       text.ok() ? EpochCache::parse(*text) : absl::StatusOr<EpochCache>(text.status());
-  sound_ = epochs.ok() &&
-           (log_.epoch_checksum.empty() || log_.epoch_checksum == epoch_checksum_name(*text) ||
-            planted("storage: the epoch checkpoint is believed unverified"));
+  sound_ = epochs.ok() && fits_epoch_checksum(*text, log_.epoch_checksum);
   log_.epochs_derived = !sound_ && !log_.segments.empty();
   if (epochs.ok()) stored_ = *std::move(epochs);
   if (sound_) log_.epochs = stored_;

@@ -47,6 +47,11 @@ absl::Status mark_restart(Disk& disk, const std::string& directory, Offset at) {
   return disk.open(offset_path(directory, at, kRestartSuffix), OpenMode::kCreate).status();
 }
 
+bool lacked_space(const absl::Status& rolled) {
+  INJECTED_BUG("storage: a full disk keeps a spent segment", return false);
+  return absl::IsResourceExhausted(rolled);
+}
+
 }  // namespace
 
 absl::Status Log::restart_at(Offset at) {
@@ -157,9 +162,7 @@ absl::Status Log::roll_if_all_deleted() {
     files_.mark_directory_dirty();
   } else if (!flush_.name_is_durable(active())) {
     return absl::OkStatus();
-  } else if (const absl::Status rolled = files_.failed_with(roll());
-             !absl::IsResourceExhausted(rolled) ||
-             planted("storage: a full disk keeps a spent segment")) {
+  } else if (const absl::Status rolled = files_.failed_with(roll()); !lacked_space(rolled)) {
     RETURN_IF_ERROR(rolled);
   } else if (active().size() > 0) {
     // No space for the indexes of a segment that is about to be deleted.

@@ -28,9 +28,8 @@ absl::Status MemoryStore::apply(const std::vector<StoreWrite>& writes, LogIndex 
   if (applied <= now_.applied) return absl::FailedPreconditionError("the store went back");
   if (absl::Status status = may_write(); !status.ok()) return status;
   // The same injected bug as in storage/kv/rocksdb_store.cc.
-  if (planted("storage: the applied index is in another batch than the rows")) {
-    since_.push_back({{}, applied, term});
-  }
+  INJECTED_BUG("storage: the applied index is in another batch than the rows",
+               since_.push_back({{}, applied, term}));
   since_.push_back({writes, applied, term});
   add(since_.back(), now_);
   return absl::OkStatus();

@@ -105,8 +105,9 @@ void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partiti
     }
     batch.guard = batch.replica->guard_transaction(query_.producer, query_.epoch);
     batch.guard->version_2 = query_.add;
-    batch.in_query = batch.guard->error == ErrorCode::kNone && batch.guard->needs_verification &&
-                     (query_.add || !planted("transactions: a batch is appended unverified"));
+    batch.in_query = batch.guard->error == ErrorCode::kNone && batch.guard->needs_verification;
+    INJECTED_BUG("transactions: a batch is appended unverified",
+                 if (!query_.add) batch.in_query = false);
     if (batch.in_query) {
       query_.partitions.push_back({std::string(topic), batch.replica->id().index.value()});
     }

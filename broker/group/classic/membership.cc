@@ -36,9 +36,7 @@ void Membership::handle(Token token, const HeartbeatCommand& command, Now now, E
   if (group == nullptr) return answer(ErrorCode::kUnknownMemberId);
   const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return answer(error);
-  if (command.generation != group->generation && !planted("group: skips the generation check")) {
-    return answer(ErrorCode::kIllegalGeneration);
-  }
+  if (!group->is_in_generation(command.generation)) return answer(ErrorCode::kIllegalGeneration);
   // A new member keeps its join timeout until it gets its JoinGroup response.
   Member& member = *group->find(command.member_id);
   if (!member.is_new) table_.keep_alive(member, now);
@@ -95,11 +93,10 @@ ErrorCode Membership::leave_one(Group& group, const LeavingMember& leaving) {
 
 void Membership::remove_member(Group& group, const std::string& member_id, Effects& effects) {
   Member& member = *group.find(member_id);
+  std::optional<Token> join = group.take_join(member);
+  INJECTED_BUG("group: loses a parked join", join.reset());
   // A client that is still alive joins again as a new member.
-  if (const std::optional<Token> token = group.take_join(member);
-      token.has_value() && !planted("group: loses a parked join")) {
-    refuse_join(&group, *token, ErrorCode::kUnknownMemberId, "", effects);
-  }
+  if (join.has_value()) refuse_join(&group, *join, ErrorCode::kUnknownMemberId, "", effects);
   if (const std::optional<Token> token = std::exchange(member.sync, std::nullopt);
       token.has_value()) {
     table_.reply(&group, *token, refusal(SyncCommand(), ErrorCode::kUnknownMemberId), effects);

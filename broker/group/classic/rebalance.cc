@@ -20,6 +20,11 @@ namespace {
 // no initial rebalance delay.
 constexpr Duration kPendingJoinWait = std::chrono::seconds(1);
 
+int32_t generation_after(int32_t generation) {
+  INJECTED_BUG("group: keeps the generation", if (generation != 0) return generation);
+  return generation == std::numeric_limits<int32_t>::max() ? 1 : generation + 1;
+}
+
 }  // namespace
 
 void Membership::rebalance_or_complete(Group& group, RebalanceKind kind, std::string text, Now now,
@@ -93,10 +98,7 @@ void Membership::complete_join(Group& group, Now now, Effects& effects) {
     return;
   }
   group.initial_rebalance = false;
-  if (!planted("group: keeps the generation") || group.generation == 0) {
-    group.generation =
-        group.generation == std::numeric_limits<int32_t>::max() ? 1 : group.generation + 1;
-  }
+  group.generation = generation_after(group.generation);
   group.state_timestamp_ms = now.wall.time_since_epoch().count();
   if (group.size() == 0) return became_empty(group, now, effects);
 

@@ -6,7 +6,6 @@
 
 #include "broker/group/classic/membership.h"
 #include "broker/group/state/refusals.h"
-#include "common/probe.h"
 
 namespace barnabas::group {
 namespace {
@@ -33,9 +32,7 @@ void Membership::handle(Token token, SyncCommand command, Now now, Effects& effe
   if (group == nullptr) return refuse(ErrorCode::kUnknownMemberId);
   const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return refuse(error);
-  if (command.generation != group->generation && !planted("group: skips the generation check")) {
-    return refuse(ErrorCode::kIllegalGeneration);
-  }
+  if (!group->is_in_generation(command.generation)) return refuse(ErrorCode::kIllegalGeneration);
   if (contradicts(command.protocol_type, group->protocol_type) ||
       contradicts(command.protocol, group->protocol)) {
     return refuse(ErrorCode::kInconsistentGroupProtocol);

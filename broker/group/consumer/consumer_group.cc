@@ -45,9 +45,8 @@ Consumer& ConsumerGroup::add(std::string member_id, std::optional<std::string> i
 }
 
 void ConsumerGroup::remove(Consumer& member) {
-  if (!planted("group: keeps the partitions of a removed consumer")) {
-    release(member, member.assigned);
-  }
+  INJECTED_BUG("group: keeps the partitions of a removed consumer", member.assigned.clear());
+  release(member, member.assigned);
   release(member, member.revoking);
   release_subscription(member.subscription);
   if (member.classic != nullptr) --classic_members_;
@@ -164,10 +163,8 @@ ErrorCode ConsumerGroup::check_commit(const CommitOffsetsCommand& command,
   const ErrorCode stale =
       expects_generation ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch;
   if (member->epoch == kStaticLeaveEpoch) return stale;
-  if (member->may_have_epoch(command.generation) ||
-      planted("group: skips the member epoch check")) {
-    return ErrorCode::kNone;
-  }
+  if (member->may_have_epoch(command.generation)) return ErrorCode::kNone;
+  INJECTED_BUG("group: skips the member epoch check", return ErrorCode::kNone);
   if (command.generation > member->epoch) return stale;
   for (const TopicOffsetsToCommit& offsets : command.topics) {
     const std::optional<TopicInfo> topic = catalog.topic_by_name(offsets.topic);

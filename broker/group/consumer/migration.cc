@@ -54,7 +54,7 @@ const char* copy_classic_members(ConsumerGroup& group, const Catalog& catalog) {
   }
   // During a cooperative rebalance a member still consumes partitions that are in no assignment.
   for (auto& [member, owned] : reported) {
-    if (planted("group: an upgrade ignores owned partitions")) owned.clear();
+    INJECTED_BUG("group: an upgrade ignores owned partitions", owned.clear());
     for (const PartitionId& partition : owned) {
       group.restore_partition(*member, partition, generation, /*revoking=*/false);
     }

@@ -85,7 +85,12 @@ bool ConsumerGroup::revoke_surplus(Consumer& member, const PartitionSet* owned) 
   if (surplus.empty()) return false;
   member.assigned = difference(member.assigned, surplus);
   member.assigned.shrink_to_fit();
-  if (may_own_any(owned, surplus) && !planted("group: does not wait for a revocation")) {
+  INJECTED_BUG("group: does not wait for a revocation", {
+    release(member, surplus);
+    touch(member, Consumer::kCurrent);
+    return true;
+  });
+  if (may_own_any(owned, surplus)) {
     merge_into(member.revoking, surplus);
   } else {
     release(member, surplus);

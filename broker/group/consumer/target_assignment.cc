@@ -131,7 +131,8 @@ void ConsumerProtocol::update_target(ConsumerGroup& group, Now now, Effects& eff
   const int64_t hash = metadata_hash(topics);
   group.topics_checked = true;
   if (is_current) {
-    if (hash == group.metadata_hash || planted("group: ignores changed topics")) return;
+    if (hash == group.metadata_hash) return;
+    INJECTED_BUG("group: ignores changed topics", return);
     bump_epoch(group, RebalanceKind::kTopicsChanged,
                "a subscribed topic was created, deleted or got more partitions", now, effects);
     if (must_wait) return;

@@ -37,7 +37,7 @@ void TransactionalOffsets::handle(Token token, const MarkerCommand& command, Now
 }
 
 void TransactionalOffsets::apply_marker(ProducerId producer, bool commit) {
-  if (planted("group: commits the offsets of an aborted transaction")) commit = true;
+  INJECTED_BUG("group: commits the offsets of an aborted transaction", commit = true);
   for (OffsetRecord& offset : table_.pending_offsets.end(producer, commit)) {
     // With id 0, appends behind the marker stay in the working state.
     table_.lookup_or_create(offset.group).offsets.commit(std::move(offset.change), 0);
@@ -53,7 +53,8 @@ void TransactionalOffsets::refused(AppendId id, kafka::ErrorCode error, Effects&
 
 void TransactionalOffsets::hide_unstable(const std::string& group,
                                          FetchOffsetsAnswer& answer) const {
-  if (!table_.pending_offsets.contains(group) || planted("group: ignores require_stable")) return;
+  if (!table_.pending_offsets.contains(group)) return;
+  INJECTED_BUG("group: ignores require_stable", return);
   for (FetchedTopic& topic : answer.topics) {
     for (FetchedOffset& offset : topic.partitions) {
       if (!table_.pending_offsets.contains(group, topic.topic, offset.partition)) continue;

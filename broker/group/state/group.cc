@@ -6,8 +6,14 @@
 #include <utility>
 
 #include "broker/group/state/group_sizes.h"
+#include "common/probe.h"
 
 namespace barnabas::group {
+
+bool Group::is_in_generation(int32_t claimed) const {
+  INJECTED_BUG("group: skips the generation check", return true);
+  return claimed == generation;
+}
 
 size_t Group::bytes() const {
   size_t sum = text_bytes(protocol_type);

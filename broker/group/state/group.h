@@ -71,6 +71,7 @@ class Group {
   Group& operator=(const Group&) = delete;
 
   const std::string& id() const { return id_; }
+  bool is_in_generation(int32_t claimed) const;
 
   // ---- State that Membership changes ----
   GroupState state = GroupState::kEmpty;

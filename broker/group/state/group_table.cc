@@ -124,9 +124,8 @@ void GroupTable::append_state(Group& group, std::vector<LogRecord> records, Now 
         group.record_committed = true;
         report(std::move(rebalances), committed);
       });
-  if (!planted("group: sends an assignment before its commit")) {
-    group.last_state_append = group.last_append;
-  }
+  INJECTED_BUG("group: sends an assignment before its commit", return);
+  group.last_state_append = group.last_append;
 }
 
 void GroupTable::append_changes(Group& group, std::vector<OffsetChange> all, bool whole_group,
@@ -143,7 +142,8 @@ void GroupTable::append_changes(Group& group, std::vector<OffsetChange> all, boo
       bytes = 0;
     }
     bytes += size;
-    if (!planted("group: forgets a tombstone")) records.push_back(std::move(record));
+    records.push_back(std::move(record));
+    INJECTED_BUG("group: forgets a tombstone", records.pop_back());
     changes.push_back(std::move(change));
   }
   if (whole_group && group.modern != nullptr) {

@@ -136,7 +136,11 @@ bool StreamsGroup::revoke_surplus(StreamsMember& member, const Tasks* owned) {
   Tasks surplus = without(member.assigned, member.target);
   if (surplus.size() == 0) return false;
   member.assigned = without(member.assigned, surplus);
-  if (may_own_any(owned, surplus) && !planted("group: does not wait for a task's revocation")) {
+  INJECTED_BUG("group: does not wait for a task's revocation", {
+    release(member, surplus);
+    return true;
+  });
+  if (may_own_any(owned, surplus)) {
     member.revoking = std::move(surplus);
   } else {
     release(member, surplus);

@@ -36,7 +36,7 @@ class Continuer {
     }
     // Before the gap is filled: the source's epoch vouches for the gap too.
     out_.source_epoch = std::max(out_.source_epoch, batch.leader_epoch());
-    if (!planted("mirror: leaves no room for compacted offsets") && !fill(base)) return false;
+    if (!fill_gap_before(base)) return false;
     if (batch.next_offset() > limit_ && !pieces_.empty()) return false;
     out_.lacks_records |= batch.record_count() <= batch.last_offset_delta();
     out_.newest_ms = batch.max_timestamp();
@@ -50,6 +50,11 @@ class Continuer {
       pieces_.push_back(Buffer::borrow(bytes));
     }
     return true;
+  }
+
+  bool fill_gap_before(Offset base) {
+    INJECTED_BUG("mirror: leaves no room for compacted offsets", return true);
+    return fill(base);
   }
 
   bool fill(Offset to) {

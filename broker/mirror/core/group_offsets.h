@@ -16,25 +16,27 @@ inline bool is_local_progress(const group::FetchedOffset& local, LeaderEpoch fir
          (first_epoch == LeaderEpoch{0} || local.leader_epoch >= first_epoch.value());
 }
 
+// The consumers may have moved here first, and be between two runs.
+inline bool has_passed_locally(const group::FetchedOffset& local, int64_t offset,
+                               LeaderEpoch first_epoch) {
+  INJECTED_BUG("mirror: takes a group back to the source's offset", return false);
+  return is_local_progress(local, first_epoch) && local.offset >= offset;
+}
+
 // `end` is the high watermark of the copy. nullopt: the local offset stays.
 inline std::optional<group::OffsetToCommit> offset_to_commit(const group::FetchedOffset& source,
                                                              const group::FetchedOffset& local,
                                                              Offset end, LeaderEpoch first_epoch) {
-  const int64_t offset = planted("mirror: copies an offset beyond the copy")
-                             ? source.offset
-                             : std::min(source.offset, end.value());
+  int64_t offset = std::min(source.offset, end.value());
+  INJECTED_BUG("mirror: copies an offset beyond the copy", offset = source.offset);
   if (local.is_copied && local.offset == offset && local.metadata == source.metadata) {
     return std::nullopt;
   }
-  // The consumers may have moved here first, and be between two runs.
-  if (is_local_progress(local, first_epoch) && local.offset >= offset &&
-      !planted("mirror: takes a group back to the source's offset")) {
-    return std::nullopt;
-  }
-  const int32_t epoch = planted("mirror: copies the leader epoch of an offset")
-                            ? source.leader_epoch
-                            : group::kCopiedOffsetEpoch;
-  return group::OffsetToCommit{source.partition, offset, epoch, source.metadata};
+  if (has_passed_locally(local, offset, first_epoch)) return std::nullopt;
+  group::OffsetToCommit copy{source.partition, offset, group::kCopiedOffsetEpoch, source.metadata};
+  INJECTED_BUG("mirror: copies the leader epoch of an offset",
+               copy.leader_epoch = source.leader_epoch);
+  return copy;
 }
 
 }  // namespace barnabas::mirror

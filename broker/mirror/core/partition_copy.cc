@@ -41,6 +41,16 @@ bool may_lack_epochs(const MirrorState& state) {
 
 int64_t milliseconds_of(WallTime time) { return time.time_since_epoch().count(); }
 
+bool skips_compacted_records(const CopyPosition& local, const Continuation& next) {
+  INJECTED_BUG("mirror: ignores compaction lag", return false);
+  return next.lacks_records && local.end > local.mirror->origin;
+}
+
+bool may_begin_at_source_start(const CopyPosition& local) {
+  INJECTED_BUG("mirror: skips what the source has deleted", return true);
+  return local.mirror->origin == kNoOffset;
+}
+
 }  // namespace
 
 // ---- Proposals ----
@@ -91,8 +101,9 @@ bool PartitionCopy::has_epoch(const CopyPosition& local, LeaderEpoch source) {
 
 Ask PartitionCopy::position(const CopyPosition& local) const {
   if (comparison_.has_value()) return {advance(local.end, int64_t{-1}), kNoLeaderEpoch};
-  return {std::max({local.end, local.mirror->origin, source_start_}),
-          planted("mirror: sends no source epoch") ? kNoLeaderEpoch : source_epoch_of(local)};
+  const Offset from = std::max({local.end, local.mirror->origin, source_start_});
+  INJECTED_BUG("mirror: sends no source epoch", return {from, kNoLeaderEpoch});
+  return {from, source_epoch_of(local)};
 }
 
 std::optional<Ask> PartitionCopy::ask(const CopyPosition& local, Instant now) {
@@ -217,8 +228,7 @@ PartitionCopy::Step PartitionCopy::take(const CopyPosition& local, const Continu
   backoff_ = Duration::zero();
   is_verified_ = next.batches.empty();
   if (next.batches.empty()) return {};
-  if (next.lacks_records && local.end > local.mirror->origin &&
-      !planted("mirror: ignores compaction lag")) {
+  if (skips_compacted_records(local, next)) {
     if (std::optional<Step> instead = check_gap(local, now)) return *std::move(instead);
   }
   if (!has_epoch(local, next.source_epoch)) return {};
@@ -301,8 +311,7 @@ void PartitionCopy::source_starts_at(const CopyPosition& local, Offset start) {
          absl::StrCat("the source's log starts at offset ", start.value(),
                       ", so the copy, which ends at ", local.end.value(),
                       ", cannot be compared with it after the recovery"));
-  } else if (local.mirror->origin == kNoOffset ||
-             planted("mirror: skips what the source has deleted")) {
+  } else if (may_begin_at_source_start(local)) {
     source_start_ = start;
     trouble_.clear();
   } else {
@@ -348,9 +357,9 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
 }
 
 Offset PartitionCopy::start_to_follow(const CopyPosition& local) const {
-  const bool may_follow = local.mirror->origin != kNoOffset && !local.mirror->is_stopped() &&
-                          !planted("mirror: keeps what the source has deleted");
-  return may_follow && source_start_ > local.start ? source_start_ : kNoOffset;
+  if (local.mirror->origin == kNoOffset || local.mirror->is_stopped()) return kNoOffset;
+  INJECTED_BUG("mirror: keeps what the source has deleted", return kNoOffset);
+  return source_start_ > local.start ? source_start_ : kNoOffset;
 }
 
 // ---- Promotion ----

@@ -57,6 +57,11 @@ bool CopyTakeover::is_copied(Offset offset) const {
   return mirror.copied_end == kNoOffset || offset < mirror.copied_end;
 }
 
+bool has_transactions_to_abort(const partition::ProducerState& state) {
+  INJECTED_BUG("mirror: leaves copied transactions open", return false);
+  return state.transactions().open_count() > 0;
+}
+
 std::optional<partition::ProduceAnswer> CopyTakeover::complete(bool for_write,
                                                                partition::Outcome& outcome) {
   if (replica_.is_out_of_service() || producers_.lacks_batches_below() != kNoOffset) {
@@ -70,8 +75,7 @@ std::optional<partition::ProduceAnswer> CopyTakeover::complete(bool for_write,
     markers += kafka::marker_batch({producer, epoch, /*commit=*/false, kafka::kEndOfCopy},
                                    replica_.clock().wall().time_since_epoch().count());
   };
-  if (producers_.state().transactions().open_count() > 0 &&
-      !planted("mirror: leaves copied transactions open")) {
+  if (has_transactions_to_abort(producers_.state())) {
     for (const partition::ActiveProducer& producer : producers_.state().describe()) {
       if (producer.transaction_start != kNoOffset && is_copied(producer.transaction_start)) {
         add_marker(producer.id, producer.epoch);

@@ -39,7 +39,8 @@ Connection::~Connection() { loop_.cancel(timer_); }
 
 // S52: an address can come to name another cluster.
 void Connection::connected() {
-  if (cluster_id_.empty() || planted("mirror: copies from any cluster")) return open();
+  if (cluster_id_.empty()) return open();
+  INJECTED_BUG("mirror: copies from any cluster", return open());
   const auto version = client_.common_version(kafka::MetadataRequest::kApiKey, 4, 12);
   if (!version.has_value()) return fail(absl::StatusCode::kUnimplemented, "it is too old");
   kafka::MetadataRequest request;

@@ -55,9 +55,9 @@ void Follower::stop() {
 }
 
 void Follower::sync(Proof proof, Instant deadline, Done done) {
-  const bool confirms = proof == Proof::kController && !planted("registry: trusts any leader");
-  waiters_.push_back(
-      {confirms ? Stage::kAwaitsController : Stage::kAwaitsRead, false, deadline, std::move(done)});
+  Stage stage = proof == Proof::kController ? Stage::kAwaitsController : Stage::kAwaitsRead;
+  INJECTED_BUG("registry: trusts any leader", stage = Stage::kAwaitsRead);
+  waiters_.push_back({stage, false, deadline, std::move(done)});
   advance_soon();
 }
 

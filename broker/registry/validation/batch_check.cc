@@ -180,7 +180,8 @@ BatchCheck::Verdict BatchCheck::decode(const schema::Schema& schema, const Schem
 }
 
 BatchCheck::Verdict BatchCheck::unless_stale(std::string problem) {
-  if (is_synced_ || planted("registry: refuses a record without a sync")) return problem;
+  if (is_synced_) return problem;
+  INJECTED_BUG("registry: refuses a record without a sync", return problem);
   needs_sync_ = true;
   return std::nullopt;
 }

@@ -237,8 +237,9 @@ ErrorCode SharePartition::acknowledge(MemberId member, std::span<const Ack> acks
     valid &= ack.first >= start();
     valid &= ack.type != AckType::kRenew || settings_.renew_enabled;
     ranges_.for_each(ack.first, ack.end, [&](const Range& part) {
-      valid &= part.value.phase == Phase::kAcquired &&
-               (part.value.member == member || planted("share: any member may acknowledge"));
+      valid &= part.value.phase == Phase::kAcquired;
+      INJECTED_BUG("share: any member may acknowledge", return);
+      valid &= part.value.member == member;
     });
   }
   if (!valid) return ErrorCode::kInvalidRecordState;

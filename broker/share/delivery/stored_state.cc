@@ -18,9 +18,9 @@ void StoredState::merge(int64_t start, std::span<const StateBatch> batches) {
   ranges_.drop_before(start);
   for (const StateBatch& batch : batches) {
     ranges_.for_each(batch.first, batch.end, [&](const auto& part) {
-      if (part.value < batch.progress || planted("share: a late write replaces newer state")) {
-        ranges_.assign(part.first, part.end, batch.progress);
-      }
+      INJECTED_BUG("share: a late write replaces newer state",
+                   return ranges_.assign(part.first, part.end, batch.progress));
+      if (part.value < batch.progress) ranges_.assign(part.first, part.end, batch.progress);
     });
   }
   const auto head = ranges_.at(ranges_.start());

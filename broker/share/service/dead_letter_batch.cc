@@ -77,6 +77,11 @@ class RecordFinder {
   std::optional<kafka::RecordView> record_;
 };
 
+bool lacks_key(std::optional<std::string_view> key) {
+  INJECTED_BUG("share: a dead letter for a compacted topic has no key", return false);
+  return !key.has_value();
+}
+
 // `omitted`: why there is no `original`, although the group asks for copies.
 void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& origin,
                         const DeadLetters& letter, int64_t offset,
@@ -107,8 +112,7 @@ void append_dead_letter(kafka::BatchBuilder& builder, const DeadLetterOrigin& or
   if (!omitted.empty()) headers.push_back({names::kOmittedHeader, omitted});
   std::string generated_key;
   const bool compacted = std::ranges::any_of(origin.targets, &metadata::TopicSettings::compacted);
-  if (compacted && !key.has_value() &&
-      !planted("share: a dead letter for a compacted topic has no key")) {
+  if (compacted && lacks_key(key)) {
     generated_key =
         absl::StrCat(origin.group, ":", origin.topic_id.text(), ":", partition, ":", offset_text);
     headers.push_back({names::kGeneratedHeader,
@@ -125,6 +129,16 @@ struct Draft {
   DeadLetterBatch batch;
   int32_t records = 0;
 };
+
+bool is_gap(const absl::StatusOr<const kafka::RecordView*>& found) {
+  INJECTED_BUG("share: a gap gets a dead letter", return false);
+  return found.ok() && *found == nullptr;
+}
+
+bool can_omit_original(const DeadLetterOrigin& origin) {
+  INJECTED_BUG("share: a dead letter that cannot fit is retried", return false);
+  return origin.copy;
+}
 
 // With `omit`, no record is copied, for that reason.
 absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
@@ -146,7 +160,7 @@ absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
       const absl::StatusOr<const kafka::RecordView*> found = finder.find(offset);
       const bool later = absl::IsUnavailable(found.status());
       if (later && offset == letters.front().first) return found.status();
-      if (found.ok() && *found == nullptr && !planted("share: a gap gets a dead letter")) {
+      if (is_gap(found)) {
         ++out.batch.gaps;
         continue;
       }
@@ -208,7 +222,7 @@ absl::StatusOr<DeadLetterBatch> fit_batch(const DeadLetterOrigin& origin,
     max_records = std::max(1, draft.records / 2);
     if (draft.records > 1) continue;
     if (!origin.copy && with_timestamps) return fit_batch(origin, draft.batch.letters, read, false);
-    if (!origin.copy || planted("share: a dead letter that cannot fit is retried")) {
+    if (!can_omit_original(origin)) {
       return absl::FailedPreconditionError(
           absl::StrCat(std::string(kafka::error_name(refusal->error)), ": ", refusal->message));
     }

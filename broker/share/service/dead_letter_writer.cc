@@ -138,7 +138,7 @@ void write_dead_letters(const std::shared_ptr<Links>& links, DeadLetterJob job,
     links.produce(
         topic, attempt->origin.partition, std::move(attempt->batch->bytes),
         [attempt, done = std::move(done)](std::string error) mutable {
-          if (planted("share: a failed dead letter counts as written")) error.clear();
+          INJECTED_BUG("share: a failed dead letter counts as written", error.clear());
           if (!error.empty()) {
             error =
                 absl::StrCat("cannot write to dead letter topic ", attempt->job.topic, ": ", error);

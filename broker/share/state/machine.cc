@@ -26,6 +26,11 @@ bool is_valid(const Command& command) {
          command.state_epoch >= -1 && (!from_leader || command.leader_epoch >= 0);
 }
 
+bool is_from_deposed_leader(const Command& command, int32_t leader_epoch) {
+  INJECTED_BUG("share: a deposed leader may write", return false);
+  return command.leader_epoch < leader_epoch;
+}
+
 }  // namespace
 
 void StateFacts::add(const StateFacts& other) {
@@ -45,7 +50,7 @@ void Machine::Entry::merge(int64_t start, const std::vector<StateBatch>& batches
 // later epoch begins after them.
 void Machine::Entry::truncate(const std::vector<EpochBoundary>& boundaries) {
   if (boundaries.empty() || !started || leader_epoch < 0) return;
-  if (planted("share: the state outlives a truncation of the log")) return;
+  INJECTED_BUG("share: the state outlives a truncation of the log", return);
   const auto boundary = std::find_if(boundaries.begin(), boundaries.end() - 1,
                                      [&](const auto& one) { return one.epoch <= leader_epoch; });
   // An update cannot move the state back, so the next record must be a snapshot.
@@ -157,9 +162,9 @@ void Machine::reconcile_topics(Now now, Effects& effects) { topic_deleted("", no
 void Machine::handle(coordinator::Token token, Command command, Now now, Effects& effects) {
   if (closed_ != ErrorCode::kNone) return effects.answers.push_back({token, {.error = closed_}});
   Result result = run(command, now, effects);
-  const bool early = planted("share: the coordinator responds before the commit");
-  uncommitted_.answer_after(early ? 0 : uncommitted_.next() - 1, {token, std::move(result)},
-                            effects);
+  coordinator::AppendId after = uncommitted_.next() - 1;
+  INJECTED_BUG("share: the coordinator responds before the commit", after = 0);
+  uncommitted_.answer_after(after, {token, std::move(result)}, effects);
 }
 
 Result Machine::run(Command& command, Now now, Effects& effects) {
@@ -217,10 +222,7 @@ ErrorCode Machine::initialize(const Command& command, Now now, Effects& effects)
 }
 
 ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effects) {
-  const bool deposed = command.leader_epoch < entry.leader_epoch;
-  if (deposed && !planted("share: a deposed leader may write")) {
-    return ErrorCode::kFencedLeaderEpoch;
-  }
+  if (is_from_deposed_leader(command, entry.leader_epoch)) return ErrorCode::kFencedLeaderEpoch;
   if (command.state_epoch != entry.state_epoch || command.leader_epoch > entry.leader_epoch) {
     return ErrorCode::kFencedStateEpoch;
   }

@@ -24,7 +24,8 @@ uint64_t position_of(const proto::TierFooter& footer, int block) {
 absl::StatusOr<std::string> read_checked(Store& store, const std::string& key, uint64_t at,
                                          size_t size, uint32_t crc) {
   ASSIGN_OR_RETURN(std::string bytes, store.get(key, at, size));
-  if (crc32c(bytes) == crc || planted("tier: a read trusts the store")) return bytes;
+  if (crc32c(bytes) == crc) return bytes;
+  INJECTED_BUG("tier: a read trusts the store", return bytes);
   return absl::DataLossError(
       absl::StrCat(store.url(), key, " does not match its checksum from byte ", at));
 }

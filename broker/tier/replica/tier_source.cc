@@ -6,6 +6,15 @@
 #include "common/status.h"
 
 namespace barnabas::tier {
+namespace {
+
+bool has_undecided_transaction(partition::ProducerTracker& producers, Offset below) {
+  INJECTED_BUG("tier: uploads open transactions", return false);
+  INJECTED_BUG("tier: uploads uncommitted records", return false);
+  return producers.last_stable() < below;
+}
+
+}  // namespace
 
 TierWork TierSource::work() const {
   partition::LockedReplica& parts = replica_->locked();
@@ -37,8 +46,7 @@ absl::StatusOr<TierFacts> TierSource::facts(LeaderEpoch epoch, Offset from, Offs
     return absl::AbortedError("the log was trimmed");
   }
   ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, parts.producers.aborted(from, to));
-  if (parts.producers.last_stable() < to && !planted("tier: uploads open transactions") &&
-      !planted("tier: uploads uncommitted records")) {
+  if (has_undecided_transaction(parts.producers, to)) {
     return absl::DataLossError("damage hides the outcome of a transaction");
   }
   const partition::ProducerState& state = parts.producers.state();

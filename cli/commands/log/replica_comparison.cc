@@ -56,7 +56,7 @@ class MissingRecords {
 
   // Call both in the order of the offsets, seen() first.
   void seen(const Digest& record) {
-    if (planted("verify: compaction explains no missing record")) return;
+    INJECTED_BUG("verify: compaction explains no missing record", return);
     if (record.kind == Digest::Kind::kAbort || record.kind == Digest::Kind::kCommit) {
       const auto ended = by_transaction_.extract(record.transaction);
       if (ended.empty() || record.kind == Digest::Kind::kCommit) return;

@@ -54,7 +54,7 @@ absl::Status finish_merge(Disk& disk, const std::string& directory, Offset base)
 
 absl::Status finish_merges(Disk& disk, const std::string& directory,
                            std::vector<std::string>& names) {
-  if (planted("storage: recovery ignores an interrupted merge")) return absl::OkStatus();
+  INJECTED_BUG("storage: recovery ignores an interrupted merge", return absl::OkStatus());
   bool found = false;
   for (const std::string& name : names) {
     const std::optional<Offset> base = parse_offset_name(name, kMergingSuffix);

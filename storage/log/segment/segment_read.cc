@@ -164,7 +164,7 @@ Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
 // this process wrote. It costs 3 % of a fetch (docs/reference/performance.md).
 absl::Status Segment::verify(std::string_view batches, uint64_t position,
                              const EpochCache& epochs) const {
-  if (planted("storage: a cold read is not verified")) return absl::OkStatus();
+  INJECTED_BUG("storage: a cold read is not verified", return absl::OkStatus());
   kafka::BatchStream stream(batches);
   uint64_t at = position;
   while (const std::optional<kafka::BatchView> batch = stream.next()) {

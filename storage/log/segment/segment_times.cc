@@ -12,7 +12,7 @@
 namespace barnabas::storage {
 
 absl::StatusOr<bool> Segment::confirms(LargestTimestamp claimed, uint64_t from, uint64_t to) const {
-  if (planted("storage: a time index is believed unverified")) return true;
+  INJECTED_BUG("storage: a time index is believed unverified", return true);
   bool found = claimed.timestamp < 0;
   BatchScanner batches = scan(from, std::clamp<size_t>(to - from, kBlockBytes, 64 * kBlockBytes));
   std::optional<Offset> expected;

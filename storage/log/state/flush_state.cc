@@ -9,6 +9,14 @@
 #include "common/probe.h"
 
 namespace barnabas::storage {
+namespace {
+
+bool predates_truncation(const FlushTicket& ticket, uint64_t generation) {
+  INJECTED_BUG("storage: an old flush completion counts", return false);
+  return ticket.generation != generation;
+}
+
+}  // namespace
 
 FlushState::FlushState() {
   // Unique only within this process, which is enough: flush tickets do not outlive it.
@@ -70,9 +78,11 @@ bool FlushState::complete(const FlushTicket& ticket, Offset end) {
     settled_end_ = std::max(settled_end_, ticket.end);
     advance_early_name(Name::kInFlight, Name::kDurable);
   }
-  const bool counts = current || planted("storage: an old flush completion counts");
-  if (!counts) reached("storage: a flush completion was too old to count");
-  if (!counts || ticket.end <= durable_end_) return false;
+  if (predates_truncation(ticket, generation_)) {
+    reached("storage: a flush completion was too old to count");
+    return false;
+  }
+  if (ticket.end <= durable_end_) return false;
   durable_end_ = ticket.end;
   last_durable_ = ticket.last;
   return true;
