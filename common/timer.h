@@ -30,9 +30,7 @@ class Timer {
   template <typename F>
   void at(Instant when, F task) {
     cancel();
-    id_ = loop_->at(when, [link = BackLink(*this), task = std::move(task)]() mutable {
-      if (link.detach()) task();
-    });
+    id_ = loop_->at(when, Pending<F>{std::move(task), BackLink(*this)});
   }
   template <typename F>
   void after(Duration delay, F task) {
@@ -65,6 +63,18 @@ class Timer {
    private:
     friend class Timer;
     Timer* timer_;
+  };
+
+  template <typename F>
+  struct Pending {
+    F task;
+    // Destroyed first: `task` may hold a reference to the timer's owner, and once that is dropped,
+    // another thread may destroy the timer.
+    BackLink link;
+
+    void operator()() {
+      if (link.detach()) task();
+    }
   };
 
   void take_over(Timer& other) {
