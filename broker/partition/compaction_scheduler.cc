@@ -50,15 +50,11 @@ void CompactionScheduler::tick(Shells here, Instant now) {
     std::erase_if(*others, [this](const Shell& shell) { return shell->id() == skipped_; });
     here = std::move(others);
   }
-  auto done = [this, now, &loop = loop_, alive = std::weak_ptr<char>(alive_)](size_t next,
-                                                                              uint64_t io_bytes) {
-    loop.post([this, now, alive, next, io_bytes] {
-      if (alive.lock() == nullptr) return;
-      next_ = next;
-      is_running_ = false;
-      last_ = {now, options_.environment.clock.now(), io_bytes};
-    });
-  };
+  auto done = tasks_.on_loop([this, now](size_t next, uint64_t io_bytes) {
+    next_ = next;
+    is_running_ = false;
+    last_ = {now, options_.environment.clock.now(), io_bytes};
+  });
   const UpkeepSettings& settings = *options_.environment.upkeep;
   Round::compact_next(std::make_shared<Round>(
       Round{std::move(here), stopped_, settings.compaction_keys_bytes, disk_, *options_.background,

@@ -5,13 +5,14 @@
 
 #include "broker/partition/partitions.h"
 #include "broker/partition/replica_table.h"
+#include "common/task_scope.h"
 
 namespace barnabas::partition {
 
 class CompactionScheduler {
  public:
   CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk, Executor& loop)
-      : options_(options), disk_(disk), loop_(loop) {}
+      : options_(options), disk_(disk), tasks_(loop) {}
 
   void tick(Shells here, Instant now);
   // Later rounds leave out this one replica.
@@ -26,7 +27,6 @@ class CompactionScheduler {
 
   const PartitionsOptions& options_;
   storage::Disk& disk_;
-  Executor& loop_;
   struct LastRound {
     Instant began;
     Instant ended;
@@ -37,7 +37,7 @@ class CompactionScheduler {
   std::optional<TopicPartition> skipped_;
   size_t next_ = 0;  // where a throttled round stopped
   const std::shared_ptr<std::atomic<bool>> stopped_ = std::make_shared<std::atomic<bool>>();
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_;
 };
 
 }  // namespace barnabas::partition

@@ -11,14 +11,11 @@ void FileWorker::run(Job job) {
     MutexLock lock(gate->mutex);
     if (!gate->closed) *then = job();
   };
-  Task report = [this, &loop = loop_, alive = std::weak_ptr<char>(alive_), then] {
-    loop.post([this, alive, then] {
-      if (alive.expired()) return;
-      --jobs_;
-      began_ = loop_.now();
-      (*then)();
-    });
-  };
+  Task report = tasks_.on_loop([this, then] {
+    --jobs_;
+    began_ = loop_.now();
+    (*then)();
+  });
   if (thread_ == nullptr) {
     work();
     return report();
@@ -34,7 +31,7 @@ void FileWorker::stop() {
 }
 
 void FileWorker::abandon() {
-  alive_.reset();
+  tasks_.close();
   gate_->closed = true;
 }
 

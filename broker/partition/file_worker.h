@@ -10,6 +10,7 @@
 
 #include "common/executor.h"
 #include "common/mutex.h"
+#include "common/task_scope.h"
 
 namespace barnabas::partition {
 
@@ -41,7 +42,7 @@ class FileWorker {
   Executor* const thread_;
   Executor& loop_;
   const std::shared_ptr<Gate> gate_ = std::make_shared<Gate>();
-  std::shared_ptr<char> alive_ = std::make_shared<char>();  // nullptr after stop()
+  TaskScope tasks_{loop_};
   size_t jobs_ = 0;
   Instant began_;
 };

@@ -13,8 +13,7 @@ void LogStartWriter::wanted(const TopicPartition& id) {
     wanted_.insert(id);
     if (!first) return;
   }
-  loop_.post([this, alive = std::weak_ptr<char>(alive_)] {
-    if (alive.expired()) return;
+  tasks_.post([this] {
     files_.run([this]() -> Task {
       return [this, status = write()] {
         if (is_disk_failure(status)) directory_.fail(status);

@@ -6,6 +6,7 @@
 
 #include "broker/partition/log_directory.h"
 #include "broker/partition/replica_table.h"
+#include "common/task_scope.h"
 
 namespace barnabas::partition {
 
@@ -13,7 +14,7 @@ class LogStartWriter final : public LogStarts {
  public:
   LogStartWriter(const PartitionsOptions& options, LogDirectory& directory,
                  const ReplicaTable& table, FileWorker& files, Executor& loop)
-      : options_(options), directory_(directory), table_(table), files_(files), loop_(loop) {}
+      : options_(options), directory_(directory), table_(table), files_(files), tasks_(loop) {}
 
   void wanted(const TopicPartition& id) override;
 
@@ -24,8 +25,7 @@ class LogStartWriter final : public LogStarts {
   LogDirectory& directory_;
   const ReplicaTable& table_;
   FileWorker& files_;
-  Executor& loop_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_;
   Mutex mutex_;
   std::set<TopicPartition> wanted_ GUARDED_BY(mutex_);
 };

@@ -85,9 +85,7 @@ void BrokerPeers::fetch(BrokerId replica, const metadata::TopicPartition& id, Of
     request_ = fetch_request(id, state->leader_epoch, offset);
   });
   if (!endpoint.has_value()) return finish(absl::UnavailableError("is not running"));
-  timeout_ = loop_.after(kFetchTimeout, [this, alive = std::weak_ptr<char>(alive_)] {
-    if (!alive.expired()) finish(absl::DeadlineExceededError("did not respond"));
-  });
+  timeout_.after(kFetchTimeout, [this] { finish(absl::DeadlineExceededError("did not respond")); });
   client_.connect(*endpoint);
 }
 
@@ -102,11 +100,10 @@ void BrokerPeers::ended(Close /*why*/) { finish(absl::UnavailableError("cannot b
 
 void BrokerPeers::finish(absl::StatusOr<std::string> result) {
   if (done_ == nullptr) return;
-  loop_.cancel(std::exchange(timeout_, 0));
+  timeout_.cancel();
   client_.disconnect();
-  loop_.post([alive = std::weak_ptr<char>(alive_), done = std::exchange(done_, nullptr),
-              result = std::move(result)]() mutable {
-    if (!alive.expired()) done(std::move(result));
+  tasks_.post([done = std::exchange(done_, nullptr), result = std::move(result)]() mutable {
+    done(std::move(result));
   });
 }
 

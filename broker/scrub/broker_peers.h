@@ -3,13 +3,14 @@
 
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "broker/peer/kafka_client.h"
 #include "broker/scrub/peers.h"
 #include "broker/session/controller_session.h"
 #include "common/executor.h"
+#include "common/task_scope.h"
+#include "common/timer.h"
 #include "kafka/messages/fetch.h"
 
 namespace barnabas::scrub {
@@ -40,9 +41,9 @@ class BrokerPeers final : public Peers, private peer::KafkaClient::Events {
   const std::string listener_;
   kafka::FetchRequest request_;
   Fetched done_;
-  TimerId timeout_ = 0;
+  Timer timeout_{loop_};
   peer::KafkaClient client_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::scrub

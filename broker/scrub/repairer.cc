@@ -98,16 +98,11 @@ void Repairer::publish(const SegmentKey& key) {
 }
 
 void Repairer::schedule() {
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   if (attempt_ != nullptr || jobs_.empty() || stopped_) return;
   const auto first =
       std::ranges::min_element(jobs_, {}, [](const auto& job) { return job.second.due; });
-  timer_ = loop_.at(std::max(first->second.due, loop_.now()),
-                    [this, key = first->first, alive = std::weak_ptr<char>(alive_)] {
-                      if (alive.expired()) return;
-                      timer_ = 0;
-                      begin(key);
-                    });
+  timer_.at(std::max(first->second.due, loop_.now()), [this, key = first->first] { begin(key); });
 }
 
 void Repairer::begin(const SegmentKey& key) {
@@ -214,8 +209,7 @@ void Repairer::conclude() {
     absl::StrAppend(&job.detail, job.detail.empty() ? "" : ", ", "broker ", peer.value(), " ",
                     error.message());
   }
-  job.due = loop_.now() + job.retry;
-  job.retry = std::min(job.retry * 2, kLastRetry);
+  job.due = loop_.now() + job.retry.next();
   const bool patched =
       std::ranges::any_of(attempt_->patches, [](const Patch& patch) { return !patch.empty(); });
   if (stopped_) {
@@ -223,7 +217,7 @@ void Repairer::conclude() {
   } else if (!patched && !job.refresh) {
     mark_lost(job);
   } else if (const absl::Status status = rewrite(); status.ok()) {
-    job = {job.replica, loop_.now(), loop_.now(), kFirstRetry, false, ""};
+    job = {job.replica, loop_.now(), loop_.now(), Backoff(kFirstRetry, kLastRetry), false, ""};
   } else {
     job.detail = absl::StrCat("the repair failed: ", status.message());
     job.failing_since = job.due = loop_.now() + kRewriteRetry;

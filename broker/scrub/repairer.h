@@ -20,7 +20,9 @@
 #include "broker/scrub/damage_report.h"
 #include "broker/scrub/patch.h"
 #include "broker/scrub/peers.h"
+#include "common/backoff.h"
 #include "common/executor.h"
+#include "common/timer.h"
 #include "storage/disk/disk.h"
 
 namespace barnabas::scrub {
@@ -50,7 +52,7 @@ class Repairer {
     std::weak_ptr<partition::Partition> replica;
     Instant failing_since;
     Instant due;
-    Duration retry = kFirstRetry;
+    Backoff retry{kFirstRetry, kLastRetry};
     bool refresh = false;
     std::string detail;  // why the last attempt failed
   };
@@ -90,8 +92,7 @@ class Repairer {
   const std::atomic<bool>& stopped_;
   std::map<SegmentKey, Job> jobs_;
   std::unique_ptr<Attempt> attempt_;
-  TimerId timer_ = 0;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  Timer timer_{loop_};
 };
 
 }  // namespace barnabas::scrub

@@ -19,14 +19,13 @@ Scrubber::Scrubber(ScrubOptions options, storage::Disk& disk, std::unique_ptr<Pe
       repairer_(disk, *peers_, loop, report_, stopped_) {}
 
 void Scrubber::after(Duration delay, void (Scrubber::*step)()) {
-  loop_.after(delay, [this, step, alive = std::weak_ptr<char>(alive_)] {
-    if (!alive.expired() && !stopped_) (this->*step)();
+  tasks_.after(delay, [this, step] {
+    if (!stopped_) (this->*step)();
   });
 }
 
 void Scrubber::start(partition::Partitions& partitions) {
-  loop_.post([this, &partitions, alive = std::weak_ptr<char>(alive_)] {
-    if (alive.expired()) return;
+  tasks_.post([this, &partitions] {
     partitions_ = &partitions;
     report_.directory_files = partitions.restore_files();
     adopt_known_gaps();
@@ -97,8 +96,8 @@ void Scrubber::read_failed(const metadata::TopicPartition& id) {
     failed_.insert(id);
     if (std::exchange(following_up_, true)) return;
   }
-  loop_.post([this, alive = std::weak_ptr<char>(alive_)] {
-    if (!alive.expired() && !stopped_) continue_suspects();
+  tasks_.post([this] {
+    if (!stopped_) continue_suspects();
   });
 }
 

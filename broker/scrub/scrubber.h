@@ -20,6 +20,7 @@
 #include "broker/scrub/side_files.h"
 #include "common/executor.h"
 #include "common/mutex.h"
+#include "common/task_scope.h"
 #include "storage/log/segment/segment_walk.h"
 
 namespace barnabas::scrub {
@@ -86,7 +87,7 @@ class Scrubber final : public partition::DamageListener {
   Mutex mutex_;
   std::set<metadata::TopicPartition> failed_ GUARDED_BY(mutex_);
   bool following_up_ GUARDED_BY(mutex_) = true;  // continue_suspects() is due, or start() is
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::scrub

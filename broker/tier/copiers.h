@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -10,7 +9,9 @@
 #include <vector>
 
 #include "broker/api/reader_pool.h"
+#include "common/backoff.h"
 #include "common/random.h"
+#include "common/task_scope.h"
 
 namespace barnabas::tier {
 
@@ -30,17 +31,16 @@ class Copiers {
     --free_;
     const auto result = std::make_shared<std::invoke_result_t<Job>>();
     pool_->run([result, job = std::move(job)] { *result = job(); }, loop_,
-               [this, alive = std::weak_ptr<char>(alive_), result, done = std::move(done)] {
-                 if (alive.expired()) return;
+               tasks_.guard([this, result, done = std::move(done)] {
                  ++free_;
                  done(std::move(*result));
                  freed_();
-               });
+               }));
   }
 
   // No `done` runs afterwards, and no job starts.
   void stop() {
-    alive_.reset();
+    tasks_.close();
     free_ = 0;
   }
 
@@ -49,7 +49,7 @@ class Copiers {
   std::optional<api::ReaderPool> pool_;
   size_t free_;
   const std::function<void()> freed_;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 };
 
 // The pause after failures: it doubles, and varies so that partitions do not retry together.
@@ -61,13 +61,13 @@ class Retry {
   bool is_due(Instant now) const { return now >= at_; }
   void succeeded() { *this = {}; }
   void failed(Instant now, Random& random) {
-    at_ = now + pause_ / 2 + pause_ * static_cast<int64_t>(random.below(51)) / 100;
-    pause_ = std::min(2 * pause_, kLongestPause);
+    const Duration pause = backoff_.next();
+    at_ = now + pause / 2 + pause * static_cast<int64_t>(random.below(51)) / 100;
   }
 
  private:
   Instant at_ = Instant::min();
-  Duration pause_ = kFirstPause;
+  Backoff backoff_{kFirstPause, kLongestPause};
 };
 
 }  // namespace barnabas::tier

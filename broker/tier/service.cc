@@ -52,8 +52,8 @@ void Service::stop() {
 }
 
 void Service::wanted(const TopicPartition& id) {
-  parts_.loop.post([this, alive = std::weak_ptr<char>(alive_), id] {
-    if (alive.expired() || !is_running()) return;
+  tasks_.post([this, id] {
+    if (!is_running()) return;
     advance(id);
     send();
   });

@@ -17,6 +17,7 @@
 #include "broker/tier/partition_tier.h"
 #include "broker/tier/replica/tiered_log.h"
 #include "broker/tier/store_keeper.h"
+#include "common/task_scope.h"
 
 namespace barnabas::tier {
 
@@ -84,7 +85,7 @@ class Service final : public partition::LogStarts {
   std::deque<TopicPartition> waiting_;  // for a thread, in turn
   std::set<TopicPartition> is_waiting_;
   proto::ChangeTiers message_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{parts_.loop};
 };
 
 }  // namespace barnabas::tier

@@ -45,9 +45,7 @@ void Loader::start(Load load, absl::AnyInvocable<void(PieceCache::Piece)> done) 
   const auto result = std::make_shared<PieceCache::Piece>();
   parts_.run(
       [store = parts_.store, load = std::move(load), result]() mutable { *result = load(*store); },
-      [alive = std::weak_ptr<char>(alive_), done = std::move(done), result]() mutable {
-        if (!alive.expired()) done(std::move(*result));
-      });
+      tasks_.guard([done = std::move(done), result]() mutable { done(std::move(*result)); }));
 }
 
 // ---- Manifests ----
@@ -179,9 +177,7 @@ void Loader::release(const Place& place, int index) {
   MutexLock lock(mutex_);
   pieces_.release({place.key, index});
   if (without_room_.empty()) return;
-  parts_.loop.post([this, alive = std::weak_ptr<char>(alive_)] {
-    if (!alive.expired()) wake_waiting();
-  });
+  tasks_.post([this] { wake_waiting(); });
 }
 
 void Loader::wake_waiting() {

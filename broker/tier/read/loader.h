@@ -18,6 +18,7 @@
 #include "broker/tier/read/piece_cache.h"
 #include "common/executor.h"
 #include "common/mutex.h"
+#include "common/task_scope.h"
 #include "metadata/image.h"
 
 namespace barnabas::tier {
@@ -94,7 +95,7 @@ class Loader {
   void wake_waiting() EXCLUDES(mutex_);
 
   const Parts parts_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{parts_.loop};
   mutable Mutex mutex_;
   PieceCache pieces_ GUARDED_BY(mutex_);
   std::map<TopicPartition, std::map<std::string, HeldManifest>> manifests_ GUARDED_BY(mutex_);
