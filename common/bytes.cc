@@ -27,7 +27,7 @@ void ByteReader::fail(const char* reason) {
 void ByteReader::take_memory(size_t size) {
   memory_ += size;
   if (memory_ > kMemoryAlways + kMemoryPerByte * static_cast<size_t>(end_ - begin_)) {
-    fail("there are too many elements of next to nothing");
+    fail("there are too many elements for the message's size");
   }
 }
 

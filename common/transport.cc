@@ -25,7 +25,7 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view text) {
     if (host.back() != ']') return wrong("'[' is never closed");
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
-    return wrong("an IPv6 address stands in brackets, as in [::1]:9092");
+    return wrong("an IPv6 address needs brackets, as in [::1]:9092");
   }
   uint32_t port = 0;
   if (port_text.empty() || port_text.find_first_not_of("0123456789") != std::string_view::npos ||

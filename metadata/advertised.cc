@@ -68,9 +68,8 @@ absl::StatusOr<ListenerAddress> read_entry(const std::string& entry,
   RETURN_IF_ERROR(check_endpoint(entry, *at));
   const std::string known = absl::StrJoin(listeners, ", ");
   if (!is_named && listeners.size() != 1) {
-    return wrong(
-        entry, absl::StrCat("the broker has the listeners ", known, "; say which is meant, as in ",
-                            listeners.empty() ? "NAME" : listeners[0], "://", entry, "."));
+    return wrong(entry, absl::StrCat("the broker has the listeners ", known, "; name one, as in ",
+                                     listeners.empty() ? "NAME" : listeners[0], "://", entry, "."));
   }
   const std::string name = is_named ? entry.substr(0, scheme) : listeners[0];
   if (std::find(listeners.begin(), listeners.end(), name) == listeners.end()) {
@@ -88,8 +87,8 @@ absl::StatusOr<std::string> checked_advertised(std::string_view text, const Brok
   for (const std::string& entry : entries_of(text)) {
     if (entry == "auto") {
       return wrong(entry,
-                   "auto can stand in the broker's file only. It holds where neither the file nor "
-                   "a setting names an address: delete this setting to go back to the file.");
+                   "auto is allowed only in the broker's file. It applies where neither the file "
+                   "nor a setting names an address: delete this setting to go back to the file.");
     }
     ASSIGN_OR_RETURN(const ListenerAddress address, read_entry(entry, listeners));
     if (!seen.insert(address.name).second) {

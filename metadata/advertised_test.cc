@@ -47,7 +47,7 @@ TEST(Advertised, WhatNoClientCouldUseIsRefusedInASentence) {
       {"a://broker.lan:9092", "the broker has no listener of that name, only A."},
       {"A://x:1,A://y:2", "the listener A is named twice."},
       {"A://x:1,y:2", "the listener A is named twice."},
-      {"auto", "auto can stand in the broker's file only."},
+      {"auto", "auto is allowed only in the broker's file."},
   };
   for (const auto& [text, why] : wrong) {
     const auto out = checked_advertised(text, broker_with({"A"}));
@@ -62,8 +62,7 @@ TEST(Advertised, WhatNoClientCouldUseIsRefusedInASentence) {
 
 TEST(Advertised, ABareAddressIsRefusedWhereThereAreSeveralListeners) {
   EXPECT_NE(stored("broker.lan:9093", {"A", "B"})
-                .find("the broker has the listeners A, B; say which is meant, as in "
-                      "A://broker.lan:9093."),
+                .find("the broker has the listeners A, B; name one, as in A://broker.lan:9093."),
             std::string::npos);
 }
 

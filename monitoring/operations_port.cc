@@ -225,7 +225,7 @@ class ServedPort final : public OperationsPort {
           for (const Turn& turn : turns) {
             if (turn.took.has_value()) continue;
             health.fail(absl::StrCat(
-                "the loop ", turn.name, " has not turned for ",
+                "the loop ", turn.name, " has been blocked for ",
                 std::chrono::duration_cast<std::chrono::milliseconds>(options_.live_limit).count(),
                 " ms"));
           }
@@ -243,7 +243,7 @@ class ServedPort final : public OperationsPort {
           Health health = observed_->ready();
           for (const Turn& turn : turns) {
             if (!turn.took.has_value()) {
-              health.fail(absl::StrCat("the loop ", turn.name, " does not answer"));
+              health.fail(absl::StrCat("the loop ", turn.name, " does not respond"));
             }
           }
           if (needs_catch_up && !has_caught_up_ && health.ok()) {

@@ -141,7 +141,7 @@ TEST_F(OperationsPortTest, ALoopThatDoesNotTurnIsNamedAndMetricsAreServedAllTheS
   const Obstacle obstacle(process_->second.loop());
   const std::string answer = ask("/healthz/live");
   EXPECT_THAT(answer, StartsWith("HTTP/1.1 503 "));
-  EXPECT_THAT(answer, HasSubstr("the loop second has not turned"));
+  EXPECT_THAT(answer, HasSubstr("the loop second has been blocked"));
   EXPECT_THAT(answer, Not(HasSubstr("first")));
   EXPECT_THAT(ask("/metrics"), HasSubstr("looks"));
 }
@@ -149,7 +149,7 @@ TEST_F(OperationsPortTest, ALoopThatDoesNotTurnIsNamedAndMetricsAreServedAllTheS
 TEST_F(OperationsPortTest, NothingIsReadyThatHangs) {
   start_impatient();
   const Obstacle obstacle(process_->first.loop());
-  EXPECT_THAT(ask("/healthz/ready"), HasSubstr("the loop first does not answer"));
+  EXPECT_THAT(ask("/healthz/ready"), HasSubstr("the loop first does not respond"));
 }
 
 TEST_F(OperationsPortTest, ALoopThatIsBusyWithStartingDoesNotMakeTheProcessDead) {

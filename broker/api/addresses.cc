@@ -124,7 +124,8 @@ void log_advertised_address(const metadata::Image& image, const ConnectionFacts&
   const std::string network =
       is_loopback(peer) ? "this machine" : network_of(peer, prefix_of(reached, options));
   if (!options.guesses->is_new(connection.listener, network)) return;
-  Guess guess{connection.listener, network, std::string(reached), "the address by which they came"};
+  Guess guess{connection.listener, network, std::string(reached),
+              "the address that they connected to"};
   const auto* rule = rule_for(peer, options);
   if (rule != nullptr) {
     guess.told = to_string(expand_advertised_rule(*rule, options.self, options.host.name));

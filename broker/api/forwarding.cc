@@ -79,7 +79,7 @@ void forward(Services& services, const Request& request, proto::AdminRequest mes
           // The outcome is unknown, so report a timeout and never a definite failure.
           out.error = kafka::ErrorCode::kRequestTimedOut;
           out.message =
-              absl::StrCat("no answer from the active controller in time (",
+              absl::StrCat("no response from the active controller in time (",
                            answer.status().message(), "); the request may still be carried out");
         } else {
           out.error = static_cast<kafka::ErrorCode>(answer->error().code());

@@ -146,7 +146,7 @@ absl::StatusOr<PushedMetrics> PushedMetrics::parse(std::string_view otlp) {
         return each_child(scope, 2, [&](std::string_view one) { return packer.add_metric(one); });
       });
     });
-    if (!is_valid) return absl::InvalidArgumentError("the metrics are no OTLP MetricsData");
+    if (!is_valid) return absl::InvalidArgumentError("the metrics are not valid OTLP MetricsData");
   }
   PushedMetrics metrics;
   metrics.packed_ = packer.out.take();

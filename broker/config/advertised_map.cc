@@ -36,7 +36,7 @@ absl::Status read_network(absl::string_view text, AdvertisedRule& rule) {
                             rule.prefix >= 0 && rule.prefix <= bits);
   if (bits != 0 && prefix_is_good) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "\"", text, "\" is no network: neither * nor an address with or without /BITS", kExample));
+      "\"", text, "\" is not a network: neither * nor an address with or without /BITS", kExample));
 }
 
 std::optional<uint16_t> port_of(absl::string_view text) {
@@ -62,7 +62,7 @@ absl::Status read_target(absl::string_view text, AdvertisedRule& rule) {
     rule.host = std::string(text.substr(0, colon));
     if (!has_only_known_names(rule.host)) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "\"", rule.host, "\" has braces around what is neither {node} nor {hostname}", kExample));
+          "\"", rule.host, "\" has a placeholder other than {node} and {hostname}", kExample));
     }
     if (absl::ConsumePrefix(&port, "{")) {
       rule.add_node = absl::ConsumeSuffix(&port, "+node}");

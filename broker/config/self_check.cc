@@ -28,7 +28,7 @@ std::vector<std::string> advertised_address_warnings(const BrokerConfig& config)
     const bool is_open =
         listener != config.listeners.end() && !is_loopback_address(listener->bind.host);
     if (is_loopback_address(told.host) && (is_open || !config.host.container_gateway.empty())) {
-      out.push_back(absl::StrCat(at, ", which to each of them is its own machine", kMend));
+      out.push_back(absl::StrCat(at, ", which each client resolves to its own machine", kMend));
     } else if (is_container_id(told.host)) {
       out.push_back(
           absl::StrCat(at, ", a container's name, which only its own network knows", kMend));
@@ -45,7 +45,7 @@ void check_advertised(const BrokerConfig& config, Transport& transport, Executor
     transport.probe(at, loop, [at](Probe probe) {
       if (probe == Probe::kAccepted) return;
       LOG(WARNING) << "advertised.listeners tells clients to connect to " << at << ", but "
-                   << (probe == Probe::kRefused ? "seen from this machine nobody listens there"
+                   << (probe == Probe::kRefused ? "nothing listens there, as seen from this machine"
                                                 : "this machine cannot resolve or reach that")
                    << "; barnabas doctor, run where the clients are, says whether they can";
     });

@@ -70,7 +70,7 @@ bool InternalTopic::waits_for_brokers(Instant now) {
   if (count >= options_.replication) return false;
   MutexLock lock(mutex_);
   if (now >= gathered_) return false;
-  LOG_FIRST_N(INFO, 1) << names_.subject << " wait some seconds for more brokers: there are "
+  LOG_FIRST_N(INFO, 1) << names_.subject << " wait a few seconds for more brokers: there are "
                        << count << ", and " << names_.replication_setting << " is "
                        << options_.replication;
   return true;

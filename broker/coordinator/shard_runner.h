@@ -396,10 +396,10 @@ void ShardRunner<Machine>::appended(AppendId id, kafka::ErrorCode error, const s
     if (std::exchange(failures_, 0) > 0) shard_.reconcile_topics(now(), consequences);
     return;
   }
-  LOG_EVERY_N(WARNING, 20) << "what was decided about " << kSubject << " could not be written to "
-                           << name() << ": " << kafka::error_name(error)
-                           << (message.empty() ? "" : ", ") << message << "; the " << kSubject
-                           << " are read again from what is committed";
+  LOG_EVERY_N(WARNING, 20) << "changes to " << kSubject << " could not be written to " << name()
+                           << ": " << kafka::error_name(error) << (message.empty() ? "" : ", ")
+                           << message << "; the " << kSubject
+                           << " are reloaded from the committed log";
   shard_.append_failed(id, error, consequences);
 }
 

@@ -56,7 +56,7 @@ absl::StatusOr<std::set<std::string>> LogCopyReader::make_round_final() {
       continue;
     if (!files_.contains(name) && disk_.list(absl::StrCat(directory_, "/", name)).ok()) {
       return absl::FailedPreconditionError(absl::StrCat("the directory ", directory_, "/", name,
-                                                        " is no part of the log; take it away"));
+                                                        " is not part of the log; remove it"));
     }
     ASSIGN_OR_RETURN(const storage::FilePtr opened,
                      disk_.open(absl::StrCat(directory_, "/", name), storage::OpenMode::kRead));

@@ -49,7 +49,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
   void answered(const absl::Status& status) {
     const bool about_ends = answers_ < 2;
     if (!status.ok()) {
-      LOG(WARNING) << "answer of broker " << leader_ << " about "
+      LOG(WARNING) << "response of broker " << leader_ << " about "
                    << (about_ends ? "the ends of its partitions" : "a record that waits") << ": "
                    << status.message();
       return client_.disconnect();

@@ -91,8 +91,8 @@ void Connection::notice(const api::Request& request) {
   if (!by_hand || !clients.asked(host, request.received)) return;
   services_.metrics.unreached_clients.add(1);
   LOG(WARNING) << "a client at " << host << " (" << request.client_id
-               << ") keeps asking where the brokers are and never connects to them: it probably "
-                  "cannot reach what advertised.listeners tells it; run barnabas doctor there";
+               << ") keeps requesting metadata and never connects to a broker: it probably cannot "
+                  "reach the address in advertised.listeners; run barnabas doctor there";
 }
 
 void Connection::identify(const api::Request& request) {

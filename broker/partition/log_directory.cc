@@ -152,8 +152,8 @@ void LogDirectory::check_free_space() {
     if (full == was_full) return;
     LOG(WARNING) << (full ? "the disk is nearly full: produce is refused until there is room in "
                           : "there is room again, produce is accepted in ")
-                 << options.path << ": " << space->free_bytes << " bytes free, least is " << least
-                 << " (log.dirs.free.min.bytes)";
+                 << options.path << ": " << space->free_bytes << " bytes free, the minimum is "
+                 << least << " (log.dirs.free.min.bytes)";
   });
 }
 
@@ -188,12 +188,12 @@ absl::Status LogDirectory::failed() const {
   if (vanished_) return absl::InternalError(kVanished);
   if (watch_.stalled() <= options_.flush_lag_max) return absl::OkStatus();
   // The cause comes first, because `status` cuts a long text and a path can be long.
-  return absl::UnavailableError(
-      absl::StrCat("the disk hangs: no sync has returned for ", in_milliseconds(watch_.stalled()),
-                   " ms (flush.lag.max.ms) in ", path(),
-                   options_.one_of_several ? ""
-                                           : "; what this broker led goes to other replicas; look "
-                                             "at the disk (dmesg) and start the broker again"));
+  return absl::UnavailableError(absl::StrCat(
+      "the disk hangs: no sync has returned for ", in_milliseconds(watch_.stalled()),
+      " ms (flush.lag.max.ms) in ", path(),
+      options_.one_of_several
+          ? ""
+          : "; leadership moves to other replicas; check the disk (dmesg) and restart the broker"));
 }
 
 }  // namespace barnabas::partition

@@ -14,7 +14,7 @@ void OfflineReplicas::check_recovered(const metadata::Image& image) {
   verify_topic_ids(image);
   check_last_epochs(image);
   for (const ReplicaDirectory& directory : std::exchange(unopened_.without_topic_id, {})) {
-    LOG(WARNING) << directory.name << " does not say which topic it belongs to: it is set aside";
+    LOG(WARNING) << directory.name << " has no topic id: it is set aside";
     lifecycle_.retire({.directory = directory, .stray = true});
   }
   find_lost(image);

@@ -62,9 +62,9 @@ absl::StatusOr<Shell> ReplicaFiles::open(const TopicPartition& id, const std::st
   if (has_kept) RETURN_IF_ERROR(disk_.unlink(kept));
   const storage::RecoveryReport& report = log->recovery();
   LOG_IF(WARNING, report.cut_at != kNoOffset)
-      << path << ": the last stop left " << report.cut_bytes << " bytes behind offset "
-      << report.cut_at << " that do not hold together; nothing of them was committed here"
-      << (report.sound_batches_cut ? ", though some were whole" : "");
+      << path << ": the last stop left " << report.cut_bytes << " bytes after offset "
+      << report.cut_at << " that are not a valid continuation; none of them was committed here"
+      << (report.sound_batches_cut ? ", though some batches were intact" : "");
   ASSIGN_OR_RETURN(Shell shell,
                    PartitionShell::open(environment_, id, topic, std::move(log),
                                         known.high_watermark, known.lineage, settings));
@@ -113,7 +113,8 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
     }
     if (!opened.ok()) {
       LOG(ERROR) << path << " cannot be opened: " << opened.status().message()
-                 << ". This replica is offline; the others of its partition go on. If one of them"
+                 << ". This replica is offline; the partition's other replicas are not affected. "
+                    "If one of them"
                  << " leads, this one is set aside and copied again from there.";
       unopened.damaged[id] = directory;
       environment_.proposer.out_of_service(id, std::string(opened.status().message()));

@@ -244,9 +244,9 @@ void ReplicaLifecycle::creation_failed(const NewReplica& replica) {
     options_.environment.proposer.out_of_service(replica.id, std::string(why.message()));
   }
   if (no_space && !awaited_.insert(replica.id).second) return;  // already logged
-  LOG(ERROR) << "cannot make the replica " << directory.name << " in " << directory_.path() << ": "
-             << why.message()
-             << (no_space ? "; it is made once there is room"
+  LOG(ERROR) << "cannot create the replica " << directory.name << " in " << directory_.path()
+             << ": " << why.message()
+             << (no_space ? "; it is created once there is space"
                           : "; it stays offline on this broker until the next start");
 }
 

@@ -51,7 +51,7 @@ void RequestLink::watch() {
     if (!outstanding_) return;
     if (loop_.now() < answer_due_) return watch();
     const auto patience = std::chrono::duration_cast<std::chrono::seconds>(kPatience);
-    LOG(WARNING) << "broker " << to_string(*to_) << " has not answered for " << patience.count()
+    LOG(WARNING) << "broker " << to_string(*to_) << " has not responded for " << patience.count()
                  << " s: connecting again";
     connect(Endpoint(*to_));
   });

@@ -265,7 +265,7 @@ size_t Fetcher::response_bytes() const {
 void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response) {
   if (status.ok()) status = read_response(response);
   if (!status.ok()) {
-    LOG(WARNING) << "fetch answer of broker " << leader_ << ": " << status.message();
+    LOG(WARNING) << "fetch response of broker " << leader_ << ": " << status.message();
     reset_session();
     refused_until_ = loop_.now() + refused_backoff_;
     poll_at(refused_until_);
@@ -289,7 +289,7 @@ void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response
 absl::Status Fetcher::read_response(const kafka::FetchResponse& response) {
   const auto error = static_cast<ErrorCode>(response.error_code);
   if (error == ErrorCode::kClusterAuthorizationFailed) {
-    link_.report_refusal("it does not accept this one as a broker; its audit log says why");
+    link_.report_refusal("it does not accept this node as a broker; its audit log says why");
   }
   if (error != ErrorCode::kNone) {
     return absl::UnavailableError(absl::StrCat("error ", std::string(kafka::error_name(error))));

@@ -115,7 +115,8 @@ void Reporter::send() {
 void Reporter::answered(absl::Status status, const kafka::DurableReportResponse& response) {
   if (status.ok()) status = read_response(response);
   if (!status.ok()) {
-    LOG(WARNING) << "answer of broker " << leader_ << " to a durable report: " << status.message();
+    LOG(WARNING) << "response of broker " << leader_
+                 << " to a durable report: " << status.message();
   }
   // Retry the unacknowledged partitions after a backoff.
   for (const metadata::TopicPartition& id : std::exchange(outstanding_, {})) {

@@ -25,7 +25,7 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   if (bytes.size() > kMostBytes || !proto::AdminRequest().ParseFromString(bytes)) {
     return done(absl::InvalidArgumentError(
         bytes.size() > kMostBytes
-            ? "the request is larger than controllers take: ask for less at a time"
+            ? "the request exceeds the controllers' size limit: send less at a time"
             : "the request has a text that is not UTF-8"));
   }
   const std::string user = user_of(request.principal(), request.client_host());
@@ -48,7 +48,7 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
     const std::string detached =
         why_detached_.empty() ? "no active controller was found" : why_detached_;
     finish(correlation, absl::DeadlineExceededError(
-                            attached_ ? "the active controller has not answered" : detached));
+                            attached_ ? "the active controller has not responded" : detached));
   });
   Lane& lane = lanes_[place];
   lane.queue.push_back(correlation);
@@ -70,7 +70,7 @@ void AdminQueue::drop_abandoned(bool sent) {
     }
   }
   for (const uint64_t correlation : abandoned) {
-    finish(correlation, absl::CancelledError("the client has gone"));
+    finish(correlation, absl::CancelledError("the client has disconnected"));
   }
 }
 

@@ -41,7 +41,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
                      ", but this broker has applied ", applied().value()));
   }
   if (!snapshot_.empty() && index != snapshot_index_) {
-    return absl::InvalidArgumentError("pieces of two snapshots are mixed");
+    return absl::InvalidArgumentError("chunks of two snapshots are mixed");
   }
   if (snapshot_.size() + chunk.bytes().size() > kMaxSnapshotBytes) {
     return absl::ResourceExhaustedError(
@@ -76,7 +76,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
     const proto::Committed& committed) {
   const LogIndex index{committed.index()};
   if (!snapshot_.empty()) {
-    return absl::InvalidArgumentError("a decision came before its snapshot was whole");
+    return absl::InvalidArgumentError("a metadata entry arrived before the snapshot was complete");
   }
   // A decision may arrive twice when the stream changes.
   if (index <= applied()) return std::optional<metadata::Delta>();

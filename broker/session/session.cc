@@ -169,9 +169,9 @@ void Session::warn_if_search_is_slow() {
                                 [](std::string* out, const auto& candidate) {
                                   *out += to_string(candidate.first);
                                 })
-               << ". Usual cause: most of the controllers do not run, or controller.quorum.voters "
-               << "names none that is left. It goes on looking; barnabas quorum status shows who "
-               << "runs";
+               << ". Usual cause: most of the controllers are down, or controller.quorum.voters "
+               << "names no current voter. The search continues; barnabas quorum status shows "
+               << "the voters";
 }
 
 // Links are destroyed from the loop itself, never inside one of their own events.
@@ -295,7 +295,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
 
 void Session::detach(std::string_view why) {
   LOG(INFO) << "lost the controller at " << active_->endpoint() << ": " << why
-            << "; looking for the active one, data is served meanwhile";
+            << "; looking for the active one, and still serving clients";
   loop_.cancel(heartbeat_timer_);
   heartbeat_timer_ = 0;
   retire(std::move(active_));
@@ -478,9 +478,9 @@ void Session::producer_ids_answered(const proto::AllocateProducerIdsAnswer& answ
   if (error != ErrorCode::kNone || answer.count() <= 0) {
     return finish_producer_ids(
         answer.correlation(),
-        absl::UnavailableError(absl::StrCat(
-            "the controller gives no producer ids: ", std::string(kafka::error_name(error)), " ",
-            answer.error().message())));
+        absl::UnavailableError(absl::StrCat("the controller refuses to allocate producer ids: ",
+                                            std::string(kafka::error_name(error)), " ",
+                                            answer.error().message())));
   }
   finish_producer_ids(answer.correlation(),
                       ProducerIdBlock{ProducerId{answer.first()}, answer.count()});
@@ -554,7 +554,7 @@ void Session::allocate_producer_ids(BlockDone done) {
     asked.done = std::move(done);
     asked.timer = loop_.after(options_.producer_ids_limit, [this, correlation] {
       finish_producer_ids(correlation,
-                          absl::DeadlineExceededError("the controller gave no producer ids"));
+                          absl::DeadlineExceededError("the controller allocated no producer ids"));
     });
     ask_producer_ids(correlation);
   });

@@ -24,10 +24,10 @@ void Session::heartbeat() {
   heartbeat_timer_ = 0;
   if (active_ == nullptr || stopped_) return;
   const Instant now = loop_.now();
-  if (now - answered_at_ > options_.answer_limit) return detach("it does not answer");
+  if (now - answered_at_ > options_.answer_limit) return detach("it does not respond");
   if (lag_target_ > LogIndex{0} && now - lag_since_ > options_.stream_lag_limit) {
     return detach(
-        absl::StrCat("its metadata stream stands still before index ", lag_target_.value()));
+        absl::StrCat("its metadata stream is stalled before index ", lag_target_.value()));
   }
   send_heartbeat();
   heartbeat_timer_ =

@@ -91,7 +91,7 @@ void print_told(const Output& output, const proto::DescribeClusterAnswer& cluste
     for (const std::string& one : broker.advertised()) {
       const std::string listener = one.substr(0, one.find("://"));
       set.insert(listener);
-      table.add({node, listener, "everywhere", without_name(one), "config set while it ran"});
+      table.add({node, listener, "everywhere", without_name(one), "config set at runtime"});
     }
     for (const proto::ToldAddress& told : broker.told()) {
       if (set.contains(told.listener())) continue;
@@ -110,9 +110,8 @@ void print_unreached(const Output& output, const proto::DescribeClusterAnswer& c
     output.out << "  - "
                << output.painted(
                       absl::StrCat("clients at ", absl::StrJoin(broker.unreached(), ", "),
-                                   " keep asking broker ", broker.id(),
-                                   " where the brokers are and never connect to what "
-                                   "they are told"),
+                                   " keep requesting metadata from broker ", broker.id(),
+                                   " and never connect to the advertised addresses"),
                       kYellow)
                << ": run barnabas doctor HOST:PORT there, with the address that they use\n";
   }

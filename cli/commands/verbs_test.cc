@@ -75,7 +75,7 @@ TEST_F(VerbsTest, StatusInFullShowsWhatClientsAreToldOfEachBrokerAndWhy) {
     out.set_listener(listener);
     out.set_network("10.1.0.0/16");
     out.set_address(address);
-    out.set_reason("the address by which they came");
+    out.set_reason("the address that they connected to");
   };
   ASSERT_EQ(cluster.brokers(1).id(), 1);
   cluster.mutable_brokers(1)->add_advertised("PLAINTEXT://kafka.example:443");

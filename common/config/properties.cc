@@ -268,7 +268,7 @@ std::string read_whole_file(const std::string& path, std::vector<ConfigFinding>&
   if (!in.eof()) {
     findings.push_back({0, "",
                         absl::StrCat("cannot read the settings file ", path, ": ",
-                                     ::strerror(errno), ". Check the path and its rights")});
+                                     ::strerror(errno), ". Check the path and its permissions")});
   }
   return text;
 }
@@ -317,8 +317,8 @@ std::vector<std::string> Properties::take_environment(const std::vector<std::str
     const std::string key = key_of_variable(std::string_view(variable).substr(0, sign));
     if (key.empty()) continue;
     if (const Entry* there = find(key); there != nullptr && there->origin.empty()) {
-      remarks.push_back(absl::StrCat(variable.substr(0, sign), " (environment) counts instead of ",
-                                     source_, ":", there->line, ": ", key));
+      remarks.push_back(absl::StrCat(variable.substr(0, sign), " (environment) overrides ", source_,
+                                     ":", there->line, ": ", key));
     }
     const std::string text = is_secret(key) ? variable.substr(0, sign) + "=[hidden]" : variable;
     entries_[key] = {value_of_variable(key, variable.substr(sign + 1)), 0, text, "environment"};

@@ -95,7 +95,7 @@ reflection::ServerReflectionResponse answer(const reflection::ServerReflectionRe
       set_error(absl::StatusCode::kNotFound, "there are no extensions here", response);
       break;
     case Request::MESSAGE_REQUEST_NOT_SET:
-      set_error(absl::StatusCode::kInvalidArgument, "the request asks for nothing", response);
+      set_error(absl::StatusCode::kInvalidArgument, "the request is empty", response);
       break;
   }
   return response;
@@ -121,7 +121,7 @@ class Health : public std::enable_shared_from_this<Health> {
     if (!service.ok()) return watcher->end(service.status());
     if (watchers_.size() >= kWatchersMax) {
       return watcher->end(absl::ResourceExhaustedError(
-          absl::StrCat("this process tells ", kWatchersMax, " watchers already; ask with Check")));
+          absl::StrCat("this process serves ", kWatchersMax, " watchers already; use Check")));
     }
     const HealthState state = state_of(*service);
     watcher->tell(response(state));
@@ -141,7 +141,7 @@ class Health : public std::enable_shared_from_this<Health> {
     if (request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
       return request.service();
     }
-    return absl::InvalidArgumentError("the request is no HealthCheckRequest");
+    return absl::InvalidArgumentError("the request is not a valid HealthCheckRequest");
   }
 
   static std::string response(HealthState state) {
@@ -212,7 +212,8 @@ void serve_grpc_reflection(GrpcTransport& transport, Executor& loop,
             return respond(absl::UnimplementedError(absl::StrCat("no method ", method, " here")));
           }
           if (!request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-            return respond(absl::InvalidArgumentError("the request is no ServerReflectionRequest"));
+            return respond(
+                absl::InvalidArgumentError("the request is not a valid ServerReflectionRequest"));
           }
           respond(answer(request, services).SerializeAsString());
         });

@@ -70,7 +70,7 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
     Answer(Answer&&) = default;
     Answer& operator=(Answer&&) = delete;
     ~Answer() {
-      if (call_ != nullptr) call_->answer(absl::AbortedError("the server gave no answer"));
+      if (call_ != nullptr) call_->answer(absl::AbortedError("the server sent no response"));
     }
     void operator()(absl::StatusOr<std::string> response) {
       if (call_ != nullptr) std::exchange(call_, nullptr)->answer(std::move(response));

@@ -141,7 +141,7 @@ void Connection::dispatch() {
   const uint64_t serial = ++serial_;
   limit(options_.answer_limit, [this, serial] {
     keep_alive_ = false;
-    answer(serial, as_error_page({.status = 503, .body = "the process did not answer in time\n"}));
+    answer(serial, as_error_page({.status = 503, .body = "the process did not respond in time\n"}));
   });
   handler_(request, Respond(shared_loop_, weak_from_this(), serial));
 }

@@ -68,7 +68,7 @@ RequestParser::Result RequestParser::parse_header(std::string& input) {
     return refuse(431,
                   absl::StrCat("the header is longer than ", options_.max_header_bytes, " bytes"));
   }
-  if (error) return refuse(400, absl::StrCat("this is no HTTP request: ", error.message()));
+  if (error) return refuse(400, absl::StrCat("malformed HTTP request: ", error.message()));
 
   input.erase(0, header_->parsed);
   copy_header();
@@ -109,14 +109,14 @@ RequestParser::Result RequestParser::check_header() {
   const bool takes_bodies = options_.max_body_bytes > 0;
   const bool may_have_body = takes_bodies && (options_.all_methods || request_.is_post);
   if (!may_have_body && (chunked || content_length_ > 0)) {
-    return refuse(413, "a request with a body is not taken here");
+    return refuse(413, "this port does not accept a request body");
   }
   if (chunked && !options_.chunked_bodies) return refuse(411, "a body needs a Content-Length");
   if (content_length_ > options_.max_body_bytes) return refuse_long_body();
   if (!options_.all_methods && !may_have_body && request_.method != "GET" &&
       request_.method != "HEAD") {
-    refuse(405, takes_bodies ? "only GET, HEAD and POST are answered here"
-                             : "only GET and HEAD are answered here");
+    refuse(405, takes_bodies ? "only GET, HEAD and POST are supported"
+                             : "only GET and HEAD are supported");
     refusal_.headers.emplace_back("Allow", takes_bodies ? "GET, HEAD, POST" : "GET, HEAD");
     return Result::kRefused;
   }

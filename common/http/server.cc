@@ -129,7 +129,7 @@ class ThreadServer final : public Server, EventLoop::Watcher {
 
 Respond::~Respond() {
   if (loop_ == nullptr) return;
-  (*this)({500, "text/plain; charset=utf-8", "the process gave no answer\n"});
+  (*this)({500, "text/plain; charset=utf-8", "the process sent no response\n"});
 }
 
 void Respond::operator()(Response response) {

@@ -137,7 +137,7 @@ class LogFile final : public google::base::Logger {
       if (errno != EEXIST) {
         return absl::UnavailableError(
             absl::StrCat("cannot write the log to ", path, ": ", ::strerror(errno),
-                         ". Give this user the right to write there, or name another directory"));
+                         ". Give this user write permission there, or name another directory"));
       }
     }
     return absl::UnavailableError(absl::StrCat("no free name for a log in ", options_.directory));

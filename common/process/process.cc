@@ -96,7 +96,7 @@ void StopSignals::ready(uint32_t) {
   signalfd_siginfo info;
   while (::read(fd_, &info, sizeof info) == sizeof info) {
     if (stop_ == nullptr) {
-      LOG(WARNING) << "a second signal to stop: ending at once";
+      LOG(WARNING) << "received a second stop signal: exiting immediately";
       ::_exit(130);
     }
     LOG(INFO) << "stopping: "

@@ -42,7 +42,8 @@ void read_java_certificate(ByteReader& in, int32_t version, Certificates& chain)
 JavaKeyEntry read_java_entry(ByteReader& in, int32_t version) {
   JavaKeyEntry entry;
   const int32_t tag = in.read_int32();
-  if (tag != kPrivateKeyTag && tag != kTrustedCertificateTag) in.fail("an entry is of no kind");
+  if (tag != kPrivateKeyTag && tag != kTrustedCertificateTag)
+    in.fail("an entry has an unknown type");
   in.read_bytes(in.read_uint16());  // alias
   in.read_int64();                  // time of creation
   uint32_t count = 1;

@@ -105,18 +105,18 @@ AdminAnswer Admin::failed(const Failure& failure) const {
 AdminAnswer Admin::without(Fate fate) const {
   if (fate == Fate::kBusy) {
     return failed({ErrorCode::kThrottlingQuotaExceeded,
-                   "The active controller has too much in flight. Try again."});
+                   "The active controller has too many uncommitted changes. Try again."});
   }
   if (fate == Fate::kTooLarge) {
     return failed({ErrorCode::kPolicyViolation,
-                   "This request makes a decision that is larger than the quorum takes. Usual "
-                   "cause: very many topics or long settings in one request. Ask for fewer at a "
-                   "time; topics of this request may have been created already."});
+                   "This request needs a larger metadata entry than the quorum accepts. Usual "
+                   "cause: very many topics or long settings in one request. Send fewer at a time; "
+                   "topics of this request may have been created already."});
   }
   if (fate == Fate::kUnknown) {
     return failed({ErrorCode::kRequestTimedOut,
-                   "The active controller changed meanwhile; whether this was done is not known. "
-                   "Ask again with the same client and sequence."});
+                   "The active controller has changed, and the outcome is unknown. Retry with the "
+                   "same client and sequence."});
   }
   AdminAnswer answer = failed(
       {ErrorCode::kNotController, absl::StrCat("Controller ", self_.value(), " is not active.")});
@@ -224,14 +224,14 @@ Failure Admin::repeated(const AdminRequest& request, const std::string** outcome
   const absl::StatusOr<Uuid> client = Uuid::from_bytes(request.client());
   if (!client.ok() || client->is_none() || request.sequence() == 0) {
     return {ErrorCode::kInvalidRequest,
-            "A client is named by 16 bytes, not all zero, and counts its requests from 1."};
+            "A client id has 16 bytes, not all zero, and sequence numbers start at 1."};
   }
   const metadata::RememberedRequest* known = ledger_.working().request(*client);
   if (known == nullptr || known->sequence < request.sequence()) return {};
   if (known->sequence > request.sequence()) {
     return {ErrorCode::kInvalidRequest,
             absl::StrCat("Request ", request.sequence(), " of this client is older than ",
-                         known->sequence, ", which has been answered.")};
+                         known->sequence, ", which has completed.")};
   }
   reached("controller: a request was recognised");
   *outcome = &known->outcome;

@@ -296,7 +296,7 @@ proto::DescribeQuorumAnswer describe_quorum(
     answer.set_transfer_to(status.transfer_to->value());
     answer.set_doing(absl::StrCat("leadership goes to controller ", status.transfer_to->value()));
   } else if (status.change_pending) {
-    answer.set_doing("a change of the voters is under way");
+    answer.set_doing("a voter change is in progress");
   }
   const bool leads = status.leader == self;
   for (const raft::ProgressView& member : status.members) {

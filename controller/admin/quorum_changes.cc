@@ -77,10 +77,10 @@ Failure check_removal(const QuorumChange& change, const raft::Status& status) {
   if (before - rest.size() > 1) {
     return {ErrorCode::kPolicyViolation,
             absl::StrCat("Two voters have the id ", change.id->value(), ", with the directories ",
-                         absl::StrJoin(directories, " and "), "; which one is to go?")};
+                         absl::StrJoin(directories, " and "), "; name the one to remove.")};
   }
   if (rest.empty()) {
-    return {ErrorCode::kPolicyViolation, "It is the last voter: without it there is no cluster."};
+    return {ErrorCode::kPolicyViolation, "It is the last voter, and cannot be removed."};
   }
   return {};
 }
@@ -110,9 +110,9 @@ Failure check_majority(const QuorumChange& change, const raft::Status& status, C
   const size_t live = rest.size() - silent.size();
   if (live >= majority) return {};
   return {ErrorCode::kPolicyViolation,
-          absl::StrCat("Of the ", rest.size(), " that would be left ", majority,
-                       " have to run, and only ", live, live == 1 ? " is" : " are",
-                       " heard from; silent: ", absl::StrJoin(silent, ", "), ".")};
+          absl::StrCat("Of the ", rest.size(), " that would remain, ", majority,
+                       " must be running, and only ", live, live == 1 ? " is" : " are",
+                       " reachable; unreachable: ", absl::StrJoin(silent, ", "), ".")};
 }
 
 ErrorCode refusal_code(const QuorumChange& change, const absl::Status& outcome) {
@@ -146,8 +146,8 @@ std::string to_string(const QuorumChange& change) {
     case QuorumChange::Kind::kTransfer:
       break;
   }
-  return change.id.has_value() ? absl::StrCat("leadership goes to ", name_of(*change.id))
-                               : "leadership is being handed over";
+  return change.id.has_value() ? absl::StrCat("leadership is moving to ", name_of(*change.id))
+                               : "a leadership transfer is in progress";
 }
 
 QuorumChanges::~QuorumChanges() {
@@ -204,7 +204,7 @@ void QuorumChanges::call(const proto::AdminRequest& request, Answered answered) 
 void QuorumChanges::consider() {
   const QuorumChange change = under_way_->change;
   if (change.kind != QuorumChange::Kind::kRemove) return begin(change);
-  if (!node_->is_leading()) return ended(absl::UnavailableError("not the leader any more"));
+  if (!node_->is_leading()) return ended(absl::UnavailableError("no longer the leader"));
   const Duration since = loop_.now() - under_way_->since;
   const Failure failure = check_majority(change, node_->status(), self_, since);
   if (!failure.failed()) return begin(change);

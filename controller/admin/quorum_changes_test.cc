@@ -150,7 +150,7 @@ TEST_F(QuorumChangesTest, ARemovalThatLeavesNoLiveMajorityIsRefusedAndNamesWhoIs
   ASSERT_EQ(state(0), State::GOING_ON);  // the others are looked for first
   call(request);
   ASSERT_EQ(refusal(1), 44);
-  EXPECT_NE(answers_[1].error().message().find("silent: controller 3."), std::string::npos)
+  EXPECT_NE(answers_[1].error().message().find("unreachable: controller 3."), std::string::npos)
       << answers_[1].error().message();
   EXPECT_TRUE(node_->changes.empty());
   // The silent one itself may go.

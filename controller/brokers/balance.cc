@@ -68,7 +68,7 @@ void Balance::elect() {
   // Partitions beyond the limit of one round are tried again in the next.
   for (const TopicPartition& id : ripe) due_[id] = loop_.now() + delay_;
   if (!decision.records().empty()) {
-    LOG(INFO) << decision.records_size() << " partition(s) go back to their preferred leaders";
+    LOG(INFO) << decision.records_size() << " partition(s) return to their preferred leaders";
     ledger_.commit(decision, [](Fate) {});
   }
   for (auto at = due_.begin(); at != due_.end();) {

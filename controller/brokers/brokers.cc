@@ -163,7 +163,7 @@ void Brokers::check_waiting(BrokerId broker) {
     Outcome outcome;
     outcome.failure = {
         ErrorCode::kDuplicateBrokerRegistration,
-        absl::StrCat("Another process is broker ", broker.value(),
+        absl::StrCat("Another process runs as broker ", broker.value(),
                      " and still sends heartbeats. Stop it, or give this one another node.id.")};
     outcome.final = true;
     return finish_registration(broker, outcome);
@@ -206,7 +206,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
   if (broker == nullptr || broker->epoch != who.epoch) {
     set_error(
         answer.mutable_error(), ErrorCode::kStaleBrokerEpoch,
-        absl::StrCat("Epoch ", who.epoch.value(), " of broker ", who.broker.value(), " is over."));
+        absl::StrCat("Epoch ", who.epoch.value(), " of broker ", who.broker.value(), " is stale."));
     return answer;
   }
   applied_[who] = LogIndex{heartbeat.applied()};
@@ -262,7 +262,7 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   if (heartbeat.want_shutdown()) {
     liveness_.stopping(who);
     if (!broker->in_controlled_shutdown && !broker->fenced) {
-      LOG(INFO) << "broker " << who.broker << " shuts down; its leaderships move";
+      LOG(INFO) << "broker " << who.broker << " is shutting down; moving its partition leaders";
       stop_after_[who] = ledger_.next_index();
       ledger_.commit(decide_controlled_shutdown(ledger_.working(), who, limits_), [](Fate) {});
       if (!ledger_.is_active()) return;
@@ -284,7 +284,7 @@ void Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& h
       decide_offline_replicas(ledger_.working(), who, heartbeat.offline_replicas(), limits_);
   if (decision.records().empty()) return;
   LOG(WARNING) << "broker " << who.broker << " cannot serve " << decision.records_size()
-               << " replica(s) that were counted on; one says: "
+               << " replica(s) that were in sync or eligible; one reports: "
                << heartbeat.offline_replicas(0).reason();
   ledger_.commit(decision, [](Fate) {});
 }
@@ -436,9 +436,9 @@ void Brokers::on_timer() {
   timer_ = 0;
   if (!ledger_.is_active()) return;
   if (const Duration late = now() - timer_when_; late > kStall) {
-    LOG(WARNING) << "this process stood still for "
+    LOG(WARNING) << "this process was paused for "
                  << std::chrono::duration_cast<std::chrono::milliseconds>(late).count()
-                 << " ms; brokers are given that time";
+                 << " ms; the brokers' sessions are extended by that time";
     liveness_.stalled(late);
   }
   const Liveness::Due due = liveness_.due(now());

@@ -79,7 +79,7 @@ void Clocks::heartbeat(BrokerId broker, const proto::Heartbeat& heartbeat,
   if (decision.records().empty()) return;
   LOG(WARNING) << "the clock of broker " << broker << " is "
                << (is_wrong ? describe_skew(offset - *agreed) + "; its leaderships move"
-                            : "right again");
+                            : "correct again");
   ledger_.commit(decision, [](Fate) {});
 }
 

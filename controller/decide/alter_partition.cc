@@ -25,26 +25,27 @@ Failure check_epochs(const PartitionImage& now, BrokerId broker,
       asked.partition_epoch() > now.partition_epoch.value()) {
     return {
         ErrorCode::kNotController,
-        absl::StrCat("The proposal knows leader epoch ", asked.leader_epoch(),
-                     " and partition epoch ", asked.partition_epoch(), "; this controller only ",
+        absl::StrCat("The request has leader epoch ", asked.leader_epoch(), " and partition epoch ",
+                     asked.partition_epoch(), "; this controller has only ",
                      now.leader_epoch.value(), " and ", now.partition_epoch.value(), ".")};
   }
   if (asked.leader_epoch() < now.leader_epoch.value()) {
     reached("controller: a proposal of an earlier leader");
     return {ErrorCode::kFencedLeaderEpoch,
-            absl::StrCat("Leader epoch ", asked.leader_epoch(), " is over; it is ",
+            absl::StrCat("Leader epoch ", asked.leader_epoch(), " is stale; the current one is ",
                          now.leader_epoch.value(), " now.")};
   }
   if (now.leader != broker) {
-    return {ErrorCode::kInvalidRequest, absl::StrCat("Broker ", broker.value(), " does not lead; ",
-                                                     now.leader.value(), " does.")};
+    return {ErrorCode::kInvalidRequest,
+            absl::StrCat("Broker ", broker.value(), " is not the leader; ", now.leader.value(),
+                         " is.")};
   }
   INJECTED_BUG("controller: takes a proposal that is over", return {});
   if (asked.partition_epoch() < now.partition_epoch.value()) {
     reached("controller: a proposal was over");
     return {ErrorCode::kInvalidUpdateVersion,
-            absl::StrCat("Partition epoch ", asked.partition_epoch(), " is over; it is ",
-                         now.partition_epoch.value(), " now.")};
+            absl::StrCat("Partition epoch ", asked.partition_epoch(),
+                         " is stale; the current one is ", now.partition_epoch.value(), " now.")};
   }
   return {};
 }
@@ -55,7 +56,7 @@ Failure check_members(const PartitionImage& now, BrokerId leader,
   for (const proto::InSyncMember& member : asked.in_sync()) {
     if (!now.has_replica(BrokerId{member.broker()})) {
       return {ErrorCode::kInvalidRequest,
-              absl::StrCat("Broker ", member.broker(), " is no replica.")};
+              absl::StrCat("Broker ", member.broker(), " is not a replica.")};
     }
     if (!members.insert(member.broker()).second) {
       return {ErrorCode::kInvalidRequest,
@@ -63,12 +64,12 @@ Failure check_members(const PartitionImage& now, BrokerId leader,
     }
   }
   if (members.count(leader.value()) == 0) {
-    return {ErrorCode::kInvalidRequest, "The proposed in-sync set lacks the leader."};
+    return {ErrorCode::kInvalidRequest, "The proposed ISR lacks the leader."};
   }
   if (now.recovering && !asked.recovered() && members.size() > 1) {
     return {ErrorCode::kInvalidRequest,
-            "The leader was elected uncleanly and has not reported recovery; until then it is "
-            "the whole in-sync set."};
+            "The leader was elected uncleanly and has not reported recovery; until then it is the "
+            "only ISR member."};
   }
   return {};
 }
@@ -169,9 +170,9 @@ Decided<proto::AlterPartitionsAnswer> decide_alter_partitions(const Image& image
   out.answer.set_correlation(command.correlation());
   const BrokerImage* sender = image.broker(broker);
   if (sender == nullptr || sender->epoch.value() != command.epoch()) {
-    set_error(
-        out.answer.mutable_error(), ErrorCode::kStaleBrokerEpoch,
-        absl::StrCat("Broker epoch ", command.epoch(), " of broker ", broker.value(), " is over."));
+    set_error(out.answer.mutable_error(), ErrorCode::kStaleBrokerEpoch,
+              absl::StrCat("Broker epoch ", command.epoch(), " of broker ", broker.value(),
+                           " is stale."));
     return out;
   }
   if (static_cast<size_t>(command.partitions_size()) > limits.max_changes) {

@@ -89,7 +89,7 @@ class Elections {
     if (room_ == 0) {
       return refuse(topic, index, ErrorCode::kPolicyViolation,
                     absl::StrCat("One request elects at most ", limits_.max_changes,
-                                 " leaders. Ask again for the rest."));
+                                 " leaders. Repeat it for the rest."));
     }
     PartitionIntent intent;
     intent.prefer = !unclean_;

@@ -24,16 +24,16 @@ Decided<proto::AllocateProducerIdsAnswer> decide_producer_ids(
   out.answer.set_correlation(command.correlation());
   const metadata::BrokerImage* sender = image.broker(broker);
   if (sender == nullptr || sender->epoch.value() != command.epoch()) {
-    set_error(
-        out.answer.mutable_error(), ErrorCode::kStaleBrokerEpoch,
-        absl::StrCat("Broker epoch ", command.epoch(), " of broker ", broker.value(), " is over."));
+    set_error(out.answer.mutable_error(), ErrorCode::kStaleBrokerEpoch,
+              absl::StrCat("Broker epoch ", command.epoch(), " of broker ", broker.value(),
+                           " is stale."));
     return out;
   }
   int64_t first = image.next_producer_id().value();
   if (first == 0) first = first_producer_id(limits, random);
   if (first > INT64_MAX - limits.producer_id_block) {
     set_error(out.answer.mutable_error(), ErrorCode::kUnknownServerError,
-              "All producer ids have been given out.");
+              "All producer ids have been allocated.");
     return out;
   }
   proto::ProducerIds* record = out.decision.add_records()->mutable_producer_ids();

@@ -94,12 +94,12 @@ absl::StatusOr<proto::AdminRequest> request_of_rpc(const std::string& method,
   }
   if (has_more_entries_than(max_entries, *target->GetDescriptor(), bytes)) {
     return absl::InvalidArgumentError(absl::StrCat("the request has more than ", max_entries,
-                                                   " entries, or is no ",
+                                                   " entries, or is not a valid ",
                                                    target->GetDescriptor()->name()));
   }
   if (!target->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return absl::InvalidArgumentError(
-        absl::StrCat("the request is no ", target->GetDescriptor()->name()));
+        absl::StrCat("the request is not a valid ", target->GetDescriptor()->name()));
   }
   if (method != kCallMethod && request.has_create_topics()) {
     // An absent field reads as 0. `Call` still refuses that, since the CLI passes on a typed 0.

@@ -224,7 +224,7 @@ void Controller::repair_next() {
   const LogIndex index = ledger_.next_index();
   const proto::Decision rest = repair_.next(ledger_.working(), options_.limits);
   if (rest.records().empty()) return;
-  LOG(INFO) << "completing what an earlier decision left: " << rest.records_size()
+  LOG(INFO) << "completing the changes of an earlier decision: " << rest.records_size()
             << " partition(s)";
   ledger_.commit(rest, [](Fate) {});
   if (!is_active()) return;

@@ -23,7 +23,7 @@ void hand_over(raft::Node& node, Executor& loop, Task ready_to_end) {
   };
   loop.after(kLimit, end);
   node.transfer_leadership(std::nullopt, [end](const absl::Status& status) {
-    LOG(INFO) << "leadership is handed over: " << (status.ok() ? "done" : status.ToString());
+    LOG(INFO) << "transferring leadership: " << (status.ok() ? "done" : status.ToString());
     if (status.ok()) reached("controller: leadership was handed over before the end");
     end();
   });

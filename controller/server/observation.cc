@@ -47,12 +47,12 @@ http::Health ControllerObservation::ready() {
   health.note("quorum", now.quorum.role);
   if (now.quorum.cluster_id.empty()) {
     health.fail(
-        "the cluster has not formed: it does so when every controller of "
-        "controller.quorum.voters runs");
+        "the cluster has not formed: it needs every controller of controller.quorum.voters to be "
+        "running");
   } else if (now.quorum.role == "observer") {
-    health.fail(absl::StrCat("it does not vote: barnabas quorum add ", self_.value(),
-                             " lets it, or, after its disk was wiped, barnabas quorum replace ",
-                             self_.value()));
+    health.fail(absl::StrCat(
+        "it is not a voter: barnabas quorum add ", self_.value(),
+        " makes it one, or, after its disk was wiped, barnabas quorum replace ", self_.value()));
   } else if (!now.quorum.leader.has_value()) {
     health.fail(
         "no leader of the quorum is known: a majority of the controllers must run and reach "

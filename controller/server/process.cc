@@ -262,7 +262,7 @@ absl::Status ControllerProcess::load_store(const ScramUsers& initial_users) {
     }
     if (rebuilt || !absl::IsDataLoss(status)) return status;
     LOG(ERROR) << "the metadata store is damaged: " << status
-               << ". Usual cause: a failing device. It is made anew from the quorum's log and "
+               << ". Usual cause: a failing device. It is rebuilt from the quorum's log and "
                << "snapshots; the damaged one is kept as " << path << ".damaged";
     controller_.reset();
     store_.reset();

@@ -40,7 +40,7 @@ void fit_answer(proto::AdminAnswer& answer, size_t max_bytes) {
   answer.Clear();
   set_error(answer.mutable_error(), ErrorCode::kUnknownServerError,
             absl::StrCat("The response is larger than ", max_bytes,
-                         " bytes. A change may have been made. Ask for less at a time."));
+                         " bytes. A change may have been made. Request less at a time."));
 }
 
 }  // namespace barnabas::controller

@@ -114,7 +114,7 @@ void Ledger::apply(LogIndex index, Term term, std::string_view payload) {
   }
   google::protobuf::Arena arena;
   const proto::Decision* decision = metadata::parse_decision(payload, arena);
-  CHECK(decision != nullptr) << "entry " << index << " is no decision";
+  CHECK(decision != nullptr) << "entry " << index << " is not a valid decision";
   if (const absl::Status newer = metadata::check_supported(decision->records()); !newer.ok()) {
     found_newer_entry_ = true;
     CHECK(fatal_) << newer;
@@ -156,8 +156,8 @@ absl::Status Ledger::write_applied_to_store() {
   if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
     if (trouble_.empty()) {
       LOG(ERROR) << why
-                 << ". Usual cause: a full disk. This controller goes on from memory and its "
-                 << "log, and tries again until there is space; make some";
+                 << ". Usual cause: a full disk. This controller continues from memory and its "
+                 << "log, and retries until there is space; free some";
     }
     trouble_ = absl::StrCat("no disk space: ", why.message());
     store_after(kStoreAgain);

@@ -68,7 +68,7 @@ class FakeNode final : public raft::Node {
   void accept(Channel, LinkPtr) override {}
   void propose(std::string payload, Proposed done) override {
     if (!leading_) return done(absl::UnavailableError("not the leader"));
-    if (hands_over) return done(absl::UnavailableError("leadership is being handed over"));
+    if (hands_over) return done(absl::UnavailableError("a leadership transfer is in progress"));
     if (payload.size() > max_entry_bytes) return done(absl::InvalidArgumentError("too large"));
     if (busy) return done(absl::ResourceExhaustedError("too much in flight"));
     last_ = last_.next();

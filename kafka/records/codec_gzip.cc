@@ -66,7 +66,7 @@ absl::StatusOr<std::string> gzip_decompress(std::string_view input, size_t bound
       continue;
     }
     if (result != Z_OK && result != Z_BUF_ERROR) {
-      return damaged(kGzipName, stream.msg != nullptr ? stream.msg : "it is no gzip stream");
+      return damaged(kGzipName, stream.msg != nullptr ? stream.msg : "it is not a gzip stream");
     }
     if (stream.avail_out == 0) {
       if (!out.grow()) return too_large(kGzipName, bound);

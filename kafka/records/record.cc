@@ -75,7 +75,7 @@ std::nullopt_t RecordReader::fail(std::string_view reason) {
 std::optional<RecordView> RecordReader::next() {
   if (!status_.ok()) return std::nullopt;
   if (read_ == count_) {
-    if (!in_.at_end()) return fail("there are bytes behind the last record");
+    if (!in_.at_end()) return fail("there are bytes after the last record");
     return std::nullopt;
   }
   const size_t start = in_.position();

@@ -216,7 +216,7 @@ void Validator::check_record(int32_t index, const RecordView& record) {
 std::optional<std::string> Validator::timestamp_problem(int64_t timestamp) const {
   if (rules_.timestamp_type == TimestampType::kLogAppendTime || timestamp == kNoTimestamp) {
     if (batch().timestamp_type() == TimestampType::kCreateTime) return std::nullopt;
-    return "the batch claims that a log gave its timestamps, and it comes from a client";
+    return "a client's batch must not have the timestamp type LogAppendTime";
   }
   if (!exceeds(now_ms_, timestamp, rules_.timestamp_before_max_ms) &&
       !exceeds(timestamp, now_ms_, rules_.timestamp_after_max_ms)) {

@@ -68,7 +68,8 @@ absl::StatusOr<Configuration> decode_configuration(std::string_view bytes) {
   }
   if (!in.ok() || version != kConfigurationVersion || count <= 0 || in.remaining() != 0 ||
       out.voters.size() != static_cast<size_t>(count)) {
-    return absl::DataLossError(absl::StrCat("these ", bytes.size(), " bytes are no configuration"));
+    return absl::DataLossError(
+        absl::StrCat("these ", bytes.size(), " bytes are not a valid configuration"));
   }
   return out;
 }

@@ -79,17 +79,17 @@ absl::Status contradiction(const FoundAtStart& found, const VoterId& from,
   Words before = remembered.before;
   if (remembered.life.boot < found.life.boot) before.add(remembered.since);
   if (remembered.life.boot > found.life.boot) {
-    what = absl::StrCat("it has heard of start ", remembered.life.boot,
+    what = absl::StrCat("it has seen start ", remembered.life.boot,
                         " of this directory, and this is start ", found.life.boot);
   } else if (remembered.life.boot == found.life.boot &&
              !same_process(remembered.life, found.life)) {
-    what = absl::StrCat("it has heard of another process that is start ", found.life.boot,
-                        " of this directory, too");
+    what = absl::StrCat("it has seen another process with start ", found.life.boot,
+                        " of this directory");
   } else if (found.abstaining) {
     return absl::OkStatus();
   } else if (before.term > found.term) {
-    what = absl::StrCat("this node has spoken in term ", before.term.value(),
-                        ", and the disk knows of no term above ", found.term.value());
+    what = absl::StrCat("this node has sent messages in term ", before.term.value(),
+                        ", and the disk has no term above ", found.term.value());
   } else if (before.acknowledged_in == found.term && before.acknowledged > found.last) {
     what = absl::StrCat("this node has acknowledged entry ", before.acknowledged.value(),
                         " in term ", found.term.value(), ", and the log on the disk ends with ",
@@ -102,10 +102,9 @@ absl::Status contradiction(const FoundAtStart& found, const VoterId& from,
       found.self.directory.text(), ") is not the one that controller ", from.id.value(),
       " knows: ", what,
       ". Usual cause: an older copy of the disk was restored, or two processes run on copies of "
-      "one "
-      "directory. This node takes no part in the quorum, because it does not remember all that it "
-      "has promised. Stop the other process, if there is one; if there is none, give this node an "
-      "empty directory and replace it (barnabas quorum replace)"));
+      "one directory. This node stays out of the quorum, because it may have lost votes or "
+      "acknowledged entries. Stop the other process, if there is one; if there is none, give this "
+      "node an empty directory and replace it (barnabas quorum replace)"));
 }
 
 }  // namespace barnabas::raft

@@ -25,8 +25,8 @@ void DiskTrouble::storage_failed(const absl::Status& status) {
 
 // D5: on a full disk, step down but keep term and vote. Resume automatically once there is space.
 void DiskTrouble::suspend(const absl::Status& status) {
-  LOG(ERROR) << "controller " << self_ << " takes no part in the quorum: " << status
-             << ". Usual cause: a full disk. It goes on by itself when there is space";
+  LOG(ERROR) << "controller " << self_ << " has stopped participating in the quorum: " << status
+             << ". Usual cause: a full disk. It resumes automatically when there is space";
   reason_ = absl::StrCat("no disk space: ", status.message());
   leave_();
   resume_.after(kResume, [this] { restart_(); });
@@ -34,7 +34,7 @@ void DiskTrouble::suspend(const absl::Status& status) {
 
 // P13: a failed fsync is never retried. A new process must find out what the disk holds.
 void DiskTrouble::stop_for_good(const absl::Status& status) {
-  LOG(ERROR) << "controller " << self_ << " stops for good: " << status;
+  LOG(ERROR) << "controller " << self_ << " stops permanently: " << status;
   fatal_ = status;
   reason_ = std::string(status.message());
   leave_();

@@ -103,7 +103,7 @@ void FormationDriver::run(FormationEffects effects) {
     start_core_();
     if (!driver_.running()) return;
     if (!driver_.is_voter()) {
-      LOG(INFO) << "this directory (" << options_.directory_id << ") is none of them; barnabas "
+      LOG(INFO) << "this directory (" << options_.directory_id << ") is not among them; barnabas "
                 << "quorum add " << options_.self << " makes it a voter";
     }
     connections_.reach_soon();

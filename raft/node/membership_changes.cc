@@ -20,7 +20,7 @@ bool MembershipChanges::refuses_change(Changed& done) {
     return true;
   }
   if (!change_.has_value()) return false;
-  done(absl::FailedPreconditionError("another change of the voters is under way"));
+  done(absl::FailedPreconditionError("another voter change is in progress"));
   return true;
 }
 
@@ -32,10 +32,10 @@ void MembershipChanges::add_voter(ControllerId id, Changed done) {
     const bool votes = std::any_of(voters.begin(), voters.end(),
                                    [id](const auto& voter) { return voter.first.id == id; });
     done(votes ? absl::AlreadyExistsError(absl::StrCat("controller ", id.value(), " votes already"))
-               : absl::NotFoundError(absl::StrCat(
-                     "no controller ", id.value(),
-                     " has introduced itself to the leader in the last seconds: is it running, and "
-                     "does its controller.quorum.voters name the present ones?")));
+               : absl::NotFoundError(
+                     absl::StrCat("no controller ", id.value(),
+                                  " has contacted the leader recently: is it running, and does its "
+                                  "controller.quorum.voters name the current voters?")));
     return;
   }
   change_ = Change{std::move(done), std::nullopt};
@@ -55,7 +55,7 @@ void MembershipChanges::remove_voter(ControllerId id, std::optional<Uuid> direct
   } else if (meant.size() > 1) {
     done(absl::FailedPreconditionError(absl::StrCat(
         "controller ", id.value(), " votes with two directories, ", meant[0].directory.text(),
-        " and ", meant[1].directory.text(), ": say which one is to go")));
+        " and ", meant[1].directory.text(), ": name the one to remove")));
   } else {
     change_ = Change{std::move(done), std::nullopt};
     driver_.feed(VoterRemoved{meant[0]});
@@ -68,7 +68,7 @@ void MembershipChanges::transfer_leadership(std::optional<ControllerId> to, Chan
     return;
   }
   if (transfer_.has_value()) {
-    done(absl::FailedPreconditionError("leadership is being handed over already"));
+    done(absl::FailedPreconditionError("a leadership transfer is already in progress"));
     return;
   }
   TransferAsked asked;
@@ -84,7 +84,7 @@ void MembershipChanges::transfer_leadership(std::optional<ControllerId> to, Chan
   }
   transfer_ = std::move(done);
   transfer_timer_.after(options_.election_timeout_max * kTransferTimeouts, [this] {
-    answer_transfer(absl::DeadlineExceededError("no other leader was heard of in time"));
+    answer_transfer(absl::DeadlineExceededError("no other controller became the leader in time"));
     driver_.run_deferred();
   });
   driver_.feed(asked);
@@ -107,9 +107,9 @@ void MembershipChanges::applied(LogIndex last) {
 
 void MembershipChanges::leadership_ended() {
   if (change_.has_value() && change_->index.has_value()) {
-    answer_change(absl::AbortedError(
-        "leadership ended while the change was in flight; the configuration tells whether it "
-        "holds"));
+    answer_change(
+        absl::AbortedError("leadership ended while the change was in flight; the list of voters "
+                           "shows whether it took effect"));
   } else {
     answer_change(absl::UnavailableError("leadership ended before anything was changed"));
   }

@@ -285,12 +285,12 @@ Status NodeImpl::status() const {
   if (const auto snapshot = persistence_.snapshots().latest()) out.snapshot = snapshot->last.index;
   if (core.hard_state().abstaining) {
     out.trouble =
-        "this node may have lost what it promised (a tail of its log that it had to cut, a damaged "
+        "this node may have lost acknowledged entries or a vote (a truncated log tail, a damaged "
         "vote slot); it votes only together with all others until a leader has completed its log";
     for (const auto& [voter, endpoint] : core.hard_state().remembered.voters.voters) {
       if (core.configuration().contains(voter)) continue;
       absl::StrAppend(&out.trouble, "; controller ", voter.id.value(),
-                      " is needed too: what was cut may have made it a voter");
+                      " is needed too: the truncated entries may have made it a voter");
     }
   }
   if (!driver_.is_voter()) {
@@ -299,7 +299,7 @@ Status NodeImpl::status() const {
       out.spare = true;
       out.trouble =
           absl::StrCat("this node has no vote: the directory ", options_.directory_id.text(),
-                       " is no voter of cluster ", out.cluster_id, ". barnabas quorum add ",
+                       " is not a voter of cluster ", out.cluster_id, ". barnabas quorum add ",
                        options_.self.value(), " makes it one");
     }
   }

@@ -103,7 +103,7 @@ void SnapshotProvider::send_chunk(const VoterId& to, const SnapshotChunkRequest&
 void SnapshotProvider::verify_snapshot(const EntryId& snapshot) {
   const absl::Status status = persistence_.snapshots().load(snapshot).status();
   if (!absl::IsDataLoss(status)) return;
-  LOG(ERROR) << status << ". Another one is made";
+  LOG(ERROR) << status << ". Creating another one";
   consider_snapshot(/*wanted=*/true);
 }
 

@@ -122,8 +122,8 @@ void SnapshotReceiver::ask_for_state() {
 void SnapshotReceiver::state_found(const VoterId& from, const StateFound& found) {
   if (driver_.running() || !persistence_.wanted().has_value() || fetching_.has_value()) return;
   if (found.snapshot.last.index < *persistence_.wanted()) return;
-  LOG(INFO) << "controller " << self_ << " takes the state at entry " << found.snapshot.last.index
-            << " from controller " << from.id;
+  LOG(INFO) << "controller " << self_ << " installs the snapshot at entry "
+            << found.snapshot.last.index << " from controller " << from.id;
   fetch(SnapshotFetch{from, found.snapshot});
 }
 

@@ -97,7 +97,7 @@ absl::StatusOr<StoredEntry> decode_entry(const kafka::BatchView& batch, const Bu
     return damaged(batch, "index or term in the header is not the one under the checksum");
   }
   if (stored.round.begin > stored.round.end || stored.round.end > stored.entry.index) {
-    return damaged(batch, "it speaks of a synced round that cannot have been");
+    return damaged(batch, "it names an impossible synced round");
   }
   const bool has_value = record->value.has_value();
   if (has_value && (kind == kDecision || kind == kConfiguration)) {
@@ -108,7 +108,7 @@ absl::StatusOr<StoredEntry> decode_entry(const kafka::BatchView& batch, const Bu
     return damaged(batch, "its kind does not fit its value");
   }
   if (kind == kConfiguration && !decode_configuration(*record->value).ok()) {
-    return damaged(batch, "it should say who votes, and does not");
+    return damaged(batch, "it lacks a valid list of voters");
   }
   return stored;
 }

@@ -118,8 +118,8 @@ class Scan {
     out_.proven_end = std::max(out_.proven_end, claimed_.end);
     if (out_.proven_end > out_.end) {
       return damage(absl::StrCat(
-          "it ends at ", out_.end.value(), " (", broken() ? out_.broken : "nothing lies behind",
-          "), but everything below ", out_.proven_end.value(), " was on disk once"));
+          "it ends at ", out_.end.value(), " (", broken() ? out_.broken : "nothing follows",
+          "), but everything below ", out_.proven_end.value(), " had been synced"));
     }
     note(claimed_);
     for (const SyncedRound& round : rounds_) {
@@ -146,8 +146,8 @@ class Scan {
     return absl::DataLossError(absl::StrCat(
         "the Raft log in ", directory_, " is damaged: ", std::string(what),
         ". Usual cause: a failing device, or files that were removed or restored by hand. This "
-        "node does not vote, because it may have promised what is lost. Give it an empty directory "
-        "and add it to the quorum as a new voter (barnabas quorum replace)"));
+        "node does not vote, because it may have acknowledged the lost entries. Give it an empty "
+        "directory and add it to the quorum as a new voter (barnabas quorum replace)"));
   }
 
   storage::Disk& disk_;

@@ -44,9 +44,8 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::open(storage::Disk& disk, Ex
       std::unique_ptr<LogStore>(new LogStore(disk, loop, std::move(log), std::move(shape)));
   store->configurations_ = std::move(scan.configurations);
   if (store->log_->end() < offset_of(scan.end)) {
-    return absl::DataLossError(
-        absl::StrCat("the Raft log in ", directory, " lost entries between ",
-                     "two looks at it: a device that does not answer alike"));
+    return absl::DataLossError(absl::StrCat("the Raft log in ", directory, " lost entries between ",
+                                            "two reads: the device returns inconsistent data"));
   }
   if (store->log_->end() > offset_of(scan.end)) {
     // The batches are intact but belong to another log: see previous term in entry_codec.h.

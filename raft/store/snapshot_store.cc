@@ -282,7 +282,7 @@ absl::StatusOr<uint64_t> SnapshotStore::begin(const SnapshotOffer& offer) {
 
 absl::Status SnapshotStore::add(uint64_t position, std::string_view bytes) {
   if (!arriving_.has_value() || position != arrived_ || bytes.size() > arriving_->size - arrived_) {
-    return absl::OutOfRangeError("a piece of a snapshot that was not asked for");
+    return absl::OutOfRangeError("an unexpected snapshot chunk");
   }
   const std::array<std::string_view, 1> pieces{bytes};
   RETURN_IF_ERROR(arriving_file_->write(header_of(*arriving_).size() + position, pieces));

@@ -404,7 +404,7 @@ absl::StatusOr<Frame> decode(std::string_view bytes) {
   pb::Frame in;
   if (bytes.size() > static_cast<size_t>(std::numeric_limits<int>::max()) ||
       !in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return absl::InvalidArgumentError("these bytes are no Raft frame");
+    return absl::InvalidArgumentError("the bytes are not a valid Raft frame");
   }
   Frame out;
   out.head.cluster_id = in.cluster_id();

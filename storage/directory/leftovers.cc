@@ -70,7 +70,7 @@ absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path,
       if (!now.has_value()) continue;
       ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, *now, stray_keep, checksums));
       if (!due) continue;
-      LOG(INFO) << directory << " has been kept aside for long enough: it is removed";
+      LOG(INFO) << directory << " was set aside and has expired: removing it";
       // Rename first, so that a partly removed directory is never mistaken for a replica.
       const std::string doomed =
           directory.substr(0, directory.size() + 1 - sizeof kStraySuffix) + kDeleteSuffix;

@@ -46,7 +46,7 @@ absl::StatusCode code_of(DiskCall call, int error);
 DiskAction action_of(const absl::Status& status);
 
 // Ends the message of a disk-full error. Other limits, such as open files, have the same code.
-inline constexpr char kMakeRoom[] = "; make room there";
+inline constexpr char kMakeRoom[] = "; free some space there";
 bool lacks_room(const absl::Status& status);
 
 // errno as a Status; `tried` says what was attempted, with the path: "open /data/x".

@@ -124,12 +124,10 @@ class PosixDisk::Syncs {
     const absl::Status status = run_once(set, waiting);
     MutexLock lock(mutex_);
     if (!status.ok() && failure_.ok()) {
-      failure_ = absl::InternalError(
-          absl::StrCat("a sync failed, so that nothing written to this disk can be trusted to be "
-                       "there after a crash (",
-                       status.message(),
-                       "); usual cause: a failing device. Check the kernel's log, replace the "
-                       "disk, restart with an empty directory"));
+      failure_ = absl::InternalError(absl::StrCat(
+          "a sync failed, so writes to this disk may not survive a crash (", status.message(),
+          "); usual cause: a failing device. Check the kernel's log, replace the "
+          "disk, restart with an empty directory"));
     }
     return failure_;
   }
@@ -351,7 +349,7 @@ absl::StatusOr<WallTime> PosixDisk::modified(const std::string& path) {
 absl::StatusOr<Space> PosixDisk::space(const std::string& path) {
   struct statvfs status{};
   if (::statvfs(path.c_str(), &status) != 0) {
-    return disk_error(DiskCall::kRead, errno, absl::StrCat("ask for the free space of ", path));
+    return disk_error(DiskCall::kRead, errno, absl::StrCat("read the free space of ", path));
   }
   return Space{.free_bytes = uint64_t{status.f_bavail} * status.f_frsize,
                .total_bytes = uint64_t{status.f_blocks} * status.f_frsize};

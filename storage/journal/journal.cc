@@ -183,11 +183,10 @@ void Journal::recycle() {
 }
 
 void Journal::disable(const absl::Status& why) {
-  LOG(WARNING) << "the journal in " << options_.directory
-               << " is not written to any more until the "
+  LOG(WARNING) << "the journal in " << options_.directory << " is disabled until the "
                << "next start: " << why.message()
-               << ". Each log is synced by itself instead, which "
-               << "takes longer where there are many";
+               << ". Each log is synced separately instead, which "
+               << "is slower with many partitions";
   given_up_ = true;
   spares_.clear();
   if (!current_.has_value()) return;

@@ -42,11 +42,12 @@ struct ReadFile {
 };
 
 absl::Status damaged(const ReadFile& file) {
-  return absl::DataLossError(absl::StrCat(
-      file.path, " is damaged at byte ", file.end,
-      ": what follows was acknowledged, and what is missing nobody knows; usual cause: a failing "
-      "device. Empty this broker's directory to have its replicas copied again from others; or, "
-      "where there are none, remove this file to go on without what only it held"));
+  return absl::DataLossError(
+      absl::StrCat(file.path, " is damaged at byte ", file.end,
+                   ": later records were acknowledged, and it is unknown which are missing; usual "
+                   "cause: a failing device. Empty this broker's directory to have its replicas "
+                   "copied again from others; or, if there are no others, remove this file and "
+                   "lose the records that only it holds"));
 }
 
 absl::StatusOr<ReadFile> read_rounds(Disk& disk, const std::string& path, const JournalUse& use,
@@ -124,11 +125,11 @@ absl::StatusOr<std::vector<JournalUse>> journal_files(Disk& disk, const std::str
   for (const std::string& name : names) {
     const std::optional<JournalUse> use = use_of(name);
     if (!use.has_value()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          directory, "/", name,
-          " is a journal that another version of this program has written. "
-          "Start and stop that version once, so that the logs have what it holds; or remove the "
-          "file to go on without what only it held"));
+      return absl::FailedPreconditionError(
+          absl::StrCat(directory, "/", name,
+                       " is a journal that another version of this program has written. Start and "
+                       "stop that version once, so that it replays the journal; or remove the file "
+                       "and lose the records that only it holds"));
     }
     files.push_back(*use);
   }

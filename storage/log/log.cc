@@ -115,7 +115,7 @@ absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpo
                      " bytes that are not whole batches: ", stream.status().message()));
   }
   if (options_.one_batch_per_append && batches.size() != 1) {
-    return absl::InvalidArgumentError("append of several batches where one is one decision");
+    return absl::InvalidArgumentError("append of several batches where only one is allowed");
   }
   absl::InlinedVector<kafka::BatchStamp, 4> stamps(batches.size());
   absl::InlinedVector<std::string_view, 8> pieces;

@@ -54,11 +54,11 @@ class Recovery {
 
  private:
   absl::Status damage(absl::string_view what) const {
-    return absl::DataLossError(absl::StrCat(
-        "the log ", home_.directory, " ", what, ", but everything below offset ",
-        synced_end_.value(),
-        " was on disk once; usual cause: a failing device, or files that were removed or restored "
-        "by hand. This replica must be rebuilt from another one"));
+    return absl::DataLossError(
+        absl::StrCat("the log ", home_.directory, " ", what, ", but everything below offset ",
+                     synced_end_.value(),
+                     " had been synced; usual cause: a failing device, or files that were removed "
+                     "or restored by hand. This replica must be rebuilt from another one"));
   }
 
   absl::Status ends_too_early() const {

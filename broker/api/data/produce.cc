@@ -200,7 +200,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
   const auto batch = kafka::BatchView::parse(data.records->view());
   if (batch.ok() && batch->codec() == kafka::Codec::kZstd && version_ < 7) {
     return refuse(ErrorCode::kUnsupportedCompressionType,
-                  "zstd needs Produce version 7 or newer; this client speaks an older one");
+                  "zstd needs Produce version 7 or newer; this client uses an older one");
   }
   if (batch.ok() && batch->transactional() && !message.transactional_id.has_value()) {
     return refuse(ErrorCode::kTransactionalIdAuthorizationFailed,
@@ -214,7 +214,7 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
         absl::StrCat("the disk of broker ", services_.options.self.value(),
                      " is nearly full: ", disk->free_bytes.load(),
                      " bytes are free, log.dirs.free.min.bytes is ", disk->free_min_bytes.load(),
-                     "; free space or lower retention, produce resumes by itself"));
+                     "; free space or lower retention, produce resumes automatically"));
   }
   return answer;
 }

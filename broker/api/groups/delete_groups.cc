@@ -24,14 +24,14 @@ std::string_view deletion_message(ErrorCode error) {
     case ErrorCode::kNonEmptyGroup:
       return "the group has members; stop its consumers first, or wait for their sessions to end";
     case ErrorCode::kGroupIdNotFound:
-      return "there is no group of this name; ListGroups tells which there are";
+      return "there is no group of this name; ListGroups lists the groups";
     case ErrorCode::kCoordinatorNotAvailable:
-      return "the group's partition of __consumer_offsets has no leader or takes no records now; "
-             "ask again in a moment";
+      return "the group's partition of __consumer_offsets has no leader or rejects writes; retry "
+             "in a moment";
     case ErrorCode::kCoordinatorLoadInProgress:
-      return "the group's coordinator is still reading its log; ask again in a moment";
+      return "the group's coordinator is still reading its log; retry in a moment";
     case ErrorCode::kNotCoordinator:
-      return "another broker coordinates this group; FindCoordinator tells which";
+      return "another broker coordinates this group; FindCoordinator names it";
     default:
       return kafka::error_name(error);
   }

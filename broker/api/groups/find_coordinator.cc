@@ -78,7 +78,7 @@ Found FindCall::find(const metadata::Image& image, std::string_view key) const {
     const std::string why = place.topic_exists
                                 ? "the key's partition of " + name + " has no leader now"
                                 : name + " is being created";
-    return {place.error, why + "; ask again in a moment"};
+    return {place.error, why + "; retry in a moment"};
   }
   const metadata::BrokerImage* leader = image.broker(place.leader);
   const auto address = leader == nullptr

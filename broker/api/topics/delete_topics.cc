@@ -64,14 +64,13 @@ void send(const std::vector<Outcome>& outcomes, int16_t version, Responder& resp
 Outcome judge(const Topic& topic, size_t times) {
   const bool has_id = !topic.id.is_none();
   if (has_id == topic.name.has_value()) {
-    return {topic, ErrorCode::kInvalidRequest,
-            "a topic is to be named or given by its id: one of them, and not both"};
+    return {topic, ErrorCode::kInvalidRequest, "give either the topic's name or its id, not both"};
   }
   if (times > 1) {
-    return {topic, ErrorCode::kInvalidRequest, "the topic is there twice in one request"};
+    return {topic, ErrorCode::kInvalidRequest, "the topic is named twice in one request"};
   }
   if (topic.name == "") {
-    return {topic, ErrorCode::kUnknownTopicOrPartition, "no topic has an empty name"};
+    return {topic, ErrorCode::kUnknownTopicOrPartition, "the topic name is empty"};
   }
   return {topic, ErrorCode::kNone, ""};
 }
@@ -101,7 +100,7 @@ void handle_delete_topics(Services& services, Request request, Responder respond
       outcome = {
           topic,
           version < kKnowsDisabled ? ErrorCode::kInvalidRequest : ErrorCode::kTopicDeletionDisabled,
-          "topics are not deleted here: delete.topic.enable is false"};
+          "topic deletion is disabled: delete.topic.enable is false"};
     }
     if (outcome.error != ErrorCode::kNone) {
       refused.push_back(std::move(outcome));

@@ -224,7 +224,7 @@ void Membership::update_member(Group& group, Member& member, Token token, JoinCo
     refuse_join(&group, *before, ErrorCode::kRebalanceInProgress, member.id, effects);
   }
   const char* what = kind == RebalanceKind::kLeaderRejoined ? " (the leader) rejoined"
-                                                            : " came with another subscription";
+                                                            : " joined with another subscription";
   std::string text = with_reason(
       absl::StrCat("member ", named(member.id, member.instance_id), what), command.reason);
   rebalance_or_complete(group, kind, std::move(text), now, effects);

@@ -44,8 +44,8 @@ void Membership::replace_static(Group& group, Member& member, Token token, JoinC
 
 void Membership::come_back(Group& group, Member& member, Token token, const Before& before,
                            bool can_skip_assignment, Now now, Effects& effects) {
-  std::string text = absl::StrCat("static member ", *member.instance_id, " came back as ",
-                                  member.id, " instead of ", before.member_id);
+  std::string text = absl::StrCat("static member ", *member.instance_id, " rejoined as ", member.id,
+                                  " instead of ", before.member_id);
   if (group.state != GroupState::kStable) {
     return rebalance_or_complete(group, RebalanceKind::kStaticReplaced, std::move(text), now,
                                  effects);

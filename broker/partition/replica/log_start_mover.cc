@@ -90,19 +90,19 @@ void LogStartMover::check_retention(Outcome& outcome) {
   absl::Status status = log().roll_if_all_deleted();
   if (status.ok()) status = log().drop_idle_index();
   if (!status.ok()) {
-    replica_.log_failed(status, "closing a segment that is not written to", outcome);
+    replica_.log_failed(status, "rolling an idle segment", outcome);
   }
   outcome.dirty = true;
   if (core_.leading() && replica_.remote() != nullptr) {
     status = replica_.remote()->check_retention();
-    if (!status.ok()) replica_.read_failed(status, "looking for old records", outcome);
+    if (!status.ok()) replica_.read_failed(status, "applying retention", outcome);
   } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered &&
              !replica_.write_policy().is_copy) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.expiry_time());
     if (!to.ok()) {
-      replica_.read_failed(to.status(), "looking for old records", outcome);
+      replica_.read_failed(to.status(), "applying retention", outcome);
     } else if (*to > log().start()) {
       LOG(INFO) << replica_.context() << ": records " << log().start() << " to " << *to
                 << " are no longer kept (retention.ms=" << replica_.settings().retention_ms

@@ -162,8 +162,9 @@ PartitionView Replica::view() const {
 
 void Replica::fence(const std::string& trouble, Outcome& outcome) {
   LOG(ERROR) << context_ << " is taken out of service on this broker: " << trouble
-             << ". Its other replicas go on; see the lines above for the cause, then restart the"
-             << " broker. If another replica leads by then, what is damaged here is copied again";
+             << ". Its other replicas are not affected; see the lines above for the cause, then "
+                "restart the"
+             << " broker. If another replica leads by then, the damaged replica is copied again";
   core_.fence(trouble, outcome.effects);
   // A disk failure ends the whole directory but does not affect data that was already synced, so
   // the next incarnation is trusted as after any crash.
@@ -174,7 +175,7 @@ void Replica::log_failed(const absl::Status& status, const char* doing, Outcome&
   if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
     if (!full_disk_logged_) {
       LOG(WARNING) << context_ << ": " << doing << ": " << status.message()
-                   << "; goes on by itself once there is room";
+                   << "; it resumes automatically once there is space";
     }
     full_disk_logged_ = true;
     return;

@@ -281,10 +281,10 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
       const bool bad_bytes = appended.status().code() == absl::StatusCode::kDataLoss ||
                              appended.status().code() == absl::StatusCode::kInvalidArgument;
       if (bad_bytes) {
-        LOG(WARNING) << replica_.context() << ": what leader " << core_.leader()
-                     << " sent does not continue the log: " << appended.status().message();
+        LOG(WARNING) << replica_.context() << ": the records that leader " << core_.leader()
+                     << " sent do not continue the log: " << appended.status().message();
       } else {
-        replica_.log_failed(appended.status(), "appending what the leader sent", outcome);
+        replica_.log_failed(appended.status(), "appending fetched records", outcome);
       }
       return AfterFetch::kWait;
     }

@@ -184,7 +184,8 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
   if (const ErrorCode error = refused_.before(batch, next, replica_.clock().now());
       error != ErrorCode::kNone) {
     reached("partition: a batch came behind one that was refused");
-    return failed_produce(error, "an earlier batch of this producer was refused: it comes first");
+    return failed_produce(
+        error, "an earlier batch of this producer was refused, and must be retried first");
   }
   if (may_have_overtaken(sequence)) {
     return failed_produce(ErrorCode::kNotLeaderOrFollower,
@@ -345,7 +346,7 @@ ProduceAnswer LeaderAppender::timed_out() const {
                      " replicas are in sync and min.insync.replicas is ", core_.min_in_sync()));
   }
   return failed_produce(ErrorCode::kRequestTimedOut,
-                        "appended, but not on all in-sync replicas within the request's time");
+                        "appended, but not on all in-sync replicas within the request's timeout");
 }
 
 void LeaderAppender::deadline_passed(Executor& loop, Instant at, Outcome& outcome) {

@@ -174,8 +174,7 @@ Failure change_list(const ConfigKey& key, const proto::ConfigChange& change, Con
   if (key.type != KeyType::kList) {
     return {ErrorCode::kInvalidConfig,
             absl::StrCat("'", change.key(),
-                         "' is no list: nothing can be appended to it or "
-                         "subtracted from it.")};
+                         "' is not a list: nothing can be appended to it or subtracted from it.")};
   }
   const auto found = values.find(change.key());
   // The value in the broker's file is unknown here, so such a list starts empty.

@@ -20,10 +20,10 @@ Failure check_count(const TopicImage& topic, const proto::MorePartitions& asked)
   const auto present = static_cast<int32_t>(topic.partitions.size());
   if (is_internal_topic(topic.name)) {
     return {ErrorCode::kInvalidPartitions,
-            absl::StrCat("The number of partitions of '", topic.name, "' (", present,
-                         ") is fixed when it is created (offsets.topic.num.partitions): it says "
-                         "where the state of each group lies, and with another one no group "
-                         "would find its offsets.")};
+            absl::StrCat(
+                "The number of partitions of '", topic.name, "' (", present,
+                ") is fixed when it is created (offsets.topic.num.partitions): it maps each group "
+                "to a partition, so a change would separate groups from their offsets.")};
   }
   if (asked.count() == present) {
     return {ErrorCode::kInvalidPartitions,

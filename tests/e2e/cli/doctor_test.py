@@ -142,7 +142,7 @@ class Doctor(harness.ClusterTest):
         with wire.Connection(node.port) as connection:
             for _ in range(6):
                 self.assertIsNotNone(connection.ask(wire.header(3, 0) + struct.pack(">i", 0)))
-        wait_until("the broker notices", lambda: "keeps asking where the brokers are"
+        wait_until("the broker notices", lambda: "keeps requesting metadata"
                    in self.cluster.log_of(node), 30)
 
     def test_it_is_no_kafka_port(self):
@@ -286,7 +286,7 @@ class DoctorFromAnotherMachine(unittest.TestCase):
         self.assertIn("localhost is this machine, to every client", step["text"])
         self.assertIn("advertised.listeners=auto", step["fix"])
         # The broker knew it from the start.
-        self.wait_logged(f"tells clients to connect to localhost:{port}, which to each of them")
+        self.wait_logged(f"tells clients to connect to localhost:{port}, which each client resolves")
 
     def test_auto_tells_each_client_an_address_that_it_can_reach(self):
         port = self.start({})
@@ -323,7 +323,7 @@ class DoctorFromAnotherMachine(unittest.TestCase):
             self.inside_barnabas("config", "set", "--node", 1, f"advertised={address}")
 
         set_to(f"localhost:{port}")
-        self.wait_logged(f"tells clients to connect to localhost:{port}, which to each of them")
+        self.wait_logged(f"tells clients to connect to localhost:{port}, which each client resolves")
         wait_until("clients are told so", lambda: self.status(port) == 9)
         ran = self.doctor(f"10.77.0.2:{port}")
         (step,) = [s for s in json.loads(ran.stdout)["steps"] if not s["ok"]]
@@ -337,14 +337,14 @@ class DoctorFromAnotherMachine(unittest.TestCase):
         port = self.start({})
         self.inside_barnabas("config", "set", "--node", 1, "advertised=10.77.0.99:9092")
         wait_until("clients are told so", lambda: self.status(port) == 9)
-        warning = "clients at 10.77.0.3 keep asking broker 1 where the brokers are"
+        warning = "clients at 10.77.0.3 keep requesting metadata from broker 1"
         self.assertNotIn("10.77.0.3", self.inside_barnabas("status"))
         with wire.Connection(port, "10.77.0.2", "10.77.0.3") as client:
             for _ in range(5):
                 self.assertIn(b"10.77.0.99", client.ask(wire.metadata()))
             wait_until("status warns", lambda: warning in self.inside_barnabas("status"))
             self.assertIn("10.77.0.3", self.inside_barnabas("status", "--format", "json"))
-            self.wait_logged("a client at 10.77.0.3 (by-hand) keeps asking")
+            self.wait_logged("a client at 10.77.0.3 (by-hand) keeps requesting metadata")
             self.assertIsNotNone(client.ask(wire.produce("nowhere", b"")))
             wait_until("status warns no more",
                        lambda: "10.77.0.3" not in self.inside_barnabas("status"))

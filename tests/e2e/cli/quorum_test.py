@@ -102,7 +102,7 @@ class Changes(QuorumTest):
         alive = next(n for n in self.cluster.of("controller") if n.alive())
         refused = self.cluster.barnabas("quorum", "remove", alive.number, check=False)
         self.assertEqual(refused.returncode, 8, refused.stderr)
-        self.assertIn("silent", refused.stderr)
+        self.assertIn("unreachable", refused.stderr)
         for node in victims:
             self.cluster.restart(node)
         wait_until("all five are heard from", lambda: all(
@@ -205,7 +205,7 @@ class Changes(QuorumTest):
             self.goes_on()
             print(f"SIGTERM of the active controller: the slowest creation of a topic took "
                   f"{self.creator.longest * 1000:.0f} ms")
-            handed_over = "leadership is handed over: done" in self.cluster.log_of(active)
+            handed_over = "transferring leadership: done" in self.cluster.log_of(active)
             self.cluster.restart(active)
             if handed_over:
                 break

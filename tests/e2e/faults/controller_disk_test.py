@@ -195,7 +195,7 @@ class Damaged(ControllerDisk):
         self.assert_told(said, tried="the applied state", came_back="is empty, and the Raft log in "
                          + self.path(node, "log") + " holds entries 1 to ",
                          cause="a store that was damaged or removed",
-                         to_do="It is made anew from the log")
+                         to_do="It is rebuilt from the log")
         self.assert_whole(node)
 
     def test_a_damaged_store_is_set_aside_and_made_anew(self):
@@ -210,7 +210,7 @@ class Damaged(ControllerDisk):
         aside = self.path(node, "store.damaged")
         self.assert_told(said, tried="the metadata store", came_back="is damaged: ",
                          cause="a failing device",
-                         to_do="It is made anew from the quorum's log and snapshots; the damaged "
+                         to_do="It is rebuilt from the quorum's log and snapshots; the damaged "
                          "one is kept as " + aside)
         self.assertTrue(os.path.isdir(aside))
         self.assert_whole(node)
@@ -391,7 +391,7 @@ class BehindItsSnapshots(ControllerDisk):
         for other in self.others(node):
             self.cluster.restart(other)
         wait_until("it takes part again", lambda: self.is_well(node), 60)
-        self.assertTrue(self.lines(node, "takes the state at entry "))
+        self.assertTrue(self.lines(node, "installs the snapshot at entry "))
         self.assert_whole(node)
 
 
@@ -424,8 +424,8 @@ class Learned(ControllerDisk):
         said = self.started(broker, "found no active controller")
         self.assert_told(said, tried="found no active controller",
                          came_back=f"asked 127.0.0.1:{dead.port}. ",
-                         cause="most of the controllers do not run",
-                         to_do="It goes on looking; barnabas quorum status")
+                         cause="most of the controllers are down",
+                         to_do="The search continues; barnabas quorum status")
         cluster.restart(dead)
         cluster.wait_node(broker)
         harness.wait_until("a disk thread has written the file", lambda: os.path.exists(learned))

@@ -72,7 +72,7 @@ class FullDisk(harness.ClusterTest):
                              STORAGE_ERROR)
         said = cluster.log_of(cluster.node("broker", 1))
         self.assertIn("the disk is nearly full: produce is refused until there is room in", said)
-        self.assertIn("bytes free, least is", said)
+        self.assertIn("bytes free, the minimum is", said)
         refused = cluster.barnabas("produce", "small", "--timeout", "2s", stdin="one\n", check=False)
         self.assertIn(refused.returncode, (7, 8))
         self.assertIn("disk is full", refused.stderr)

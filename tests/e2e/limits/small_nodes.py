@@ -211,7 +211,7 @@ class SmallNodes(harness.ClusterTest):
         # A slow machine needs over a second for the largest admin requests, and the broker then connects again.
         controller = self.cluster.log_of(self.controller)
         self.assertLessEqual(controller.count("the link of broker 1 has closed"),
-                             self.cluster.log_of(self.broker).count(": it does not answer; looking for the active"))
+                             self.cluster.log_of(self.broker).count(": it does not respond; looking for the active"))
         self.assertNotIn("is fenced", controller)
 
 

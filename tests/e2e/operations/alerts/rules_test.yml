@@ -223,7 +223,7 @@ tests:
               runbook: docs/guide/runbooks.md#a-disk-is-full
               summary: "full refuses records, or is about to: its disk is full"
               description: >-
-                Reading goes on. Lower retention, or trim or delete topics: produce resumes by itself
+                Reading goes on. Lower retention, or trim or delete topics: produce resumes automatically
                 once a tenth more than log.dirs.free.min.bytes is free. Of several log directories, only
                 the full one refuses records: see barnabas_log_dir_free_bytes.
 
