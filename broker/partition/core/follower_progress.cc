@@ -35,7 +35,7 @@ void FollowerProgress::reported(Offset durable_end, Instant now) {
 void FollowerProgress::renew_flush_watch(Instant now) {
   if (awaited_.has_value() && reported_.has_value() && *reported_ >= *awaited_) {
     // A report that exceeded the limit ends a stall, so the healthy period starts now.
-    if (!healthy_since_.has_value() || now - awaited_since_ > flush_lag_max_) well_since_ = now;
+    if (!healthy_since_.has_value() || now - awaited_since_ > flush_lag_max_) healthy_since_ = now;
     awaited_.reset();
   }
   if (!fetched_.has_value() || awaited_.has_value()) return;
@@ -62,7 +62,8 @@ bool FollowerProgress::flush_is_stuck(Instant now) const {
 
 bool FollowerProgress::disk_is_healthy(Instant now) const {
   if (!disk_was_stuck_) return true;
-  return !flush_is_stuck(now) && healthy_since_.has_value() && now - *well_since_ >= flush_lag_max_;
+  return !flush_is_stuck(now) && healthy_since_.has_value() &&
+         now - *healthy_since_ >= flush_lag_max_;
 }
 
 }  // namespace barnabas::partition
