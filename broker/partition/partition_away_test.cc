@@ -305,7 +305,7 @@ TEST_F(PartitionAway, ATruncationLowersALogStartThatWasCheckpointedButNotReached
   follower_leaves();
   put_all("cdef");
   a.partition->delete_records(Offset{5}, Instant::max() - std::chrono::hours(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   checkpoint_of(a).written.log_start = a.partition->start_due().value();
   leader_fails();
   put_all("uvwxyz");

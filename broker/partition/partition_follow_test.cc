@@ -270,7 +270,7 @@ TEST_F(PartitionFollow, AFollowerBelowTheLeadersLogStartBeginsThere) {
   ASSERT_EQ(a.partition->view().high_watermark, Offset{20});
   // The leader has lost its first segments to retention.
   a.partition->delete_records(Offset{15}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   const Offset start = a.partition->view().log_start;
   ASSERT_GT(start, Offset{0});
   for (int i = 0; i < 10; ++i) copy(a, b);
@@ -285,7 +285,7 @@ TEST_F(PartitionFollow, S17_WhereALogWasStartedAnewIsReportedOnceThatIsOnDisk) {
   a.produce({.count = 3});
   run();
   a.partition->delete_records(Offset{3}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   ASSERT_EQ(a.partition->view().log_start, Offset{3});
   b.disk.hold_syncs(true);
   for (int i = 0; i < 3; ++i) {
@@ -309,7 +309,7 @@ TEST_F(PartitionFollow, S13_AnEmptyLogGoesBackToALeaderThatWasElectedUncleanly) 
   a.produce({.count = 3});
   run();
   a.partition->delete_records(Offset{3}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   ASSERT_EQ(a.partition->view().log_start, Offset{3});
   image.in_sync = {kOther};
   image.eligible = {kSelf};
@@ -347,7 +347,7 @@ TEST_F(PartitionFollow, AFollowerIsProposedOnceItHasLetGoOfWhatIsDeleted) {
   run();
   copy(a, b);
   a.partition->delete_records(Offset{1}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   replicate(a, b);
   ASSERT_EQ(b.partition->view().durable_end, Offset{2});
   EXPECT_TRUE(a.proposer.proposals.empty()) << "what is deleted would be back with its first epoch";
@@ -366,7 +366,7 @@ TEST_F(PartitionFollow, AFollowerWithAFullDiskHearsAllTheSameWhatIsDeleted) {
   a.produce({});
   run();
   a.partition->delete_records(Offset{2}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   b.disk.set_capacity(1);
   copy(a, b);
   run();
@@ -380,7 +380,7 @@ TEST_F(PartitionFollow, AFollowerFollowsALogThatStartsInTheMiddleOfABatch) {
   for (int i = 0; i < 3; ++i) a.produce({.count = 4});
   run();
   a.partition->delete_records(Offset{6}, a.loop.now() + seconds(1), a.loop,
-                              [](const DeleteRecordsAnswer&) {});
+                              [](const DeleteRecordsResult&) {});
   ASSERT_EQ(a.partition->view().log_start, Offset{6});
   for (int i = 0; i < 10; ++i) {
     copy(a, b);

@@ -40,10 +40,10 @@ class PartitionStart : public TwoNodes {
     report(a, b);
     run();
   }
-  std::optional<DeleteRecordsAnswer> remove(int64_t to, Duration timeout = seconds(30)) {
+  std::optional<DeleteRecordsResult> remove(int64_t to, Duration timeout = seconds(30)) {
     return a.partition->delete_records(
         Offset{to}, a.loop.now() + timeout, a.loop,
-        [this](const DeleteRecordsAnswer& answer) { removed.push_back(answer); });
+        [this](const DeleteRecordsResult& answer) { removed.push_back(answer); });
   }
 
   // And the broker stops. Its next start knows where the log starts.
@@ -59,7 +59,7 @@ class PartitionStart : public TwoNodes {
     a.hints.log_start = Offset{10};
   }
 
-  std::vector<DeleteRecordsAnswer> removed;
+  std::vector<DeleteRecordsResult> removed;
 };
 
 // ---- Retention ----
@@ -383,7 +383,7 @@ TEST_F(PartitionStart, AFollowerAtTheEndOfAnEmptiedLogIsNotSentAwayAfterTheLeade
   a.hints = hints;
   a.reopen();
   lead(kSelf);
-  EXPECT_EQ(copy(a, b), AfterFetch::kGoOn);
+  EXPECT_EQ(copy(a, b), AfterFetch::kContinue);
   EXPECT_TRUE(b.partition->report_due(kSelf).has_value()) << "agreed";
 }
 

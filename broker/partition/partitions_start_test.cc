@@ -27,7 +27,7 @@ class PartitionsStart : public OneBroker {
     const auto error = std::make_shared<std::optional<ErrorCode>>();
     auto now = partitions->find(id)->delete_records(
         Offset{to}, loop->now() + seconds(5), *loop,
-        [error](const DeleteRecordsAnswer& answer) { *error = answer.error; });
+        [error](const DeleteRecordsResult& answer) { *error = answer.error; });
     if (now.has_value()) return now->error;
     run(milliseconds(50));
     return *error;
@@ -50,7 +50,7 @@ TEST_F(PartitionsStart, DeletionsThatComeTogetherAreWrittenDownTogether) {
   int answers = 0;
   for (const TopicPartition& id : {one, two}) {
     partitions->find(id)->delete_records(Offset{1}, loop->now() + seconds(5), *loop,
-                                         [&](const DeleteRecordsAnswer&) { ++answers; });
+                                         [&](const DeleteRecordsResult&) { ++answers; });
   }
   run();
   EXPECT_EQ(answers, 2);

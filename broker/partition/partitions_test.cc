@@ -258,7 +258,7 @@ TEST_F(PartitionsTest, ManyDeletedSegmentsAreRemovedInOneGo) {
   configure("board", "segment.bytes", "100");
   for (int i = 0; i < 100; ++i) ASSERT_EQ(produce(id), ErrorCode::kNone);
   partitions->find(id)->delete_records(kNoOffset, loop->now() + seconds(1), *loop,
-                                       [](const DeleteRecordsAnswer&) {});
+                                       [](const DeleteRecordsResult&) {});
   const auto set_aside = [&] {
     const std::vector<std::string> files = *disk.list("/data/board-0");
     return std::count_if(files.begin(), files.end(),

@@ -152,7 +152,7 @@ class TransactionHistory final : public TransactionalNodes {
     const auto to = static_cast<int64_t>(
         random_->below(static_cast<uint64_t>(view.high_watermark.value()) + 1));
     leader().partition->delete_records(Offset{to}, Instant::max() - std::chrono::hours(1),
-                                       leader().loop, [](const DeleteRecordsAnswer&) {});
+                                       leader().loop, [](const DeleteRecordsResult&) {});
   }
 
   // The offset of the marker that ends the transaction of the batch at `offset`, or the log end.

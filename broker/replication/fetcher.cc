@@ -346,7 +346,7 @@ void Fetcher::deliver_to_follower(const metadata::TopicPartition& id, const Fetc
     case AfterFetch::kContinueAfterFlush:
       ++partitions_with_one_batch_;
       [[fallthrough]];
-    case AfterFetch::kGoOn:
+    case AfterFetch::kContinue:
       if (!data.records.empty()) {
         ++partitions_with_records_;
         if (!entry.sent->durable) may_hold_from_ = loop_.now() + kMemoryPause;

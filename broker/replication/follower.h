@@ -50,9 +50,9 @@ struct FetchedData {
 };
 
 enum class AfterFetch {
-  kGoOn,  // fetch again from the current position
-  // Like kGoOn, but preferably after the flush: the response held one small batch, and the leader
-  // is waiting for that batch to be on disk.
+  kContinue,  // fetch again from the current position
+  // Like kContinue, but preferably after the flush: the response held one small batch, and the
+  // leader is waiting for that batch to be on disk.
   kContinueAfterFlush,
   kWait,  // back off: the leader cannot serve the partition now, or the disk is full
 };

@@ -43,7 +43,7 @@ class PlainFollower final : public Follower {
     ++answers;
     if (data.error != ErrorCode::kNone) return AfterFetch::kWait;
     position.agreed = true;
-    if (data.records.empty()) return AfterFetch::kGoOn;
+    if (data.records.empty()) return AfterFetch::kContinue;
     position.offset = position.offset.next();
     position.on_disk = false;
     return AfterFetch::kContinueAfterFlush;

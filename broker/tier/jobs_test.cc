@@ -63,9 +63,9 @@ TEST_F(TierJobs, S40_AnUploadFailsWithItsStoreOrItsLeadership) {
 TEST_F(TierJobs, S41_DeleteRecordsWaitsForTheCommittedStart) {
   produce_records(20);
   tier_all(a);
-  std::optional<partition::DeleteRecordsAnswer> answer;
+  std::optional<partition::DeleteRecordsResult> answer;
   a.partition->delete_records(Offset{7}, a.loop.now() + std::chrono::seconds(9), a.loop,
-                              [&](partition::DeleteRecordsAnswer late) { answer = late; });
+                              [&](partition::DeleteRecordsResult late) { answer = late; });
   run();
   EXPECT_FALSE(answer.has_value());
   commit_start(TierSource(a.partition).work().start);

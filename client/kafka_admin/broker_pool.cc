@@ -39,7 +39,7 @@ std::string endpoint_text(std::string_view host, int32_t port) {
 
 }  // namespace
 
-bool passes(int code) {
+bool is_transient_error(int code) {
   using enum kafka::ErrorCode;
   switch (static_cast<kafka::ErrorCode>(code)) {
     case kLeaderNotAvailable:
@@ -256,7 +256,7 @@ std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
       const Topic& topic = topics_[one.topic];
       const auto index = static_cast<size_t>(one.partition);
       const bool there = topic.code == 0 && one.partition >= 0 && index < topic.leaders.size();
-      if (!there && !passes(topic.code)) {
+      if (!there && !is_transient_error(topic.code)) {
         lost(one, topic.code != 0 ? topic.code : kUnknownTopicOrPartitionCode);
       } else if (!there || topic.leaders[index] < 0) {
         if (last) {
@@ -303,7 +303,7 @@ Result<int> BrokerPool::ask_leader(const TopicPartition& partition, const std::s
       {partition}, tried,
       [&](Connection& leader, const Partitions& chosen) -> absl::StatusOr<Partitions> {
         ASSIGN_OR_RETURN(code, ask(leader));
-        return passes(code) ? chosen : Partitions{};
+        return is_transient_error(code) ? chosen : Partitions{};
       },
       [&](const TopicPartition&, int error) { code = error; });
   if (problem.has_value()) return *problem;
@@ -377,7 +377,7 @@ std::optional<Problem> BrokerPool::ask_coordinator(const std::string& key, const
   };
   const auto once = [&](Connection& link, const Node&, const Keys& keys) -> absl::StatusOr<Keys> {
     ASSIGN_OR_RETURN(const CoordinatorReply reply, ask(link));
-    if (reply.retry || passes(reply.code)) return keys;
+    if (reply.retry || is_transient_error(reply.code)) return keys;
     if (reply.code != 0) refuse(key, reply.code, reply.message);
     return Keys{};
   };
@@ -405,7 +405,7 @@ std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const
       if (one.code == 0) {
         coordinators_[group] = one;
         by_node[one.node].insert(group);
-      } else if (passes(one.code) && !last) {
+      } else if (is_transient_error(one.code) && !last) {
         again.insert(group);
       } else {
         lost(group, one.code, one.message);

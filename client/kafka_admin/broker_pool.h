@@ -28,7 +28,7 @@ bool has_version(const Connection& broker, int16_t api_key, int16_t version);
 using Bootstrap = std::function<Result<std::string>()>;
 
 // Codes that pass by themselves: a leader or a coordinator is moving or loading.
-bool passes(int code);
+bool is_transient_error(int code);
 
 // Bounds the size of a request and of its response, and the time that a broker spends on it.
 inline constexpr size_t kGroupsPerRequest = 1000;

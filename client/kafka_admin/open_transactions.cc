@@ -40,7 +40,8 @@ std::optional<Problem> add_owners(TransactionPort& port, std::vector<OpenTransac
 // A leader whose replica of __transaction_state is out of service silently lists none of its ids.
 std::optional<Problem> check_coordinators(TransactionPort& port) {
   const auto is_outage = [](int code) {
-    return passes(code) || code == static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
+    return is_transient_error(code) ||
+           code == static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
   };
   const auto partitions = port.partitions(kTransactionStateTopic, std::nullopt);
   if (!partitions.ok()) {

@@ -33,7 +33,7 @@ bool RecordScan::read(int64_t from, int64_t to) {
       const auto fetched =
           fetch_partition(leader, partition_, from, size, pool_.deadline(), isolation_);
       if (!fetched.ok()) return fetched.status();
-      if (passes(fetched->code)) return fetched->code;
+      if (is_transient_error(fetched->code)) return fetched->code;
       bytes_left_ -= std::ssize(fetched->batches);
       const int64_t end = visit_batches(*fetched, hidden_, [](const kafka::BatchView&) {});
       if (end <= from) break;

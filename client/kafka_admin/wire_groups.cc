@@ -56,7 +56,7 @@ Result<std::vector<GroupListing>> list_groups_on(BrokerPool& pool, const std::ve
     if (!answer.ok()) return answer.problem();
     if (const int code = answer.value().body.error_code; code != 0) {
       Problem problem = problem_of(code, "", tried, "");
-      if (passes(code)) problem.exit = ExitCode::kUnreachable;
+      if (is_transient_error(code)) problem.exit = ExitCode::kUnreachable;
       return problem;
     }
     for (const auto& group : answer.value().body.groups) {
@@ -91,14 +91,14 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
         std::set<std::string> again;
         std::vector<std::string_view> not_classic;
         for (const auto& group : answer->body.groups) {
-          if (passes(group.error_code)) again.emplace(group.group_id);
+          if (is_transient_error(group.error_code)) again.emplace(group.group_id);
           if (group.group_state == "Dead") not_classic.push_back(group.group_id);
           found[std::string(group.group_id)] = view_of(group, node);
         }
         for (const auto describe : {describe_consumer_groups, describe_streams_groups}) {
           ASSIGN_OR_RETURN(auto views, describe(link, node, not_classic, pool_.deadline()));
           for (GroupView& view : views) {
-            if (passes(view.code)) again.insert(view.id);
+            if (is_transient_error(view.code)) again.insert(view.id);
             GroupView& place = found[view.id];
             place = std::move(view);
           }
@@ -110,7 +110,7 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
       },
       [&](const std::string& group, int code, const std::string& message) {
         // At the deadline, the coordinator's last response is the more exact error.
-        if (passes(code) && found.contains(group)) return;
+        if (is_transient_error(code) && found.contains(group)) return;
         GroupView& view = found[group] = {};
         view.id = group;
         view.code = code;
@@ -144,7 +144,7 @@ Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::strin
         ASSIGN_OR_RETURN(auto answer, fetch_committed(link, groups, pool_.deadline()));
         std::set<std::string> again;
         for (auto& [group, offsets] : answer) {
-          if (passes(offsets.error)) {
+          if (is_transient_error(offsets.error)) {
             again.insert(group);
           } else if (offsets.error != 0) {
             refuse(group, offsets.error, "");
@@ -171,7 +171,7 @@ Result<std::map<TopicPartition, int>> WireCluster::commit(
         bool again = false;
         for (const auto& [partition, error] : errors) {
           codes[partition] = error;
-          again = again || passes(error);
+          again = again || is_transient_error(error);
         }
         return again ? groups : std::set<std::string>{};
       },
@@ -209,7 +209,7 @@ Result<std::map<std::string, int>> WireCluster::delete_groups(
               error == kafka::ErrorCode::kCoordinatorNotAvailable) {
             tried.insert(group);
           }
-          if (passes(one.error_code)) again.insert(group);
+          if (is_transient_error(one.error_code)) again.insert(group);
         }
         return again;
       },

@@ -53,7 +53,7 @@ Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
         for (const auto& topic : answer->body.topics) {
           for (const auto& partition : topic.partitions) {
             const TopicPartition one{std::string(topic.name), partition.partition_index};
-            if (passes(partition.error_code)) again.insert(one);
+            if (is_transient_error(partition.error_code)) again.insert(one);
             found[one] = {offset(partition), partition.error_code};
           }
         }
@@ -103,7 +103,7 @@ absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
     const auto fetched = fetch_partition(leader, partition, from, size, pool.deadline(), isolation,
                                          reads.waits_for_store);
     if (!fetched.ok()) return fetched.status();
-    if (passes(fetched->code)) return false;
+    if (is_transient_error(fetched->code)) return false;
     if (fetched->code == kRecordsNotReady) {
       reads.waits_for_store = false;
       wanted.erase(wanted.begin(), wanted.upper_bound(from));
@@ -141,7 +141,7 @@ Result<std::map<std::string, std::vector<int32_t>>> WireCluster::partitions(
     for (const std::string& name : topics) {
       const auto at = pool_.topics().find(name);
       const int code = at == pool_.topics().end() ? 3 : at->second.code;
-      if (passes(code) && std::chrono::steady_clock::now() < until) {
+      if (is_transient_error(code) && std::chrono::steady_clock::now() < until) {
         again = true;
       } else if (code != 0) {
         return problem_of(code, absl::StrCat("there is no topic ", name),

@@ -39,7 +39,7 @@ absl::StatusOr<std::set<TopicPartition>> describe_producers(
     for (const auto& topic : response->body.topics) {
       for (const auto& partition : topic.partitions) {
         const TopicPartition key{std::string(topic.name), partition.partition_index};
-        if (passes(partition.error_code)) again.insert(key);
+        if (is_transient_error(partition.error_code)) again.insert(key);
         PartitionProducers& result = found[key] = {partition.error_code, {}};
         for (const auto& producer : partition.active_producers) {
           result.producers.push_back({producer.producer_id, producer.producer_epoch,
@@ -107,7 +107,8 @@ Result<std::vector<TransactionListing>> WireTransactions::list(const Transaction
     auto found = list_once(filter);
     if (found.ok() || std::chrono::steady_clock::now() >= until) return found;
     const Problem& problem = found.problem();
-    if (problem.exit != ExitCode::kUnreachable && !passes(problem.error_code)) return found;
+    if (problem.exit != ExitCode::kUnreachable && !is_transient_error(problem.error_code))
+      return found;
   }
 }
 
@@ -126,7 +127,7 @@ Result<std::map<std::string, TransactionView>> WireTransactions::describe(
         std::set<std::string> again = chosen;
         for (const auto& one : response->body.transaction_states) {
           const std::string id(one.transactional_id);
-          if (passes(one.error_code) || again.erase(id) == 0) continue;
+          if (is_transient_error(one.error_code) || again.erase(id) == 0) continue;
           TransactionView& view = found[id] = {.id = id,
                                                .code = one.error_code,
                                                .state = std::string(one.transaction_state),

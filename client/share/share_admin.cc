@@ -108,7 +108,7 @@ Result<std::vector<ShareGroupView>> ShareAdmin::describe(const std::vector<std::
         if (!response.ok()) return response.status();
         GroupNames again;
         for (const auto& group : response->body.groups) {
-          if (passes(group.error_code)) again.emplace(group.group_id);
+          if (is_transient_error(group.error_code)) again.emplace(group.group_id);
           found[std::string(group.group_id)] = share_view_of(group, node);
         }
         return again;
@@ -148,14 +148,15 @@ Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames
         GroupNames again;
         for (const auto& group : response->body.groups) {
           const std::string name(group.group_id);
-          if (passes(group.error_code)) {
+          if (is_transient_error(group.error_code)) {
             again.insert(name);
           } else if (group.error_code != 0) {
             refuse(name, group.error_code, message_of(group.error_message));
           } else {
             found[name] = share_offsets_of(group);
-            const bool is_moving = std::ranges::any_of(
-                found[name], [](const auto& partition) { return passes(partition.second.code); });
+            const bool is_moving = std::ranges::any_of(found[name], [](const auto& partition) {
+              return is_transient_error(partition.second.code);
+            });
             if (is_moving && std::chrono::steady_clock::now() < until) again.insert(name);
           }
         }

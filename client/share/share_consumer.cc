@@ -34,7 +34,7 @@ auto& add_partition(Topics& topics, const std::pair<Uuid, int32_t>& id) {
 }
 
 bool is_transient(int16_t code) {
-  return passes(code) || kafka::is_retriable(static_cast<ErrorCode>(code)) ||
+  return is_transient_error(code) || kafka::is_retriable(static_cast<ErrorCode>(code)) ||
          static_cast<ErrorCode>(code) == ErrorCode::kFencedStateEpoch;
 }
 
@@ -95,7 +95,7 @@ std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
     if (!response.ok()) return response.status();
     const auto& body = response->body;
     const auto error = static_cast<ErrorCode>(body.error_code);
-    if (leave) return CoordinatorReply{.retry = passes(body.error_code)};
+    if (leave) return CoordinatorReply{.retry = is_transient_error(body.error_code)};
     if (member_epoch_ != 0 &&
         (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch ||
          error == ErrorCode::kGroupIdNotFound)) {

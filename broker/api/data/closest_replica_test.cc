@@ -135,7 +135,7 @@ TEST_F(ClosestReplica, AParkedReplicaIsToldAtOnceWhenTheLogLosesItsBeginning) {
   replica->report({BrokerId{2}, port.epoch_of(2), {}},
                   {LeaderEpoch{1}, Offset{3}, LeaderEpoch{1}, Offset{0}});
   replica->delete_records(Offset{2}, port.broker.now() + seconds(1), port.broker,
-                          [](const partition::DeleteRecordsAnswer&) {});
+                          [](const partition::DeleteRecordsResult&) {});
   ASSERT_TRUE(port.until([&] { return !client->frames.empty(); }, milliseconds(100)));
   const auto told = parse_answer<FetchResponse>(client->frames[0], 17);
   EXPECT_EQ(told.body.responses.at(0).partitions.at(0).log_start_offset, 2);

@@ -22,7 +22,7 @@ namespace {
 using kafka::DeleteRecordsRequest;
 using kafka::DeleteRecordsResponse;
 using kafka::ErrorCode;
-using partition::DeleteRecordsAnswer;
+using partition::DeleteRecordsResult;
 
 // Kafka responds to a timeout of 0 with success if no follower has to confirm. Here the new log
 // start is synced first, which needs some time.
@@ -100,20 +100,20 @@ class DeleteRecordsCall : public std::enable_shared_from_this<DeleteRecordsCall>
   }
 
   void ask(size_t topic, size_t index, const ReplicaLookup& at, Offset to, Instant deadline) {
-    std::optional<DeleteRecordsAnswer> answer;
+    std::optional<DeleteRecordsResult> answer;
     if (at.error != ErrorCode::kNone) {
-      answer = DeleteRecordsAnswer{at.error, kNoOffset};
+      answer = DeleteRecordsResult{at.error, kNoOffset};
     } else {
       answer = at.replica->delete_records(
           to, deadline, *connection_->loop,
-          [self = shared_from_this(), topic, index](const DeleteRecordsAnswer& late) {
+          [self = shared_from_this(), topic, index](const DeleteRecordsResult& late) {
             self->answered(topic, index, late);
           });
     }
     if (answer.has_value()) answered(topic, index, *answer);
   }
 
-  void answered(size_t topic, size_t index, const DeleteRecordsAnswer& answer,
+  void answered(size_t topic, size_t index, const DeleteRecordsResult& answer,
                 bool has_begun = true) {
     auto& out = response_.topics[topic].partitions[index];
     out.error_code = code(answer.error);

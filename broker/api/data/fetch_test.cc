@@ -564,7 +564,7 @@ TEST_F(Fetch, ASessionTellsAReplicaWhereTheLogStartsUntilItsOwnStartsThere) {
                  {LeaderEpoch{1}, Offset{3}, LeaderEpoch{1}, Offset{0}});
   EXPECT_FALSE(leader
                    ->delete_records(Offset{2}, port.broker.now() + seconds(1), port.broker,
-                                    [](const partition::DeleteRecordsAnswer&) {})
+                                    [](const partition::DeleteRecordsResult&) {})
                    .has_value());
   for (int32_t epoch = 1; epoch <= 2; ++epoch) {
     const auto told = call(of_replica(FetchRequest(), session, epoch), 17);

@@ -28,9 +28,10 @@ using kafka::ErrorCode;
 using kafka::MetadataRequest;
 using kafka::MetadataResponse;
 
-class MetadataAnswer {
+class MetadataResponseBuilder {
  public:
-  MetadataAnswer(Services& services, const Request& request, const MetadataRequest& message)
+  MetadataResponseBuilder(Services& services, const Request& request,
+                          const MetadataRequest& message)
       : services_(services),
         request_(request),
         message_(message),
@@ -65,7 +66,7 @@ class MetadataAnswer {
 // until its next refresh, a second later. Only briefly, because Sarama keeps calling a dead
 // coordinator while it is listed. If all brokers are fenced, all are listed: after an empty list,
 // librdkafka (2.10 to 2.16) never connects again.
-void MetadataAnswer::add_brokers() {
+void MetadataResponseBuilder::add_brokers() {
   log_advertised_address(*image_, *request_.connection, services_.options);
   const std::vector<BrokerId> lost = services_.lost_leaders.recent(services_.clock.now());
   const bool all_fenced =
@@ -82,8 +83,8 @@ void MetadataAnswer::add_brokers() {
   }
 }
 
-void MetadataAnswer::add_partition(const metadata::PartitionImage& state, int32_t index,
-                                   MetadataResponse::MetadataResponseTopic& out) {
+void MetadataResponseBuilder::add_partition(const metadata::PartitionImage& state, int32_t index,
+                                            MetadataResponse::MetadataResponseTopic& out) {
   auto& partition = out.partitions.emplace_back();
   partition.partition_index = index;
   partition.leader_epoch = state.leader_epoch.value();
@@ -102,7 +103,7 @@ void MetadataAnswer::add_partition(const metadata::PartitionImage& state, int32_
   partition.error_code = code(error);
 }
 
-void MetadataAnswer::add_known(const metadata::TopicImage& topic) {
+void MetadataResponseBuilder::add_known(const metadata::TopicImage& topic) {
   auto& out = response_.topics.emplace_back();
   out.name = topic.name;
   out.topic_id = topic.id;
@@ -116,8 +117,8 @@ void MetadataAnswer::add_known(const metadata::TopicImage& topic) {
   }
 }
 
-void MetadataAnswer::add_failed(std::optional<std::string_view> name, const Uuid& id,
-                                ErrorCode error) {
+void MetadataResponseBuilder::add_failed(std::optional<std::string_view> name, const Uuid& id,
+                                         ErrorCode error) {
   auto& out = response_.topics.emplace_back();
   out.error_code = code(error);
   // Before version 12 a name cannot be null.
@@ -128,7 +129,7 @@ void MetadataAnswer::add_failed(std::optional<std::string_view> name, const Uuid
   if (first_error_ == ErrorCode::kNone) first_error_ = error;
 }
 
-void MetadataAnswer::add_asked(const MetadataRequest::MetadataRequestTopic& asked) {
+void MetadataResponseBuilder::add_asked(const MetadataRequest::MetadataRequestTopic& asked) {
   if (!asked.topic_id.is_none() || !asked.name.has_value()) {
     if (request_.version < 12) {
       return add_failed(asked.name, asked.topic_id, ErrorCode::kInvalidRequest);
@@ -164,7 +165,7 @@ void MetadataAnswer::add_asked(const MetadataRequest::MetadataRequestTopic& aske
   add_failed(asked.name, Uuid(), ErrorCode::kUnknownTopicOrPartition);
 }
 
-void MetadataAnswer::build(const metadata::Image& image) {
+void MetadataResponseBuilder::build(const metadata::Image& image) {
   image_ = &image;
   response_.cluster_id = services_.options.cluster_id;
   response_.controller_id = stand_in_controller(image).value();
@@ -195,7 +196,7 @@ void MetadataAnswer::build(const metadata::Image& image) {
 std::vector<std::string> respond_or_list_missing(Services& services, const Request& request,
                                                  const MetadataRequest& message,
                                                  bool may_auto_create, Responder& responder) {
-  MetadataAnswer answer(services, request, message);
+  MetadataResponseBuilder answer(services, request, message);
   services.session.with_image([&](const metadata::Image& image) {
     answer.build(image);
     if (may_auto_create && !answer.wished().empty()) return;

@@ -114,10 +114,10 @@ void LogStartMover::check_retention(Outcome& outcome) {
 
 // ---- DeleteRecords ----
 
-std::optional<DeleteRecordsAnswer> LogStartMover::delete_records(Offset to, Instant deadline,
+std::optional<DeleteRecordsResult> LogStartMover::delete_records(Offset to, Instant deadline,
                                                                  Executor& loop,
                                                                  DeleteRecordsDone done) {
-  DeleteRecordsAnswer answer;
+  DeleteRecordsResult answer;
   answer.error = replica_.check_epoch(kNoLeaderEpoch);
   const bool is_only_compacted = replica_.settings().compacted && !replica_.settings().deletes;
   if (answer.error == ErrorCode::kNone && (is_only_compacted || replica_.write_policy().is_copy)) {

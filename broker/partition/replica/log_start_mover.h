@@ -38,7 +38,7 @@ class LogStartMover {
   // For a leader: deletes the records below `to`, in the remote log too.
   void trim(Offset to);
   // As Partition::delete_records(). After nullopt, call fail_due() at the deadline.
-  std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
+  std::optional<DeleteRecordsResult> delete_records(Offset to, Instant deadline, Executor& loop,
                                                     DeleteRecordsDone done);
 
   // The offset to checkpoint, if the log start can advance.

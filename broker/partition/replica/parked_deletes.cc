@@ -3,7 +3,7 @@
 namespace barnabas::partition {
 
 template <class Choose>
-void ParkedDeletes::answer(Choose chosen, const DeleteRecordsAnswer& with,
+void ParkedDeletes::answer(Choose chosen, const DeleteRecordsResult& with,
                            std::vector<LoopTask>& out) {
   std::vector<Parked> still;
   for (Parked& parked : parked_) {

@@ -37,7 +37,7 @@ class ParkedDeletes {
 
  private:
   template <class Choose>
-  void answer(Choose chosen, const DeleteRecordsAnswer& with, std::vector<LoopTask>& out);
+  void answer(Choose chosen, const DeleteRecordsResult& with, std::vector<LoopTask>& out);
 
   std::vector<Parked> parked_;
 };

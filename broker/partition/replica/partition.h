@@ -165,11 +165,11 @@ struct ListOffsetsResult {
   bool awaits_store = false;  // with a retriable error: objects are being read, so ask again
 };
 
-struct DeleteRecordsAnswer {
+struct DeleteRecordsResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset low_watermark = kNoOffset;  // the lowest log start of the in-sync replicas
 };
-using DeleteRecordsDone = absl::AnyInvocable<void(DeleteRecordsAnswer)>;
+using DeleteRecordsDone = absl::AnyInvocable<void(DeleteRecordsResult)>;
 
 struct EpochEndResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
@@ -333,7 +333,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual ListOffsetsResult list_offsets(const ListOffsetsArgs& args) = 0;
   // Deletes the records below `to` (-1: the high watermark). Returns the response, or posts `done`
   // to `loop` once the whole ISR starts there or the deadline has passed.
-  virtual std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline,
+  virtual std::optional<DeleteRecordsResult> delete_records(Offset to, Instant deadline,
                                                             Executor& loop,
                                                             DeleteRecordsDone done) = 0;
   virtual EpochEndResult epoch_end(LeaderEpoch asked, LeaderEpoch current) = 0;

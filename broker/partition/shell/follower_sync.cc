@@ -161,7 +161,7 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
       return truncate_in_steps(plan.offset, data.log_start, outcome);
     case FollowerPlan::Action::kFindDivergence:
       restart_is_due_ = true;
-      return AfterFetch::kGoOn;
+      return AfterFetch::kContinue;
     case FollowerPlan::Action::kRestart:
       restart_is_due_ |= asked.offset != kBeyondEveryLog;
       if (const auto later = keep_tail(plan.offset, outcome)) return *later;
@@ -197,12 +197,12 @@ AfterFetch FollowerSync::truncate_in_steps(Offset to, Offset leader_start, Outco
     if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
     return AfterFetch::kWait;
   }
-  return AfterFetch::kGoOn;
+  return AfterFetch::kContinue;
 }
 
 std::optional<AfterFetch> FollowerSync::keep_tail(Offset from, Outcome& outcome) {
   const absl::StatusOr<bool> kept = kept_tail_.keep(from);
-  if (kept.ok()) return *kept ? std::nullopt : std::optional(AfterFetch::kGoOn);
+  if (kept.ok()) return *kept ? std::nullopt : std::optional(AfterFetch::kContinue);
   replica_.log_failed(kept.status(), "keeping a copy of truncated records", outcome);
   return AfterFetch::kWait;
 }
@@ -243,7 +243,7 @@ absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
 
 // False: the disk is below log.dirs.free.min.bytes. Markers and the coordinators' topics pass, as
 // they do on a leader.
-bool FollowerSync::take_room(std::string_view records) {
+bool FollowerSync::reserve_disk_space(std::string_view records) {
   std::atomic<int64_t>* const room = replica_.environment().disk_room;
   if (room == nullptr) return true;
   INJECTED_BUG("partition: a follower ignores the free-space floor", return true);
@@ -259,7 +259,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   // Do this first: advancing the log start may free the space that the append needs.
   log_start_.want(data.log_start);
   // A follower without room keeps fetching, to learn the high watermark and the log start.
-  const bool no_room = !data.records.empty() && !take_room(data.records);
+  const bool no_room = !data.records.empty() && !reserve_disk_space(data.records);
   if (!data.records.empty() && !no_room) {
     // The leader may learn before this broker that the feature level is finalized.
     if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
@@ -304,7 +304,7 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
     outcome.follower_news = true;
   if (no_room) return AfterFetch::kWait;
   return core_.durable() && is_single_small_batch(data.records) ? AfterFetch::kContinueAfterFlush
-                                                                : AfterFetch::kGoOn;
+                                                                : AfterFetch::kContinue;
 }
 
 AfterFetch FollowerSync::restart(Offset leader_start, const char* why, Outcome& outcome) {
@@ -315,7 +315,7 @@ AfterFetch FollowerSync::restart(Offset leader_start, const char* why, Outcome& 
     replica_.log_failed(status, "starting again", outcome);
     return AfterFetch::kWait;
   }
-  return AfterFetch::kGoOn;
+  return AfterFetch::kContinue;
 }
 
 absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {

@@ -75,7 +75,7 @@ class FollowerSync {
   absl::Status check_truncation(Offset to, Outcome& outcome);
   Offset agreement_end(const storage::EpochEnd& leader_end) const;
   AfterFetch truncate_in_steps(Offset to, Offset leader_start, Outcome& outcome);
-  bool take_room(std::string_view records);
+  bool reserve_disk_space(std::string_view records);
   AfterFetch append_fetched(const FetchPosition& asked, const FetchedData& data, Outcome& outcome);
   AfterFetch restart(Offset leader_start, const char* why, Outcome& outcome);
   absl::Status begin_with(std::string_view records, Outcome& outcome);

@@ -258,7 +258,7 @@ AfterFetch PartitionShell::fetched(BrokerId leader, const FetchPosition& asked,
                                    const FetchedData& data) {
   ReplicaStep step(parts_);
   std::optional<AfterFetch> next = parts_.follower.fetched(leader, asked, data, step.outcome);
-  if (!next.has_value()) return AfterFetch::kGoOn;
+  if (!next.has_value()) return AfterFetch::kContinue;
   parts_.after_step(step.outcome);
   return *next;
 }

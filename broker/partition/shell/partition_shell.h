@@ -59,7 +59,7 @@ class PartitionShell final : public Partition, public Follower {
   bool watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) override;
   bool await_acknowledged(Offset end, Instant deadline, Executor& loop, CommitDone done) override;
   ListOffsetsResult list_offsets(const ListOffsetsArgs& args) override;
-  std::optional<DeleteRecordsAnswer> delete_records(Offset to, Instant deadline, Executor& loop,
+  std::optional<DeleteRecordsResult> delete_records(Offset to, Instant deadline, Executor& loop,
                                                     DeleteRecordsDone done) override;
   EpochEndResult epoch_end(LeaderEpoch asked, LeaderEpoch current) override;
   absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) override;

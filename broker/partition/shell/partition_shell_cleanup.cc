@@ -92,7 +92,7 @@ void PartitionShell::move_log_start(Offset to) {
   parts_.after_step(step.outcome);
 }
 
-std::optional<DeleteRecordsAnswer> PartitionShell::delete_records(Offset to, Instant deadline,
+std::optional<DeleteRecordsResult> PartitionShell::delete_records(Offset to, Instant deadline,
                                                                   Executor& loop,
                                                                   DeleteRecordsDone done) {
   {

@@ -100,7 +100,7 @@ class AbsentNodes : public TransactionalNodes {
   void trim(Offset to) {
     run();
     leader().partition->delete_records(to, Instant::max() - std::chrono::hours(1), leader().loop,
-                                       [](const DeleteRecordsAnswer&) {});
+                                       [](const DeleteRecordsResult&) {});
     move_start(leader());
     run();
     leader().partition->tick();

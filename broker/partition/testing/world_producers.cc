@@ -109,7 +109,7 @@ void World::trim_now_and_then() {
         if (most <= 0) return;
         const auto by = static_cast<int64_t>(trimming_->below(static_cast<uint64_t>(most) + 1));
         at.shell->delete_records(advance(view.log_start, by), at.loop->now() + milliseconds(500),
-                                 *at.loop, [this](const DeleteRecordsAnswer& answer) {
+                                 *at.loop, [this](const DeleteRecordsResult& answer) {
                                    if (answer.error == ErrorCode::kNone) ++trims_;
                                  });
       });

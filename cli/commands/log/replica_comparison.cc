@@ -129,8 +129,9 @@ class Comparer {
       if (code != 0) {
         if (skip_to_local_start()) return;
         drop(broker, absl::StrCat("the read failed: ", client::code_text(code)),
-             code != kStorageErrorCode && (client::passes(code) || code == kOffsetOutOfRangeCode ||
-                                           (tiered_ && code == client::kRecordsNotReady)));
+             code != kStorageErrorCode &&
+                 (client::is_transient_error(code) || code == kOffsetOutOfRangeCode ||
+                  (tiered_ && code == client::kRecordsNotReady)));
         continue;
       }
       windows.push_back({broker, std::move(read.value())});

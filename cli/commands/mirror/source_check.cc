@@ -145,7 +145,7 @@ class SourceCheck {
     SourceNames unreadable;
     for (const std::string& topic : unproven_) {
       const TopicPartition first{topic, 0};
-      if (client::passes(ends_[first].code)) continue;
+      if (client::is_transient_error(ends_[first].code)) continue;
       const auto fetched = client::fetch_from_leader(
           source_.pool(), first, std::max<int64_t>(ends_[first].offset, 0), 1, tried_);
       if (!fetched.ok()) return fetched.problem();

@@ -128,7 +128,8 @@ rd_kafka_resp_err_t ToolProducer::await_topic(Deadline deadline) {
       if (metadata->topic_cnt == 1) error = metadata->topics[0].err;
       rd_kafka_metadata_destroy(metadata);
     }
-    if (error >= 0 && error != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && !client::passes(error))
+    if (error >= 0 && error != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART &&
+        !client::is_transient_error(error))
       return error;
     if (Deadline::clock::now() >= deadline || interrupted()) {
       return error > 0 ? RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC : RD_KAFKA_RESP_ERR__TIMED_OUT;

@@ -6,7 +6,7 @@
 namespace barnabas::cli::kafka_tools {
 
 bool is_worth_retrying(int code) {
-  return client::passes(code) || is_error(code, kafka::ErrorCode::kRequestTimedOut) ||
+  return client::is_transient_error(code) || is_error(code, kafka::ErrorCode::kRequestTimedOut) ||
          is_error(code, kafka::ErrorCode::kKafkaStorageError);
 }
 

@@ -55,7 +55,7 @@ DamageTrial::DamageTrial(int replicas)
   }
   on(leader(), [&](Executor& loop) {
     replica(leader())->delete_records(kTrimmedTo, loop.now() + seconds(5), loop,
-                                      [](const partition::DeleteRecordsAnswer&) {});
+                                      [](const partition::DeleteRecordsResult&) {});
   });
   batches_.erase(batches_.begin(), batches_.lower_bound(kTrimmedTo));
   CHECK(append(kTooLargeForTheJournal));
