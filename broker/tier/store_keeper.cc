@@ -103,7 +103,8 @@ void StoreKeeper::empty_next(const metadata::Image& image) {
     // An earlier owner's folder is in another store.
     deleted.is_empty |= !folder.starts_with(checked_ + "/");
     if (deleted.is_empty || now < deleted.due) continue;
-    const bool is_final = now >= deleted.final_at || planted("tier: a deleted tier is swept once");
+    INJECTED_BUG("tier: a deleted tier is swept once", deleted.final_at = now);
+    const bool is_final = now >= deleted.final_at;
     busy_ = true;
     return copiers_.run([&store = store_, folder = folder] { return empty_folder(store, folder); },
                         [this, folder = folder, is_final](const absl::StatusOr<bool>& was_empty) {

@@ -100,10 +100,10 @@ absl::StatusOr<bool> LogDamage::locate() {
 absl::Status LogDamage::reject_epochs_from(LeaderEpoch epoch) {
   const std::optional<Boundary> batch = std::exchange(lone_epoch_, std::nullopt);
   if (!batch.has_value() || log_.last_epoch() < epoch ||
-      log_.epochs_.cache().last_start() != batch->offset ||
-      planted("storage: the epoch of the last batch is believed")) {
+      log_.epochs_.cache().last_start() != batch->offset) {
     return absl::OkStatus();
   }
+  INJECTED_BUG("storage: the epoch of the last batch is believed", return absl::OkStatus());
   RETURN_IF_ERROR(log_.files_.usable());
   Segment& segment = log_.segments_.holding(batch->offset);
   std::vector<Gap> gaps = segment.gaps();

@@ -32,8 +32,9 @@ class CurrentTopics {
   }
   // True if `id` is known, and its topic was deleted.
   bool was_deleted(const std::string& topic, const Uuid& id) {
-    return catalog_ != nullptr && !id.is_none() && id != id_of(topic) &&
-           !planted("group: offsets belong to a topic's name");
+    if (catalog_ == nullptr || id.is_none()) return false;
+    INJECTED_BUG("group: offsets belong to a topic's name", return false);
+    return id != id_of(topic);
   }
 
  private:
@@ -78,7 +79,7 @@ ErrorCode OffsetCommands::check_commit(const CommitOffsetsCommand& command, Grou
   }
   const ErrorCode error = group->members().check(command.member_id, command.instance_id);
   if (error != ErrorCode::kNone) return error;
-  if (command.generation != group->generation && !planted("group: skips the generation check")) {
+  if (!group->is_in_generation(command.generation)) {
     reached("group: a commit of another generation was refused");
     return ErrorCode::kIllegalGeneration;
   }
@@ -150,10 +151,10 @@ void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, 
   Group& to = table_.find_or_create(command.group);
   const AppendId id =
       table_.append_offsets(to, std::move(changes), std::move(records), false, now, effects);
-  if (planted("group: answers before the commit")) {
+  INJECTED_BUG("group: answers before the commit", {
     effects.answers.push_back({token, std::move(answer)});
     return;
-  }
+  });
   table_.uncommitted.answer_after(id, {token, std::move(answer)}, effects);
 }
 
@@ -188,17 +189,19 @@ void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now
     }
   }
   if (command.require_stable) transactional_.hide_unstable(command.group, answer);
-  if (planted("group: reads what is not committed") && group != nullptr) {
-    group->offsets.each_working(
-        [&](const std::string& name, int32_t partition, const StoredOffset& offset) {
-          for (FetchedTopic& topic : answer.topics) {
-            if (topic.topic != name) continue;
-            for (FetchedOffset& out : topic.partitions) {
-              if (out.partition == partition) out.offset = offset.offset;
+  INJECTED_BUG("group: reads what is not committed", {
+    if (group != nullptr) {
+      group->offsets.each_working(
+          [&](const std::string& name, int32_t partition, const StoredOffset& offset) {
+            for (FetchedTopic& topic : answer.topics) {
+              if (topic.topic != name) continue;
+              for (FetchedOffset& out : topic.partitions) {
+                if (out.partition == partition) out.offset = offset.offset;
+              }
             }
-          }
-        });
-  }
+          });
+    }
+  });
   effects.answers.push_back({token, std::move(answer)});
 }
 

@@ -74,7 +74,8 @@ std::vector<Fetcher::Line> Fetcher::changed_lines(bool is_full) {
       names_[slot.target.topic] = key.first;
       slot.sent.reset();
     }
-    by_id_ = !names_.contains(Uuid()) && !planted("mirror: follows a topic by its name");
+    by_id_ = !names_.contains(Uuid());
+    INJECTED_BUG("mirror: follows a topic by its name", by_id_ = false);
   }
   std::vector<Line> lines;
   for (const Key& key : keys) {
@@ -133,7 +134,8 @@ kafka::FetchRequest Fetcher::request_of(const std::vector<Line>& lines, Duration
   request.min_bytes = 1;
   request.max_bytes = static_cast<int32_t>(response_bytes());
   // S58: up to the high watermark, with aborted batches and markers.
-  request.isolation_level = planted("mirror: reads only committed records") ? 1 : 0;
+  request.isolation_level = 0;
+  INJECTED_BUG("mirror: reads only committed records", request.isolation_level = 1);
   request.session_id = session_id_;
   request.session_epoch = session_epoch_;
   const auto topic_in = [](auto& topics, const Target& target) -> auto& {

@@ -25,11 +25,9 @@ SchemaLogResponse failed_with(ErrorCode error) {
 
 SchemaLogResponse read_committed_from(partition::Partition& replica, partition::FetchArgs args) {
   // S26: a new leader's high watermark may still be below what was acknowledged.
-  const partition::ListOffsetsResult end =
-      replica.list_offsets({.leader_epoch = args.leader_epoch});
-  if (end.error != ErrorCode::kNone && !planted("registry: a new leader answers at once")) {
-    return failed_with(end.error);
-  }
+  ErrorCode error = replica.list_offsets({.leader_epoch = args.leader_epoch}).error;
+  INJECTED_BUG("registry: a new leader answers at once", error = ErrorCode::kNone);
+  if (error != ErrorCode::kNone) return failed_with(error);
   if (args.offset == Offset{0}) args.offset = replica.view().local_start;
   const partition::FetchResult read = replica.fetch(args);
   const bool diverges = read.diverging.has_value() || read.error == ErrorCode::kOffsetOutOfRange;
@@ -85,8 +83,9 @@ void LogLeader::serve(const kafka::SchemaLogRequest& request, Executor& loop, Do
     const bool is_sound = response.error_code == 0 && !response.diverges;
     if (!request.batch.empty() && is_sound && is_owned && turns_.ask(sender, loop.now())) {
       const partition::PartitionView view = replica->view();
-      appends = view.leader_epoch == args.leader_epoch &&
-                (view.log_end == args.offset || planted("registry: appends at any offset"));
+      appends = view.leader_epoch == args.leader_epoch && view.log_end == args.offset;
+      INJECTED_BUG("registry: appends at any offset",
+                   appends = view.leader_epoch == args.leader_epoch);
     }
     if (appends) {
       turns_.leave(sender);

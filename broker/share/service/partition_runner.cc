@@ -162,9 +162,9 @@ void PartitionRunner::read_returned(Result result, Instant sent) {
   if (result.error != ErrorCode::kNone) return retry_load(result.error);
   load_error_ = ErrorCode::kNone;
   StoredState stored(result.start);
-  if (!planted("share: a new leader loads only the start offset")) {
-    stored.merge(result.start, result.batches);
-  }
+  stored.merge(result.start, result.batches);
+  INJECTED_BUG("share: a new leader loads only the start offset",
+               stored = StoredState(result.start));
   if (!result.batches.empty()) reached("share: a leader loaded records in flight");
   loop_.after(kTakeover,
               while_current([stored = std::move(stored), epoch = result.state_epoch,

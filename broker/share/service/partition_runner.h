@@ -156,6 +156,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
 
   // ---- partition_runner_requests.cc ----
   bool confirmed(Instant since) REQUIRES(mutex_);
+  bool has_lease(Instant received) REQUIRES(mutex_);
 
   const Key key_;
   const LeaderEpoch epoch_;

@@ -60,6 +60,12 @@ void slice_batches(const Buffer& bytes, const BatchIndex& index,
   }
 }
 
+// Locks are not stored.
+bool changes_stored_state(std::span<const Ack> acks) {
+  INJECTED_BUG("share: an acknowledgement is confirmed before it is stored", return false);
+  return std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; });
+}
+
 }  // namespace
 
 bool PartitionRunner::confirmed(Instant since) {
@@ -86,6 +92,11 @@ PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Inst
   return out;
 }
 
+bool PartitionRunner::has_lease(Instant received) {
+  INJECTED_BUG("share: a leader delivers without a lease", return true);
+  return confirmed(received - kLease);
+}
+
 bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset from,
                               const partition::FetchResult& read, BufferChain& records) {
   const BatchIndex index = index_batches(read);
@@ -93,10 +104,7 @@ bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset
   const size_t known = acquisition.ranges.size();
   {
     MutexLock lock(mutex_);
-    if (active_ == nullptr) return false;
-    if (!planted("share: a leader delivers without a lease") && !confirmed(received - kLease)) {
-      return false;
-    }
+    if (active_ == nullptr || !has_lease(received)) return false;
     const int64_t offsets = index.batches.back().end - index.batches.front().first;
     bytes_per_offset_ = index.positions.back() / static_cast<size_t>(offsets) + 1;
     bytes_per_batch_ = index.positions.back() / index.batches.size();
@@ -140,10 +148,7 @@ std::optional<kafka::ErrorCode> PartitionRunner::acknowledge(MemberId member,
     error = active_->partition.acknowledge(member, rest, now());
   }
   if (error != ErrorCode::kNone) return error;
-  // Locks are not stored.
-  const bool waits =
-      std::ranges::any_of(acks, [](const Ack& ack) { return ack.type != AckType::kRenew; }) &&
-      !planted("share: an acknowledgement is confirmed before it is stored");
+  const bool waits = changes_stored_state(acks);
   if (waits) active_->acks.push_back({active_->writer.request(), &loop, std::move(done)});
   after_change();
   return waits ? std::nullopt : std::optional(ErrorCode::kNone);

@@ -110,7 +110,7 @@ Offset TierRetention::wanted_local_start() const {
 
 Offset TierRetention::local_start() const {
   const metadata::TierState& tier = committed();
-  if (planted("tier: local retention ignores the upload")) return wanted_local_start();
+  INJECTED_BUG("tier: local retention ignores the upload", return wanted_local_start());
   return std::max(tier.start, std::min(wanted_local_start(), tier.end));
 }
 
@@ -125,8 +125,8 @@ void TierRetention::add_to(TierWork& work) const {
   if (settings.copy_disabled) return;
   const Offset durable = std::min(replica_.committed_end(), log().durable_end());
   Offset safe = producers_.last_stable(durable);
-  if (planted("tier: uploads open transactions")) safe = durable;
-  if (planted("tier: uploads uncommitted records")) safe = log().durable_end();
+  INJECTED_BUG("tier: uploads open transactions", safe = durable);
+  INJECTED_BUG("tier: uploads uncommitted records", safe = log().durable_end());
   // Whole segments only, and the active one once local retention no longer keeps it.
   const auto whole_segments_below = [&](Offset offset) {
     if (offset == wanted_local_start() || offset <= log().start()) return offset;

@@ -38,7 +38,7 @@ void TieredLog::raise_log_start(Offset to) {
 
 partition::LeaderPlan plan_tiered_leadership(const partition::LogHistory& log,
                                              const metadata::TierState& tier) {
-  if (planted("tier: a leader's log wins over the tier")) return {};
+  INJECTED_BUG("tier: a leader's log wins over the tier", return {});
   if (tier.awaits_import() || continues_tier(log, tier)) return {};
   reached("tier: a leader started again at the tiered end");
   return {partition::LeaderPlan::Action::kRestart, tier.end,

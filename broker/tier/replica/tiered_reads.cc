@@ -19,6 +19,11 @@ ErrorCode error_of_tier(const absl::Status& status) {
   return absl::IsDataLoss(status) ? ErrorCode::kCorruptMessage : ErrorCode::kKafkaStorageError;
 }
 
+bool needs_aborted_transactions(const partition::FetchArgs& args) {
+  INJECTED_BUG("tier: a fetch names no aborted transactions", return false);
+  return args.read_committed;
+}
+
 }  // namespace
 
 void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchResult& answer) const {
@@ -35,7 +40,7 @@ void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchResult
       Offset from = args.offset;
       answer.records = partition::with_records(read->batches, from);
       if (answer.records.empty()) answer.records = partition::last_empty_batch(read->batches, from);
-      if (args.read_committed && !planted("tier: a fetch names no aborted transactions")) {
+      if (needs_aborted_transactions(args)) {
         partition::list_aborted_transactions(storage::AbortedLookup(std::move(read->aborted)),
                                              answer);
       }
@@ -44,7 +49,7 @@ void TieredReads::fetch(const partition::FetchArgs& args, partition::FetchResult
   answer.in_older_segment = status.ok();
   if (status.ok()) return;
   if (absl::IsDataLoss(status)) answer.error = ErrorCode::kCorruptMessage;
-  if (planted("tier: a miss is out of range")) answer.error = ErrorCode::kOffsetOutOfRange;
+  INJECTED_BUG("tier: a miss is out of range", answer.error = ErrorCode::kOffsetOutOfRange);
   answer.readable_end = args.offset;
 }
 

@@ -104,9 +104,8 @@ SyncSet LogFiles::all_unsynced() const {
 // batches may have an older epoch. Usually a flush round has already done the work.
 absl::Status LogFiles::sync_pending_truncation() {
   if (!truncation_pending_ && !rollback_pending_) return absl::OkStatus();
-  if (planted("storage: what replaces a suffix may be there before it is gone")) {
-    return absl::OkStatus();
-  }
+  INJECTED_BUG("storage: what replaces a suffix may be there before it is gone",
+               return absl::OkStatus());
   reached("storage: an append waited for a truncation to be durable");
   RETURN_IF_ERROR(disk().sync_and_wait(all_unsynced()));
   truncation_pending_ = rollback_pending_ = false;
