@@ -250,8 +250,7 @@ void Machine::run(Token token, MarkerReport& report, Now now, Effects& effects) 
   INJECTED_BUG("txn: does not retry a marker", return complete(*entry, now, effects));
   ++counted_.marker_retries;
   completion.remaining = std::move(report.failed);
-  completion.retry_at = now.steady + completion.backoff;
-  completion.backoff = std::min(completion.backoff * 2, kMaxMarkerBackoff);
+  completion.retry_at = now.steady + completion.backoff.next();
   schedule_completion(*entry);
 }
 

@@ -38,6 +38,7 @@
 #include "broker/coordinator/uncommitted.h"
 #include "broker/transaction/commands.h"
 #include "broker/transaction/idle_ids.h"
+#include "common/backoff.h"
 #include "common/random.h"
 #include "common/topic_names.h"
 
@@ -116,7 +117,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
     kafka::TransactionStamp stamp;
     bool in_flight = false;
     std::optional<Instant> retry_at;
-    Duration backoff = kFirstMarkerBackoff;
+    Backoff backoff{kFirstMarkerBackoff, kMaxMarkerBackoff};
     std::vector<Parked> parked;  // by arrival
   };
   struct Entry {

@@ -78,8 +78,6 @@ FetchCall::FetchCall(Services& services, const Request& request, Responder respo
 }
 
 FetchCall::~FetchCall() {
-  if (timer_ != 0) connection_->loop->cancel(timer_);
-  if (room_timer_ != 0) connection_->loop->cancel(room_timer_);
   if (session_ != nullptr) services_.fetch_sessions.finish(session_, connection_->loop->now());
 }
 
@@ -175,13 +173,8 @@ bool FetchCall::has_room_to_read() {
   room_ = responder_.records_room();
   if (room_.bytes > 0 || now >= deadline_) return true;
   park();
-  if (room_timer_ != 0) return false;
-  room_timer_ = connection_->loop->after(kAskForRoomAgain, [weak = weak_from_this()] {
-    const std::shared_ptr<FetchCall> self = weak.lock();
-    if (self == nullptr) return;
-    self->room_timer_ = 0;
-    self->read_or_wait();
-  });
+  if (room_timer_.pending()) return false;
+  room_timer_.after(kAskForRoomAgain, [this] { shared_from_this()->read_or_wait(); });
   return false;
 }
 
@@ -385,14 +378,9 @@ bool FetchCall::watch_session() {
 }
 
 void FetchCall::park() {
-  if (timer_ != 0) return;
+  if (timer_.pending()) return;
   parked_ = connection_->loop->now();
-  timer_ = connection_->loop->at(deadline_, [self = weak_from_this()] {
-    const std::shared_ptr<FetchCall> alive = self.lock();
-    if (alive == nullptr) return;
-    alive->timer_ = 0;
-    alive->read_or_wait();
-  });
+  timer_.at(deadline_, [this] { shared_from_this()->read_or_wait(); });
   responder_.keep(shared_from_this());
 }
 

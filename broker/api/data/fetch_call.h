@@ -29,6 +29,7 @@
 #include "broker/api/fetch_session.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/request.h"
+#include "common/timer.h"
 #include "kafka/messages/fetch.h"
 
 namespace barnabas::api {
@@ -129,8 +130,8 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   size_t total_bytes_ = 0;
   bool urgent_ = false;  // respond at once, as for an error or a diverging epoch
   std::shared_ptr<FetchWaiter> waiter_;
-  TimerId timer_ = 0;
-  TimerId room_timer_ = 0;
+  Timer timer_{*connection_->loop};
+  Timer room_timer_{*connection_->loop};
   RecordsRoom room_;          // in this pass over the items
   size_t held_bytes_ = 0;     // as last reported to the connection
   Instant parked_{};          // when the fetch was parked

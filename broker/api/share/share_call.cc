@@ -34,10 +34,6 @@ ShareCall::ShareCall(Services& services, const Request& request, Responder respo
       responder_(std::move(responder)),
       message_(std::move(message)) {}
 
-ShareCall::~ShareCall() {
-  if (timer_ != 0) loop_.cancel(timer_);
-}
-
 void ShareCall::run() {
   deadline_ = received_ + std::clamp<Duration>(std::chrono::milliseconds(message_.max_wait_ms),
                                                Duration::zero(), services_.options.fetch_wait_max);
@@ -246,15 +242,11 @@ void ShareCall::finish_or_wait() {
     return respond(items_);
   }
   if (next >= timer_at_) return;
-  loop_.cancel(timer_);
   timer_at_ = next;
-  timer_ = loop_.at(next, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->timer_fired();
-  });
+  timer_.at(next, [this] { shared_from_this()->timer_fired(); });
 }
 
 void ShareCall::timer_fired() {
-  timer_ = 0;
   timer_at_ = Instant::max();
   if (loop_.now() >= received_ + services_.shares->settings().write_timeout) {
     for (ShareItem& item : items_) {

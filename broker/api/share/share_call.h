@@ -20,6 +20,7 @@
 #include "broker/api/request.h"
 #include "broker/api/share/share_request.h"
 #include "broker/share/service/service.h"
+#include "common/timer.h"
 
 namespace barnabas::api {
 
@@ -54,7 +55,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   static constexpr Duration kErrorInterval = std::chrono::milliseconds(100);
 
   ShareCall(Services& services, const Request& request, Responder responder, ShareRequest message);
-  virtual ~ShareCall();
+  virtual ~ShareCall() = default;
   ShareCall(const ShareCall&) = delete;
   ShareCall& operator=(const ShareCall&) = delete;
 
@@ -118,7 +119,7 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   std::vector<ShareItem> items_;  // sorted
   size_t pending_acks_ = 0;
   bool responded_ = false;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_at_ = Instant::max();
 
   bool collecting_ = false;

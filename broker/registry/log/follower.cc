@@ -39,8 +39,6 @@ bool agrees_with(const proto::DescribeTopicsAnswer& answer, const TopicState& kn
 
 }  // namespace
 
-Follower::~Follower() { parts_.loop.cancel(timer_); }
-
 void Follower::start() {
   caught_up_at_ = load_began_at_ = parts_.loop.now();
   advance();
@@ -48,7 +46,7 @@ void Follower::start() {
 
 void Follower::stop() {
   is_stopped_ = true;
-  parts_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   link_.reset();
   ++request_;
   advance_soon();
@@ -115,14 +113,12 @@ void Follower::advance() {
 
   const bool is_awaited = !waiters_.empty() || append_.has_value();
   const Instant due = parts_.loop.now() + (is_awaited ? kRetryInterval : kPollInterval);
-  if (timer_ != 0 && timer_at_ <= due) return;
-  parts_.loop.cancel(timer_);
+  if (timer_.pending() && timer_at_ <= due) return;
   timer_at_ = due;
-  timer_ = parts_.loop.at(due, [this] { tick(); });
+  timer_.at(due, [this] { tick(); });
 }
 
 void Follower::tick() {
-  timer_ = 0;
   pauses_ = false;
   const Instant now = parts_.loop.now();
   const std::string why = trouble_.empty() ? "its leader has not responded" : trouble_;

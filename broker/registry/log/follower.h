@@ -23,6 +23,7 @@
 #include "broker/registry/log/replayer.h"
 #include "broker/registry/log/topic_state.h"
 #include "common/random.h"
+#include "common/timer.h"
 
 namespace barnabas::registry {
 
@@ -45,7 +46,6 @@ class Follower final : public std::enable_shared_from_this<Follower>, peer::Requ
 
   Follower(const LogParts& parts, SharedStore& store, std::unique_ptr<Random> random)
       : parts_(parts), random_(std::move(random)), replayer_(store) {}
-  ~Follower();
 
   void start();
   // Fails all that wait, now and later.
@@ -123,7 +123,7 @@ class Follower final : public std::enable_shared_from_this<Follower>, peer::Requ
   Instant load_began_at_;
   int64_t log_start_ = 0;  // as of the last response
   std::string trouble_;
-  TimerId timer_ = 0;
+  Timer timer_{parts_.loop};
   Instant timer_at_;
 };
 

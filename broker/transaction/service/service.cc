@@ -11,6 +11,7 @@
 #include "broker/api/replicas.h"
 #include "broker/transaction/service/marker_sender.h"
 #include "broker/transaction/service/remote_verifier.h"
+#include "common/timer.h"
 #include "common/topic_names.h"
 
 namespace barnabas::transaction {
@@ -38,14 +39,18 @@ CoordinatorOptions coordinator_options(const broker::TransactionSettings& settin
 // Lets `done` run by the deadline, with COORDINATOR_NOT_AVAILABLE if there is no result by then.
 api::TransactionVerifier::Done with_deadline(const api::TransactionVerifier::Query& query,
                                              Executor& loop, api::TransactionVerifier::Done done) {
-  const auto open = std::make_shared<api::TransactionVerifier::Done>(std::move(done));
-  const TimerId timer = loop.at(query.deadline, [open, count = query.partitions.size()] {
-    std::exchange(*open, nullptr)({std::vector(count, ErrorCode::kCoordinatorNotAvailable)});
+  struct Call {
+    api::TransactionVerifier::Done done;  // null once called
+    Timer timer;
+  };
+  const auto call = std::make_shared<Call>(Call{std::move(done), Timer(loop)});
+  call->timer.at(query.deadline, [call, count = query.partitions.size()] {
+    std::exchange(call->done, nullptr)({std::vector(count, ErrorCode::kCoordinatorNotAvailable)});
   });
-  return [open, timer, &loop](api::TransactionVerifier::Result result) {
-    if (*open == nullptr) return;
-    loop.cancel(timer);
-    std::exchange(*open, nullptr)(std::move(result));
+  return [call](api::TransactionVerifier::Result result) {
+    if (call->done == nullptr) return;
+    call->timer.cancel();
+    std::exchange(call->done, nullptr)(std::move(result));
   };
 }
 
