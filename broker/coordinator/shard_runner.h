@@ -32,9 +32,11 @@
 #include "broker/coordinator/coordinator_log.h"
 #include "broker/coordinator/log_loader.h"
 #include "broker/coordinator/state_machine.h"
+#include "common/backoff.h"
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
 #include "common/random.h"
+#include "common/timer.h"
 
 namespace barnabas::coordinator {
 
@@ -123,7 +125,8 @@ class ShardRunner final : public partition::Waiter,
   Phase phase_ = Phase::kLoading;
   std::unique_ptr<LogLoader> loader_;
   Instant loading_since_{};
-  int failures_ = 0;  // in a row
+  bool is_failing_ = false;  // no append has succeeded since the last reload
+  Backoff reload_backoff_{kMinReloadBackoff, kMaxReloadBackoff};
   std::vector<std::string> topics_deleted_while_loading_;
 
   AppendId last_append_ = 0;
@@ -132,7 +135,7 @@ class ShardRunner final : public partition::Waiter,
   bool running_held_back_ = false;
   Token last_token_ = 0;
   absl::flat_hash_map<Token, Done> waiting_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_at_{};
 };
 
@@ -252,7 +255,7 @@ void ShardRunner<Machine>::loaded() {
   }
   // After a failed append, wait for a successful one. If the log keeps rejecting appends,
   // reconciling would cause one reload after another, and no read could be served.
-  if (failures_ == 0) shard_.reconcile_topics(now(), effects);
+  if (!is_failing_) shard_.reconcile_topics(now(), effects);
   carry_out(std::move(effects));
 }
 
@@ -304,7 +307,7 @@ void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
 
 template <class Machine>
 void ShardRunner<Machine>::levels_changed() {
-  if (phase_ != Phase::kServing || failures_ > 0) return;
+  if (phase_ != Phase::kServing || is_failing_) return;
   Effects effects;
   shard_.reconcile_topics(now(), effects);
   carry_out(std::move(effects));
@@ -316,7 +319,7 @@ void ShardRunner<Machine>::resign() {
   phase_ = Phase::kResigned;
   report(Condition::kCoordinatorNotLoading, "");
   report(Condition::kBadRecordsSkipped, "");
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   Effects effects;
   shard_.resign(effects);
   carry_out(std::move(effects));
@@ -350,10 +353,8 @@ void ShardRunner<Machine>::carry_out(Effects effects) {
     phase_ = Phase::kLoading;
     last_committed_ = last_append_;
     loader_ = nullptr;
-    const Duration delay =
-        std::min(kMinReloadBackoff * (1 << std::min(failures_, 8)), kMaxReloadBackoff);
-    ++failures_;
-    loop_.after(delay, [weak = this->weak_from_this()] {
+    is_failing_ = true;
+    loop_.after(reload_backoff_.next(), [weak = this->weak_from_this()] {
       const auto self = weak.lock();
       if (self != nullptr && self->phase_ == Phase::kLoading) self->begin_loading();
     });
@@ -393,7 +394,8 @@ void ShardRunner<Machine>::appended(AppendId id, kafka::ErrorCode error, const s
   if (error == kafka::ErrorCode::kNone) {
     last_committed_ = std::max(last_committed_, id);
     shard_.committed(id, now(), consequences);
-    if (std::exchange(failures_, 0) > 0) shard_.reconcile_topics(now(), consequences);
+    reload_backoff_.reset();
+    if (std::exchange(is_failing_, false)) shard_.reconcile_topics(now(), consequences);
     return;
   }
   LOG_EVERY_N(WARNING, 20) << "changes to " << kSubject << " could not be written to " << name()
@@ -410,16 +412,14 @@ void ShardRunner<Machine>::set_timer() {
   const std::optional<Instant> deadline = shard_.next_deadline();
   if (!deadline.has_value()) return;
   // A timer that fires early costs less than resetting the timer on each heartbeat.
-  if (timer_ != 0 && timer_at_ <= *deadline) return;
-  loop_.cancel(timer_);
+  if (timer_.pending() && timer_at_ <= *deadline) return;
   timer_at_ = *deadline;
-  timer_ = loop_.at(timer_at_, [weak = this->weak_from_this()] {
-    const auto self = weak.lock();
-    if (self == nullptr || self->phase_ == Phase::kResigned) return;
-    self->timer_ = 0;
+  timer_.at(timer_at_, [this] {
+    if (phase_ == Phase::kResigned) return;
+    const auto self = this->shared_from_this();  // a response may drop the last reference
     Effects effects;
-    self->shard_.tick(self->now(), effects);
-    self->carry_out(std::move(effects));
+    shard_.tick(now(), effects);
+    carry_out(std::move(effects));
   });
 }
 

@@ -55,10 +55,7 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
   services_.metrics.connections.add(1);
 }
 
-Connection::~Connection() {
-  if (delayed_.has_value()) loop_.cancel(delayed_->timer);
-  services_.metrics.connections.add(-1);
-}
+Connection::~Connection() { services_.metrics.connections.add(-1); }
 
 void Connection::start() {
   memory_ = std::make_unique<MemoryGate>(
@@ -246,7 +243,7 @@ void Connection::send_ready_responses() {
     if (!closing_ && !link_->send(std::move(done.response))) output_full_ = true;
   }
   // By a timer, because the caller may be in the middle of another handler.
-  if (delayed_.has_value() && delayed_->timer == 0 &&
+  if (delayed_.has_value() && !delayed_->timer.pending() &&
       !awaits_earlier_responses(delayed_->request, delayed_->slot)) {
     dispatch_delayed_after(Duration::zero());
   }
@@ -300,10 +297,7 @@ void Connection::closed(Close why) {
   }
   closing_ = true;
   if (std::exchange(while_open_, nullptr) == nullptr) return;
-  if (delayed_.has_value()) {
-    loop_.cancel(delayed_->timer);
-    quotas_->refund(std::exchange(delayed_, std::nullopt)->request);
-  }
+  if (delayed_.has_value()) quotas_->refund(std::exchange(delayed_, std::nullopt)->request);
   quotas_->stop();
   memory_->stop();
   slots_.clear();

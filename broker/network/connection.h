@@ -32,6 +32,7 @@
 #include "broker/api/services.h"
 #include "broker/network/memory_gate.h"
 #include "broker/network/quota_gate.h"
+#include "common/timer.h"
 #include "common/transport.h"
 
 namespace barnabas::network {
@@ -102,7 +103,7 @@ class Connection final : public LinkSink,
   struct Delayed {
     api::Request request;
     uint64_t slot;
-    TimerId timer = 0;  // 0: it waits for earlier responses
+    Timer timer;  // if not pending, the request waits for earlier responses
   };
 
   Slot* find(uint64_t slot);

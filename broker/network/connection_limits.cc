@@ -11,6 +11,7 @@
 #include "broker/network/worker_call.h"
 #include "common/limits/request_entries.h"
 #include "common/probe.h"
+#include "common/timer.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
@@ -68,13 +69,12 @@ bool Connection::awaits_earlier_responses(const api::Request& request, uint64_t 
 void Connection::delay(api::Request request, uint64_t slot, Duration wait) {
   hold_records(slot, request.frame.size());
   paused_ = true;
-  delayed_ = Delayed{std::move(request), slot};
+  delayed_ = Delayed{std::move(request), slot, Timer(loop_)};
   if (wait > Duration::zero()) dispatch_delayed_after(wait);
 }
 
 void Connection::dispatch_delayed_after(Duration wait) {
-  delayed_->timer = loop_.after(wait, [this] {
-    delayed_->timer = 0;
+  delayed_->timer.after(wait, [this] {
     if (awaits_earlier_responses(delayed_->request, delayed_->slot)) return;
     Delayed due = *std::exchange(delayed_, std::nullopt);
     paused_ = false;

@@ -35,12 +35,9 @@ bool MemoryGate::update(size_t held_bytes, size_t unsent_bytes, bool has_request
   charge_.set(bytes);
   const bool is_sending = charge_.bytes() > 0 && unsent_bytes > 0;
   const bool is_slowed = bytes > 0 && (has_requests || is_sending) && charge_.room() == 0;
-  if ((is_sending || is_slowed) && timer_ == 0) {
+  if ((is_sending || is_slowed) && !timer_.pending()) {
     const bool moves = std::exchange(last_unsent_, unsent_bytes) != unsent_bytes;
-    timer_ = facts_.loop->after(moves ? kRecheckMoving : kRecheckStalled, [this] {
-      timer_ = 0;
-      recheck_();
-    });
+    timer_.after(moves ? kRecheckMoving : kRecheckStalled, [this] { recheck_(); });
   }
   return is_slowed;
 }
@@ -70,7 +67,7 @@ MemoryCharge* MemoryGate::attach_charge(Buffer& frame) {
 }
 
 void MemoryGate::stop() {
-  if (timer_ != 0) facts_.loop->cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   charge_ = {};
 }
 

@@ -9,6 +9,7 @@
 
 #include "broker/api/request.h"
 #include "common/limits/memory_budget.h"
+#include "common/timer.h"
 
 namespace barnabas::network {
 
@@ -46,7 +47,7 @@ class MemoryGate {
   MemoryCharge charge_;
   std::optional<std::string> principal_;  // the owner of charge_
   size_t last_unsent_ = 0;
-  TimerId timer_ = 0;
+  Timer timer_{*facts_.loop};
 };
 
 }  // namespace barnabas::network

@@ -1,7 +1,6 @@
 #include "broker/network/quota_gate.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/produce.h"
@@ -58,17 +57,10 @@ bool QuotaGate::is_throttled() {
   const Instant now = facts_.loop->now();
   const Instant until = facts_.throttle->muted_until();
   if (until <= now) return false;
-  if (timer_ == 0) {
-    timer_ = facts_.loop->after(until - now, [this] {
-      timer_ = 0;
-      unthrottled_();
-    });
-  }
+  if (!timer_.pending()) timer_.after(until - now, [this] { unthrottled_(); });
   return true;
 }
 
-void QuotaGate::stop() {
-  if (timer_ != 0) facts_.loop->cancel(std::exchange(timer_, 0));
-}
+void QuotaGate::stop() { timer_.cancel(); }
 
 }  // namespace barnabas::network

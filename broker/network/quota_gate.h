@@ -5,6 +5,7 @@
 
 #include "broker/api/request.h"
 #include "broker/quota/client_throttle.h"
+#include "common/timer.h"
 
 namespace barnabas::network {
 
@@ -15,7 +16,6 @@ class QuotaGate {
       : quotas_(quotas), facts_(facts), unthrottled_(std::move(unthrottled)) {}
   QuotaGate(const QuotaGate&) = delete;
   QuotaGate& operator=(const QuotaGate&) = delete;
-  ~QuotaGate() { stop(); }
 
   // False: the new connection exceeds connection_creation_rate.
   bool admit();
@@ -35,7 +35,7 @@ class QuotaGate {
   quota::Quotas* const quotas_;
   const api::ConnectionFacts& facts_;
   Task unthrottled_;
-  TimerId timer_ = 0;
+  Timer timer_{*facts_.loop};
 };
 
 }  // namespace barnabas::network

@@ -58,12 +58,10 @@ SaslGate::SaslGate(sasl::Authenticator& authenticator, const sasl::ListenerSetti
   start_deadline();
 }
 
-SaslGate::~SaslGate() { facts_.loop->cancel(timer_); }
-
 void SaslGate::start_deadline() {
   // A re-authentication may wait behind a long poll, and the idle timeout limits it.
-  if (timer_ != 0 || session_.logins() > 0) return;
-  timer_ = facts_.loop->after(authenticator_.settings().login_timeout, [this] {
+  if (timer_.pending() || session_.logins() > 0) return;
+  timer_.after(authenticator_.settings().login_timeout, [this] {
     authenticator_.metrics().count_drop(sasl::Drop::kLoginTimeout);
     connection_.close_because("it did not log in within sasl.server.login.timeout.ms");
   });
@@ -175,7 +173,7 @@ void SaslGate::checked(const sasl::Verdict& verdict) {
 }
 
 void SaslGate::logged_in() {
-  facts_.loop->cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   raw_ = false;
   if (session_.has_delegation_token()) {
     facts_.has_delegation_token = true;
@@ -193,9 +191,8 @@ void SaslGate::logged_in() {
 void SaslGate::fail(sasl::Step step) {
   waiting_ = true;
   report_failure(is_handshake_ ? "SaslHandshake" : "SaslAuthenticate", step.reason);
-  facts_.loop->cancel(timer_);
   const Instant when = received_ + authenticator_.settings().failure_delay;
-  timer_ = facts_.loop->at(when, [this, step = std::move(step)] {
+  timer_.at(when, [this, step = std::move(step)] {
     if (responder_.has_value()) respond(step);
     const std::string& user = session_.user();
     connection_.close_because(absl::StrCat(

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "broker/api/request.h"
+#include "common/timer.h"
 #include "security/sasl/authenticator.h"
 
 namespace barnabas::network {
@@ -26,7 +27,6 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
                                         api::ResponseSink& connection, Task resume);
   SaslGate(sasl::Authenticator& authenticator, const sasl::ListenerSettings& settings,
            api::ConnectionFacts& facts, Link& link, api::ResponseSink& connection, Task resume);
-  ~SaslGate();
   SaslGate(const SaslGate&) = delete;
   SaslGate& operator=(const SaslGate&) = delete;
 
@@ -79,7 +79,7 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   bool waiting_ = false;
   bool served_as_node_ = false;  // another broker, identified by its certificate
   int version_requests_ = 0;
-  TimerId timer_ = 0;  // the login's deadline, or the delay of its failure
+  Timer timer_{*facts_.loop};  // the login's deadline, or the delay of its failure
 };
 
 }  // namespace barnabas::network

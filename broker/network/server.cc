@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "common/timer.h"
+
 namespace barnabas::network {
 namespace {
 
@@ -43,8 +45,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
     stopping = true;
     when_empty = std::move(done);
     for (auto& [number, connection] : connections) connection->close();
-    timer = loop.after(kStopDrainTimeout, [self = shared_from_this()] {
-      self->timer = 0;
+    timer.after(kStopDrainTimeout, [self = shared_from_this()] {
       self->connections.clear();
       self->tell_if_empty();
     });
@@ -53,7 +54,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
 
   void tell_if_empty() {
     if (!stopping || !connections.empty() || !when_empty) return;
-    loop.cancel(std::exchange(timer, 0));
+    timer.cancel();
     std::exchange(when_empty, Task())();
   }
 
@@ -63,7 +64,7 @@ struct Server::Shard : std::enable_shared_from_this<Server::Shard> {
   uint64_t last_number = 0;
   bool stopping = false;
   Task when_empty;
-  TimerId timer = 0;
+  Timer timer{loop};
 };
 
 Server::Server(Transport& transport, std::vector<Executor*> loops, api::Services& services,

@@ -39,7 +39,7 @@ void KafkaClient::connect(const Endpoint& to) {
 }
 
 void KafkaClient::disconnect() {
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   link_.reset();
   phase_ = Phase::kDown;
   connected_ = false;
@@ -131,7 +131,7 @@ void KafkaClient::opened() {
 void KafkaClient::begin_set_up() {
   phase_ = Phase::kSettingUp;
   set_up_->began = loop_.now();
-  timer_ = loop_.after(kSetUpTimeout, [this] { end(Close::kTimeout); });
+  timer_.after(kSetUpTimeout, [this] { end(Close::kTimeout); });
   connected_ ? shake_hands() : ask_versions();
 }
 
@@ -204,7 +204,7 @@ void KafkaClient::authenticate(const std::string& message) {
 }
 
 void KafkaClient::finish_set_up() {
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   phase_ = Phase::kReady;
   clear_refusal();
   for (; !held_.empty(); held_.pop_front()) send(std::move(held_.front()));

@@ -23,6 +23,7 @@
 
 #include "broker/peer/dialer.h"
 #include "common/bytes.h"
+#include "common/timer.h"
 #include "kafka/wire/message_writer.h"
 
 namespace barnabas::peer {
@@ -129,7 +130,7 @@ class KafkaClient final : private LinkSink {
   std::deque<Call> held_;          // during a re-authentication
   std::unique_ptr<SetUp> set_up_;  // null without negotiation
   Instant renew_at_ = Instant::max();
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 }  // namespace barnabas::peer

@@ -2,24 +2,16 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
-#include <utility>
-
 namespace barnabas::peer {
 
 RequestLink::RequestLink(const Dialer& dialer, Executor& loop, Channel channel, Random& random,
                          RequestLinkEvents& events)
     : loop_(loop), random_(random), events_(events), client_(dialer, loop, channel, *this) {}
 
-RequestLink::~RequestLink() {
-  loop_.cancel(timer_);
-  loop_.cancel(watch_);
-}
-
 void RequestLink::connect(const Endpoint& to) {
   to_ = to;
-  loop_.cancel(std::exchange(timer_, 0));
-  delay_ = kFirstDelay;
+  timer_.cancel();
+  backoff_.reset();
   const bool lost = outstanding_;
   open_ = outstanding_ = false;
   client_.disconnect();
@@ -29,25 +21,21 @@ void RequestLink::connect(const Endpoint& to) {
 
 void RequestLink::dial_later() {
   // Jitter between half and all of the delay, so that followers do not all reconnect at once.
-  const auto spread = static_cast<uint64_t>(delay_.count()) / 2 + 1;
-  const Duration wait(delay_.count() / 2 + static_cast<int64_t>(random_.below(spread)));
-  delay_ = std::min(delay_ * 2, kLastDelay);
-  timer_ = loop_.after(wait, [this] {
-    timer_ = 0;
-    client_.connect(*to_);
-  });
+  const Duration delay = backoff_.next();
+  const auto spread = static_cast<uint64_t>(delay.count()) / 2 + 1;
+  const Duration wait(delay.count() / 2 + static_cast<int64_t>(random_.below(spread)));
+  timer_.after(wait, [this] { client_.connect(*to_); });
 }
 
 void RequestLink::expect_answer(Duration parked) {
   CHECK(ready()) << "a second request while one is outstanding";
   outstanding_ = true;
   answer_due_ = loop_.now() + parked + kPatience;
-  if (watch_ == 0) watch();
+  if (!watch_.pending()) watch();
 }
 
 void RequestLink::watch() {
-  watch_ = loop_.at(answer_due_, [this] {
-    watch_ = 0;
+  watch_.at(answer_due_, [this] {
     if (!outstanding_) return;
     if (loop_.now() < answer_due_) return watch();
     const auto patience = std::chrono::duration_cast<std::chrono::seconds>(kPatience);

@@ -17,8 +17,10 @@
 #include <optional>
 
 #include "broker/peer/kafka_client.h"
+#include "common/backoff.h"
 #include "common/executor.h"
 #include "common/random.h"
+#include "common/timer.h"
 
 namespace barnabas::peer {
 
@@ -46,7 +48,6 @@ class RequestLink final : private KafkaClient::Events {
 
   RequestLink(const Dialer& dialer, Executor& loop, Channel channel, Random& random,
               RequestLinkEvents& events);
-  ~RequestLink();
 
   // Connects or reconnects to `to` at once. An outstanding request is lost.
   void connect(const Endpoint& to);
@@ -63,7 +64,7 @@ class RequestLink final : private KafkaClient::Events {
                                                           const Response& response) mutable {
                              outstanding_ = false;
                              // Only a response proves that the peer serves requests.
-                             delay_ = kFirstDelay;
+                             backoff_.reset();
                              done(status, response);
                            });
   }
@@ -84,10 +85,10 @@ class RequestLink final : private KafkaClient::Events {
   KafkaClient client_;
   bool open_ = false;
   bool outstanding_ = false;
-  Duration delay_ = kFirstDelay;
-  TimerId timer_ = 0;
+  Backoff backoff_{kFirstDelay, kLastDelay};
+  Timer timer_{loop_};
   Instant answer_due_;
-  TimerId watch_ = 0;  // checks answer_due_; left running after a response
+  Timer watch_{loop_};  // checks answer_due_; left running after a response
 };
 
 }  // namespace barnabas::peer

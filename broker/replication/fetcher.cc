@@ -34,11 +34,6 @@ Fetcher::Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& di
       on_unreported_(std::move(unreported)),
       link_(dialer, loop, Channel::kFetch, random, *this) {}
 
-Fetcher::~Fetcher() {
-  loop_.cancel(timer_);
-  loop_.cancel(interrupt_timer_);
-}
-
 void Fetcher::assign(const std::vector<std::shared_ptr<Follower>>& followers) {
   for (const std::shared_ptr<Follower>& follower : followers) {
     if (auto known = entries_.find(follower->id()); known != entries_.end()) remove(known);
@@ -75,9 +70,8 @@ void Fetcher::set_sent(Entry& entry, std::optional<FetchPosition> position) {
 // The outstanding request lacks the newly assigned partitions. Its response may still arrive within
 // kGrace. After that the request counts as parked, and is abandoned by reconnecting.
 void Fetcher::interrupt_parked_fetch() {
-  if (interrupt_timer_ != 0) return;
-  interrupt_timer_ = loop_.at(std::max(loop_.now(), sent_at_ + kGrace), [this] {
-    interrupt_timer_ = 0;
+  if (interrupt_timer_.pending()) return;
+  interrupt_timer_.at(std::max(loop_.now(), sent_at_ + kGrace), [this] {
     if (!unasked_ || !link_.waiting()) return;
     if (loop_.now() < sent_at_ + kGrace)
       return interrupt_parked_fetch();  // a newer request is outstanding
@@ -128,13 +122,9 @@ void Fetcher::reset_session() {
 }
 
 void Fetcher::poll_at(Instant when) {
-  if (timer_ != 0 && timer_at_ <= when) return;
-  loop_.cancel(timer_);
+  if (timer_.pending() && timer_at_ <= when) return;
   timer_at_ = when;
-  timer_ = loop_.at(when, [this] {
-    timer_ = 0;
-    poll();
-  });
+  timer_.at(when, [this] { poll(); });
 }
 
 void Fetcher::add_to_request(const metadata::TopicPartition& id, Entry& entry,
@@ -155,7 +145,7 @@ void Fetcher::add_to_request(const metadata::TopicPartition& id, Entry& entry,
   INJECTED_BUG("broker: what is flushed is not reported at once", position->on_disk = false);
   if (!position->agreed) draft.wait = Duration::zero();
   const bool behind = position->high_watermark < position->offset;
-  if (behind) draft.wait = std::min(draft.wait, high_watermark_wait_);
+  if (behind) draft.wait = std::min(draft.wait, high_watermark_wait_.peek());
   if (behind || !position->agreed) to_examine_.insert(id);
   // A log that restarts at the same offset needs another response to become `agreed`.
   if (session_id_ != 0 && position->agreed && entry.sent.has_value() &&
@@ -188,7 +178,7 @@ void Fetcher::recheck_some() {
 
 void Fetcher::poll() {
   if (!link_.ready()) return;
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   const Instant now = loop_.now();
   if (now < refused_until_) return poll_at(refused_until_);
   if (options_.limit != nullptr && options_.limit->is_exhausted(now)) {
@@ -267,12 +257,11 @@ void Fetcher::answered(absl::Status status, const kafka::FetchResponse& response
   if (!status.ok()) {
     LOG(WARNING) << "fetch response of broker " << leader_ << ": " << status.message();
     reset_session();
-    refused_until_ = loop_.now() + refused_backoff_;
+    refused_until_ = loop_.now() + refused_backoff_.next();
     poll_at(refused_until_);
-    refused_backoff_ = std::min(refused_backoff_ * 2, kLastBackoff);
     return;
   }
-  refused_backoff_ = kFirstBackoff;
+  refused_backoff_.reset();
   link_.clear_refusal();
   const bool alone = partitions_with_records_ == 1 && partitions_with_one_batch_ == 1;
   if (alone && leader_accepts_on_disk_ && loop_.now() >= may_hold_from_) {
@@ -298,8 +287,11 @@ absl::Status Fetcher::read_response(const kafka::FetchResponse& response) {
   std::set<metadata::TopicPartition> answered;
   quiet_ = response.responses.empty();
   partitions_with_records_ = partitions_with_one_batch_ = 0;
-  high_watermark_wait_ =
-      quiet_ ? std::min(high_watermark_wait_ * 2, options_.wait) : kFirstHighWatermarkWait;
+  if (quiet_) {
+    high_watermark_wait_.next();
+  } else {
+    high_watermark_wait_.reset();
+  }
   for (const auto& topic : response.responses) {
     for (const auto& line : topic.partitions) {
       FetchedData data;
@@ -351,7 +343,7 @@ void Fetcher::deliver_to_follower(const metadata::TopicPartition& id, const Fetc
         ++partitions_with_records_;
         if (!entry.sent->durable) may_hold_from_ = loop_.now() + kMemoryPause;
       }
-      entry.backoff = kFirstBackoff;
+      entry.backoff.reset();
       break;
     case AfterFetch::kWait:
       back_off(entry);
@@ -359,9 +351,6 @@ void Fetcher::deliver_to_follower(const metadata::TopicPartition& id, const Fetc
   }
 }
 
-void Fetcher::back_off(Entry& entry) {
-  entry.not_before = loop_.now() + entry.backoff;
-  entry.backoff = std::min(entry.backoff * 2, kLastBackoff);
-}
+void Fetcher::back_off(Entry& entry) { entry.not_before = loop_.now() + entry.backoff.next(); }
 
 }  // namespace barnabas::replication

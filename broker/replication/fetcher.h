@@ -33,6 +33,8 @@
 #include "broker/replication/follower.h"
 #include "broker/replication/lost_leaders.h"
 #include "broker/replication/rate_limit.h"
+#include "common/backoff.h"
+#include "common/timer.h"
 #include "common/uuid.h"
 #include "kafka/messages/fetch.h"
 
@@ -82,7 +84,6 @@ class Fetcher final : private peer::RequestLinkEvents {
 
   Fetcher(FetcherOptions options, BrokerId leader, const peer::Dialer& dialer, Executor& loop,
           Random& random, UnreportedCallback unreported);
-  ~Fetcher();
 
   void set_epoch(BrokerEpoch own) { own_epoch_ = own; }
   void connect(const Endpoint& leader) { link_.connect(leader); }
@@ -97,7 +98,7 @@ class Fetcher final : private peer::RequestLinkEvents {
   struct Entry {
     std::shared_ptr<Follower> follower;
     Instant not_before;
-    Duration backoff = kFirstBackoff;
+    Backoff backoff{kFirstBackoff, kLastBackoff};
     // The position in the leader's fetch session, or in the outstanding full request.
     std::optional<FetchPosition> sent;
   };
@@ -148,19 +149,20 @@ class Fetcher final : private peer::RequestLinkEvents {
   Duration asked_wait_{};
   // The whole request failed or was throttled: no request is sent before this time.
   Instant refused_until_;
-  Duration refused_backoff_ = kFirstBackoff;
+  Backoff refused_backoff_{kFirstBackoff, kLastBackoff};
   bool quiet_ = false;  // the last response was empty
   // The partitions in the last response that had records, and that had just one small batch.
   int partitions_with_records_ = 0;
   int partitions_with_one_batch_ = 0;
   bool leader_accepts_on_disk_ = false;  // the leader accepts on-disk reports in a fetch
   Instant may_hold_from_;                // no request is held for a flush before this time
-  Duration high_watermark_wait_ = kFirstHighWatermarkWait;  // doubles with each empty response
-  TimerId timer_ = 0;
+  // Doubles with each empty response.
+  Backoff high_watermark_wait_{kFirstHighWatermarkWait, options_.wait};
+  Timer timer_{loop_};
   Instant timer_at_;
   bool unasked_ = false;  // a partition was assigned after the outstanding request was sent
   Instant burst_until_;
-  TimerId interrupt_timer_ = 0;
+  Timer interrupt_timer_{loop_};
 };
 
 }  // namespace barnabas::replication

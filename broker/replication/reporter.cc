@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -22,8 +21,6 @@ Reporter::Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher,
       fetcher_(fetcher),
       loop_(loop),
       link_(dialer, loop, Channel::kReport, random, *this) {}
-
-Reporter::~Reporter() { loop_.cancel(timer_); }
 
 void Reporter::assign(const std::vector<std::shared_ptr<Follower>>& followers) {
   for (const std::shared_ptr<Follower>& follower : followers) {
@@ -60,13 +57,9 @@ void Reporter::link_lost() {
 }
 
 void Reporter::send_at(Instant when) {
-  if (timer_ != 0 && timer_at_ <= when) return;
-  loop_.cancel(timer_);
+  if (timer_.pending() && timer_at_ <= when) return;
   timer_at_ = when;
-  timer_ = loop_.at(when, [this] {
-    timer_ = 0;
-    send();
-  });
+  timer_.at(when, [this] { send(); });
 }
 
 void Reporter::send() {
@@ -144,15 +137,12 @@ absl::Status Reporter::read_response(const kafka::DurableReportResponse& respons
       entry.follower->report_answered(leader_, *entry.sent, answer);
       if (answer.error != ErrorCode::kNone) continue;
       entry.sent.reset();
-      entry.backoff = kFirstBackoff;
+      entry.backoff.reset();
     }
   }
   return absl::OkStatus();
 }
 
-void Reporter::back_off(Entry& entry) {
-  entry.not_before = loop_.now() + entry.backoff;
-  entry.backoff = std::min(entry.backoff * 2, kLastBackoff);
-}
+void Reporter::back_off(Entry& entry) { entry.not_before = loop_.now() + entry.backoff.next(); }
 
 }  // namespace barnabas::replication

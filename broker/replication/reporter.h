@@ -16,6 +16,8 @@
 #include "broker/peer/request_link.h"
 #include "broker/replication/fetcher.h"
 #include "broker/replication/follower.h"
+#include "common/backoff.h"
+#include "common/timer.h"
 #include "kafka/messages/durable_report.h"
 
 namespace barnabas::replication {
@@ -29,7 +31,6 @@ class Reporter final : private peer::RequestLinkEvents {
   // A report that the outstanding request of `fetcher` already carries is not sent again.
   Reporter(BrokerId self, BrokerId leader, const Fetcher& fetcher, const peer::Dialer& dialer,
            Executor& loop, Random& random);
-  ~Reporter();
 
   void set_epoch(BrokerEpoch own) { own_epoch_ = own; }
   void connect(const Endpoint& leader) { link_.connect(leader); }
@@ -43,7 +44,7 @@ class Reporter final : private peer::RequestLinkEvents {
     std::shared_ptr<Follower> follower;
     std::optional<DurableReport> sent;  // outstanding
     Instant not_before;
-    Duration backoff = kFirstBackoff;
+    Backoff backoff{kFirstBackoff, kLastBackoff};
   };
 
   void link_ready() override { send(); }
@@ -64,7 +65,7 @@ class Reporter final : private peer::RequestLinkEvents {
   std::map<metadata::TopicPartition, Entry> entries_;
   std::set<metadata::TopicPartition> due_;
   std::vector<metadata::TopicPartition> outstanding_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_at_;
 };
 

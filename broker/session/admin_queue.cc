@@ -14,10 +14,6 @@ AdminQueue::AdminQueue(Executor& loop, Random& random, Send send)
   for (Lane& lane : lanes_) lane.client = Uuid::make(random);
 }
 
-AdminQueue::~AdminQueue() {
-  for (auto& [correlation, entry] : entries_) loop_.cancel(entry.timer);
-}
-
 void AdminQueue::add(proto::AdminRequest request, Instant deadline,
                      ControllerSession::AdminDone done, Client client) {
   // A request that the controller cannot parse would break the stream, and again after each resend.
@@ -38,13 +34,14 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   const uint64_t correlation = ++last_correlation_;
   const size_t place =
       std::hash<std::string>{}(request.client_host() + request.principal()) % kLanes;
-  Entry& entry = entries_[correlation];
-  entry.lane = place;
-  entry.request = std::move(request);
-  entry.done = std::move(done);
-  entry.client = std::move(client);
-  entry.bytes = bytes.size();
-  entry.timer = loop_.at(deadline, [this, correlation] {
+  Entry added{.lane = place,
+              .request = std::move(request),
+              .done = std::move(done),
+              .timer = Timer(loop_),
+              .client = std::move(client),
+              .bytes = bytes.size()};
+  Entry& entry = entries_.emplace(correlation, std::move(added)).first->second;
+  entry.timer.at(deadline, [this, correlation] {
     const std::string detached =
         why_detached_.empty() ? "no active controller was found" : why_detached_;
     finish(correlation, absl::DeadlineExceededError(
@@ -104,7 +101,7 @@ void AdminQueue::finish(uint64_t correlation, absl::StatusOr<proto::AdminAnswer>
   if (found == entries_.end()) return;  // answered twice, or too late
   Entry entry = std::move(found->second);
   entries_.erase(found);
-  loop_.cancel(entry.timer);
+  entry.timer.cancel();
   const auto share = shares_.find(user_of(entry.request.principal(), entry.request.client_host()));
   share->second.bytes -= entry.bytes;
   if (--share->second.requests == 0) shares_.erase(share);

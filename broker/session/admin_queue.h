@@ -22,6 +22,7 @@
 #include "broker/session/controller_session.h"
 #include "common/executor.h"
 #include "common/random.h"
+#include "common/timer.h"
 #include "common/uuid.h"
 #include "proto/admin.pb.h"
 
@@ -42,7 +43,6 @@ class AdminQueue {
   using Send = absl::AnyInvocable<void(uint64_t correlation, const proto::AdminRequest&)>;
   // `send` is called only while attached.
   AdminQueue(Executor& loop, Random& random, Send send);
-  ~AdminQueue();
 
   void add(proto::AdminRequest request, Instant deadline, ControllerSession::AdminDone done,
            Client client = std::nullopt);
@@ -64,7 +64,7 @@ class AdminQueue {
     size_t lane = 0;
     proto::AdminRequest request;
     ControllerSession::AdminDone done;
-    TimerId timer = 0;
+    Timer timer;
     Client client;
     size_t bytes = 0;
 

@@ -7,6 +7,7 @@
 
 #include "common/executor.h"
 #include "common/ids.h"
+#include "common/timer.h"
 
 namespace barnabas::broker {
 
@@ -14,16 +15,12 @@ template <class Index>
 class IndexWaiters {
  public:
   explicit IndexWaiters(Executor& loop) : loop_(loop) {}
-  ~IndexWaiters() {
-    for (auto& [key, waiter] : waiters_) loop_.cancel(waiter.timer);
-  }
 
   void add(Index applied, Index index, Duration deadline, Task then) {
     if (index <= applied) return then();
     const std::pair<Index, uint64_t> key{index, ++last_};
-    Waiter& waiter = waiters_[key];
-    waiter.then = std::move(then);
-    waiter.timer = loop_.after(deadline, [this, key] { run(waiters_.find(key)); });
+    Waiter& waiter = waiters_.emplace(key, Waiter{std::move(then), Timer(loop_)}).first->second;
+    waiter.timer.after(deadline, [this, key] { run(waiters_.find(key)); });
   }
 
   void applied(Index index) {
@@ -33,7 +30,7 @@ class IndexWaiters {
  private:
   struct Waiter {
     Task then;
-    TimerId timer = 0;
+    Timer timer;
   };
   using Waiters = std::map<std::pair<Index, uint64_t>, Waiter>;
 
@@ -41,7 +38,7 @@ class IndexWaiters {
     if (at == waiters_.end()) return;
     Waiter waiter = std::move(at->second);
     waiters_.erase(at);
-    loop_.cancel(waiter.timer);
+    waiter.timer.cancel();
     waiter.then();
   }
 

@@ -76,19 +76,6 @@ Session::Session(SessionOptions options, Transport& transport, Executor& loop, R
             events_.proposal_answered(proposal, error);
           }) {}
 
-Session::~Session() {
-  loop_.cancel(heartbeat_timer_);
-  loop_.cancel(unasked_timer_);
-  for (auto& [endpoint, candidate] : candidates_) loop_.cancel(candidate.timer);
-  for (auto& [correlation, asked] : producer_ids_) loop_.cancel(asked.timer);
-}
-
-void Session::post(Task task) {
-  loop_.post([alive = std::weak_ptr<char>(alive_), task = std::move(task)]() mutable {
-    if (alive.lock() != nullptr) task();
-  });
-}
-
 void Session::send(const proto::BrokerMessage& message) {
   if (active_ != nullptr) active_->send(message);
 }
@@ -102,21 +89,27 @@ void Session::change_tiers(proto::ChangeTiers changes) {
 
 // ---- Searching ----
 
+Session::Candidate& Session::candidate_at(const Endpoint& endpoint) {
+  const Backoff backoff(options_.backoff_min, options_.backoff_max, /*growth_percent=*/150);
+  return candidates_.try_emplace(endpoint, Candidate{nullptr, backoff, Timer(loop_)}).first->second;
+}
+
 void Session::start(std::vector<metadata::ListenerAddress> listeners) {
   listeners_ = std::move(listeners);
-  for (const Endpoint& endpoint : options_.controllers) candidates_[endpoint];
+  for (const Endpoint& endpoint : options_.controllers) candidate_at(endpoint);
   search();
   unasked_ = learned_;
   std::erase_if(unasked_, [&](const Endpoint& endpoint) { return candidates_.contains(endpoint); });
   if (unasked_.empty()) return;
-  unasked_timer_ = loop_.after(options_.learned_grace, [this] { dial_learned_controllers(); });
+  unasked_timer_.after(options_.learned_grace, [this] { dial_learned_controllers(); });
 }
 
 void Session::dial_learned_controllers() {
-  loop_.cancel(std::exchange(unasked_timer_, 0));
+  unasked_timer_.cancel();
   for (const Endpoint& endpoint : std::exchange(unasked_, {})) {
-    candidates_[endpoint].backoff = options_.backoff_min;
-    if (candidates_[endpoint].link == nullptr) dial(endpoint);
+    Candidate& candidate = candidate_at(endpoint);
+    candidate.backoff.reset();
+    if (candidate.link == nullptr) dial(endpoint);
   }
 }
 
@@ -124,18 +117,17 @@ void Session::search() {
   searching_since_ = loop_.now();
   search_warning_logged_ = false;
   for (auto& [endpoint, candidate] : candidates_) {
-    candidate.backoff = options_.backoff_min;
+    candidate.backoff.reset();
     if (candidate.link == nullptr) dial(endpoint);
   }
 }
 
 void Session::dial(const Endpoint& to) {
   if (stopped_ || active_ != nullptr) return;
-  Candidate& candidate = candidates_[to];
-  loop_.cancel(candidate.timer);
+  Candidate& candidate = candidate_at(to);
   candidate.link = std::make_unique<ControllerLink>(to, transport_, loop_, *this);
-  candidate.timer = loop_.after(options_.attempt_limit, [this, to] {
-    retire(std::move(candidates_[to].link));
+  candidate.timer.after(options_.attempt_limit, [this, to] {
+    retire(std::move(candidate_at(to).link));
     retry_later(to);
   });
 }
@@ -143,20 +135,17 @@ void Session::dial(const Endpoint& to) {
 void Session::retry_later(const Endpoint& to) {
   if (stopped_ || active_ != nullptr) return;
   warn_if_search_is_slow();
-  Candidate& candidate = candidates_[to];
+  Candidate& candidate = candidate_at(to);
   candidate.failed = true;
   if (!unasked_.empty() &&
       std::all_of(options_.controllers.begin(), options_.controllers.end(),
-                  [&](const Endpoint& each) { return candidates_[each].failed; })) {
-    post([this] { dial_learned_controllers(); });
+                  [&](const Endpoint& each) { return candidate_at(each).failed; })) {
+    tasks_.post([this] { dial_learned_controllers(); });
   }
-  loop_.cancel(candidate.timer);
   const Duration wait =
-      candidate.backoff +
+      candidate.backoff.next() +
       Duration(random_->below(static_cast<uint64_t>(options_.backoff_min.count()) / 2 + 1));
-  candidate.backoff =
-      std::clamp(candidate.backoff * 3 / 2, options_.backoff_min, options_.backoff_max);
-  candidate.timer = loop_.after(wait, [this, to] { dial(to); });
+  candidate.timer.after(wait, [this, to] { dial(to); });
 }
 
 // A starting broker blocks until it finds the active controller, so tell the operator why.
@@ -180,17 +169,16 @@ void Session::retire(std::unique_ptr<ControllerLink> link) {
   link->silence();
   link->close();
   if (retired_.empty()) {
-    post([this] { retired_.clear(); });
+    tasks_.post([this] { retired_.clear(); });
   }
   retired_.push_back(std::move(link));
 }
 
 void Session::give_up_searching() {
-  loop_.cancel(std::exchange(unasked_timer_, 0));
-  for (const Endpoint& endpoint : std::exchange(unasked_, {})) candidates_[endpoint];
+  unasked_timer_.cancel();
+  for (const Endpoint& endpoint : std::exchange(unasked_, {})) candidate_at(endpoint);
   for (auto& [endpoint, candidate] : candidates_) {
-    loop_.cancel(candidate.timer);
-    candidate.timer = 0;
+    candidate.timer.cancel();
     retire(std::move(candidate.link));
   }
 }
@@ -246,7 +234,7 @@ void Session::link_closed(ControllerLink& link, Close why) {
     return detach(absl::StrCat("the link was closed (", to_string(why), ")"));
   }
   const Endpoint to = link.endpoint();
-  retire(std::move(candidates_[to].link));
+  retire(std::move(candidate_at(to).link));
   retry_later(to);
 }
 
@@ -264,7 +252,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
         "the controller at ", to_string(link.endpoint()),
         " has metadata from before barnabas quorum recover. Stop it and empty its directory")));
   }
-  active_ = std::move(candidates_[link.endpoint()].link);
+  active_ = std::move(candidate_at(link.endpoint()).link);
   set_rolled_back("");
   give_up_searching();
   if (options_.conditions != nullptr)
@@ -296,8 +284,7 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
 void Session::detach(std::string_view why) {
   LOG(INFO) << "lost the controller at " << active_->endpoint() << ": " << why
             << "; looking for the active one, and still serving clients";
-  loop_.cancel(heartbeat_timer_);
-  heartbeat_timer_ = 0;
+  heartbeat_timer_.cancel();
   retire(std::move(active_));
   proposals_.detached();
   admin_.detached();
@@ -349,8 +336,7 @@ void Session::fatal(absl::Status why) {
 
 void Session::stop() {
   stopped_ = true;
-  loop_.cancel(heartbeat_timer_);
-  heartbeat_timer_ = 0;
+  heartbeat_timer_.cancel();
   give_up_searching();
   retire(std::move(active_));
   proposals_.detached();
@@ -371,7 +357,7 @@ void Session::update_known_controllers(
   std::set<Endpoint> known(options_.controllers.begin(), options_.controllers.end());
   known.insert(learned_.begin(), learned_.end());
   std::erase_if(candidates_, [&](const auto& entry) { return !known.contains(entry.first); });
-  for (const Endpoint& endpoint : known) candidates_[endpoint];
+  for (const Endpoint& endpoint : known) candidate_at(endpoint);
 }
 
 // ---- Attached ----
@@ -393,14 +379,11 @@ void Session::link_message(ControllerLink& link, const proto::ControllerMessage&
       const std::string& hint = message.not_active().leader().endpoint();
       if (active) return detach("it is no longer the active controller");
       const Endpoint& asked = link.endpoint();  // a retired link lives until the next turn
-      retire(std::move(candidates_[asked].link));
+      retire(std::move(candidate_at(asked).link));
       retry_later(asked);
       if (hint.empty()) return;
       const auto endpoint = parse_endpoint(hint);
-      if (endpoint.ok() && !candidates_.contains(*endpoint)) {
-        candidates_[*endpoint].backoff = options_.backoff_min;
-        dial(*endpoint);
-      }
+      if (endpoint.ok() && !candidates_.contains(*endpoint)) dial(*endpoint);
       return;
     }
     case Message::kRefused:
@@ -491,7 +474,7 @@ void Session::finish_producer_ids(uint64_t correlation, absl::StatusOr<ProducerI
   if (found == producer_ids_.end()) return;
   ProducerIdsAsked asked = std::move(found->second);
   producer_ids_.erase(found);
-  loop_.cancel(asked.timer);
+  asked.timer.cancel();
   asked.done(std::move(block));
 }
 
@@ -509,7 +492,7 @@ void Session::propose(partition::InSyncProposal proposal) {
     proposed_.push_back(std::move(proposal));
   }
   if (!first) return;
-  post([this] {
+  tasks_.post([this] {
     std::vector<partition::InSyncProposal> proposed;
     {
       MutexLock lock(proposed_mutex_);
@@ -521,38 +504,39 @@ void Session::propose(partition::InSyncProposal proposal) {
 }
 
 void Session::out_of_service(const metadata::TopicPartition& id, const std::string& why) {
-  post([this, id, why = readable_utf8(cut_utf8(why, kMaxReason))] {
+  tasks_.post([this, id, why = readable_utf8(cut_utf8(why, kMaxReason))] {
     // Report at once: an offline replica must not stay leader until the next regular heartbeat.
     if (offline_replicas_.emplace(id, why).second) heartbeat();
   });
 }
 
 void Session::back_in_service(const metadata::TopicPartition& id) {
-  post([this, id] {
+  tasks_.post([this, id] {
     if (offline_replicas_.erase(id) > 0) heartbeat();
   });
 }
 
 void Session::admin(proto::AdminRequest request, Duration deadline, AdminDone done) {
-  post([this, request = std::move(request), deadline, done = std::move(done)]() mutable {
+  tasks_.post([this, request = std::move(request), deadline, done = std::move(done)]() mutable {
     admin_.add(std::move(request), loop_.now() + deadline, std::move(done));
   });
 }
 
 void Session::forward(proto::AdminRequest&& request, Duration deadline,
                       std::weak_ptr<const void> client, AdminDone done) {
-  post([this, request = std::move(request), deadline, client = std::move(client),
-        done = std::move(done)]() mutable {
+  tasks_.post([this, request = std::move(request), deadline, client = std::move(client),
+               done = std::move(done)]() mutable {
     admin_.add(std::move(request), loop_.now() + deadline, std::move(done), std::move(client));
   });
 }
 
 void Session::allocate_producer_ids(BlockDone done) {
-  post([this, done = std::move(done)]() mutable {
+  tasks_.post([this, done = std::move(done)]() mutable {
     const uint64_t correlation = ++last_correlation_;
-    ProducerIdsAsked& asked = producer_ids_[correlation];
-    asked.done = std::move(done);
-    asked.timer = loop_.after(options_.producer_ids_limit, [this, correlation] {
+    ProducerIdsAsked& asked =
+        producer_ids_.emplace(correlation, ProducerIdsAsked{std::move(done), Timer(loop_)})
+            .first->second;
+    asked.timer.after(options_.producer_ids_limit, [this, correlation] {
       finish_producer_ids(correlation,
                           absl::DeadlineExceededError("the controller allocated no producer ids"));
     });
@@ -561,7 +545,7 @@ void Session::allocate_producer_ids(BlockDone done) {
 }
 
 void Session::when_applied(LogIndex index, Duration deadline, Task then) {
-  post([this, index, deadline, then = std::move(then)]() mutable {
+  tasks_.post([this, index, deadline, then = std::move(then)]() mutable {
     waiters_.add(served_, index, deadline, std::move(then));
   });
 }

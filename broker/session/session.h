@@ -33,8 +33,11 @@
 #include "broker/session/controller_session.h"
 #include "broker/session/metadata_follower.h"
 #include "broker/session/proposal_queue.h"
+#include "common/backoff.h"
 #include "common/mutex.h"
 #include "common/random.h"
+#include "common/task_scope.h"
+#include "common/timer.h"
 #include "common/transport.h"
 
 namespace barnabas::broker {
@@ -115,7 +118,6 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // Construct and destroy on the loop, or while the loop is not running.
   Session(SessionOptions options, Transport& transport, Executor& loop, Random& random,
           SessionEvents& events);
-  ~Session() override;
 
   std::shared_ptr<Conditions> conditions() const override { return options_.conditions; }
   const Clock* checked_clock() const override { return &clock_check_.clock(); }
@@ -155,8 +157,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
  private:
   struct Candidate {
     std::unique_ptr<ControllerLink> link;
-    Duration backoff{};
-    TimerId timer = 0;    // the next attempt, or the timeout of the current one
+    Backoff backoff;
+    Timer timer;          // the next attempt, or the timeout of the current one
     bool failed = false;  // at least once
   };
 
@@ -164,8 +166,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void link_message(ControllerLink& link, const proto::ControllerMessage& message) override;
   void link_closed(ControllerLink& link, Close why) override;
 
-  // Runs `task` on the loop, unless this object is gone by then.
-  void post(Task task);
+  // Adds the candidate if it is new.
+  Candidate& candidate_at(const Endpoint& endpoint);
 
   void dial_learned_controllers();
   void search();
@@ -202,14 +204,14 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   SessionEvents& events_;
   std::unique_ptr<Random> random_;
   LogIndex served_{0};  // the image is applied, and its replicas are open, up to here
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 
   bool stopped_ = false;
   std::vector<metadata::ListenerAddress> listeners_;
   std::map<Endpoint, Candidate> candidates_;
   std::vector<Endpoint> learned_;  // the voters that a controller last reported
   std::vector<Endpoint> unasked_;  // learned controllers that have not been tried yet
-  TimerId unasked_timer_ = 0;
+  Timer unasked_timer_{loop_};
   Instant searching_since_{};
   bool search_warning_logged_ = false;
   std::unique_ptr<ControllerLink> active_;
@@ -239,7 +241,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // Repeated in every heartbeat, so that a new active controller learns of them too.
   std::map<metadata::TopicPartition, std::string> offline_replicas_;
 
-  TimerId heartbeat_timer_ = 0;
+  Timer heartbeat_timer_{loop_};
   uint64_t heartbeat_sequence_ = 0;
   Instant sent_at_{};
   Instant answered_at_{};
@@ -249,7 +251,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
 
   struct ProducerIdsAsked {
     BlockDone done;
-    TimerId timer = 0;
+    Timer timer;
   };
   std::map<uint64_t, ProducerIdsAsked> producer_ids_;
   uint64_t last_correlation_ = 0;

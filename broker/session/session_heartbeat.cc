@@ -20,8 +20,7 @@ bool Session::eager() const {
 }
 
 void Session::heartbeat() {
-  loop_.cancel(heartbeat_timer_);
-  heartbeat_timer_ = 0;
+  heartbeat_timer_.cancel();
   if (active_ == nullptr || stopped_) return;
   const Instant now = loop_.now();
   if (now - answered_at_ > options_.answer_limit) return detach("it does not respond");
@@ -30,20 +29,19 @@ void Session::heartbeat() {
         absl::StrCat("its metadata stream is stalled before index ", lag_target_.value()));
   }
   send_heartbeat();
-  heartbeat_timer_ =
-      loop_.after(eager() ? options_.heartbeat_eager : options_.heartbeat, [this] { heartbeat(); });
+  heartbeat_timer_.after(eager() ? options_.heartbeat_eager : options_.heartbeat,
+                         [this] { heartbeat(); });
 }
 
 void Session::heartbeat_soon() {
   const Instant earliest = sent_at_ + options_.heartbeat_gap;
   if (loop_.now() >= earliest) return heartbeat();
-  loop_.cancel(heartbeat_timer_);
-  heartbeat_timer_ = loop_.at(earliest, [this] { heartbeat(); });
+  heartbeat_timer_.at(earliest, [this] { heartbeat(); });
 }
 
 // The response to a heartbeat that is already in flight may predate what the caller has heard of.
 void Session::when_current(Duration deadline, Task then) {
-  post([this, deadline, then = std::move(then)]() mutable {
+  tasks_.post([this, deadline, then = std::move(then)]() mutable {
     if (active_ == nullptr) return then();
     Task await_image = [this, until = loop_.now() + deadline, then = std::move(then)]() mutable {
       image_waiters_.add(follower_.applied(), reported_commit_,

@@ -44,7 +44,7 @@ std::vector<StateBatch> StateWriter::succeeded(WriteId id) {
   CHECK(!write.empty()) << "write " << id << " is not in flight";
   confirmed_at_ = std::max(confirmed_at_, write.mapped());
   stored_ = std::max(stored_, id);
-  backoff_ = kFirstBackoff;
+  backoff_.reset();
   retry_at_ = Instant::min();
   std::vector<StateBatch> durable;
   for (; !changes_.empty() && changes_.front().first_write <= id; changes_.pop_front()) {
@@ -57,8 +57,7 @@ void StateWriter::failed(WriteId id, Instant now) {
   CHECK_EQ(in_flight_.erase(id), 1u) << "write " << id << " is not in flight";
   if (id < stored_) return;
   wanted_ = true;
-  retry_at_ = now + backoff_;
-  backoff_ = std::min(2 * backoff_, kMaxBackoff);
+  retry_at_ = now + backoff_.next();
 }
 
 }  // namespace barnabas::share

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "broker/share/delivery/stored_state.h"
+#include "common/backoff.h"
 #include "common/clock.h"
 
 namespace barnabas::share {
@@ -66,7 +67,7 @@ class StateWriter {
   bool wanted_ = false;
   Instant confirmed_at_;
   Instant retry_at_ = Instant::min();
-  Duration backoff_ = kFirstBackoff;
+  Backoff backoff_{kFirstBackoff, kMaxBackoff};
 };
 
 }  // namespace barnabas::share

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "common/backoff.h"
+#include "common/timer.h"
+
 namespace barnabas::share {
 namespace {
 
@@ -19,16 +22,19 @@ class AdminCall : public std::enable_shared_from_this<AdminCall> {
                   Done done) {
     const auto call = std::make_shared<AdminCall>(links, std::move(commands), std::move(done));
     // The timer owns the call.
-    call->timer_ = links->loop().after(call->pending_ == 0 ? Duration() : StateAdmin::kTimeout,
-                                       [call] { call->finish(); });
+    call->timer_.after(call->pending_ == 0 ? Duration() : StateAdmin::kTimeout,
+                       [call] { call->finish(); });
     for (size_t i = 0; i < call->commands_.size(); ++i) {
-      if (call->commands_[i].has_value()) call->attempt(i, kFirstBackoff);
+      if (call->commands_[i].has_value()) call->attempt(i, Backoff(kFirstBackoff, kMaxBackoff));
     }
   }
 
   AdminCall(const std::shared_ptr<Links>& links, std::vector<std::optional<Command>> commands,
             Done done)
-      : links_(links), commands_(std::move(commands)), done_(std::move(done)) {
+      : links_(links),
+        commands_(std::move(commands)),
+        done_(std::move(done)),
+        timer_(links->loop()) {
     for (const std::optional<Command>& command : commands_) {
       results_.push_back({.error = command.has_value() ? ErrorCode::kCoordinatorNotAvailable
                                                        : ErrorCode::kInvalidRequest});
@@ -50,7 +56,7 @@ class AdminCall : public std::enable_shared_from_this<AdminCall> {
   }
 
   // A reset names the next state epoch, so that a delayed duplicate cannot reset the state again.
-  void attempt(size_t i, Duration backoff) {
+  void attempt(size_t i, Backoff backoff) {
     const std::shared_ptr<Links> own_links = links_.lock();
     const Command& command = *commands_[i];
     const auto returned = while_open([i, backoff](AdminCall& self, Links& links, Result result) {
@@ -67,7 +73,7 @@ class AdminCall : public std::enable_shared_from_this<AdminCall> {
                     }));
   }
 
-  void finish_or_retry(Links& links, size_t i, Duration backoff, Result result) {
+  void finish_or_retry(Links& links, size_t i, Backoff backoff, Result result) {
     bool again = result.error == ErrorCode::kCoordinatorNotAvailable ||
                  result.error == ErrorCode::kCoordinatorLoadInProgress ||
                  result.error == ErrorCode::kNotCoordinator ||
@@ -79,14 +85,14 @@ class AdminCall : public std::enable_shared_from_this<AdminCall> {
       });
     }
     if (again) {
-      links.loop().after(backoff, while_open([i, backoff](AdminCall& self, Links&) {
-                           self.attempt(i, std::min(2 * backoff, kMaxBackoff));
-                         }));
+      const Duration delay = backoff.next();
+      links.loop().after(
+          delay, while_open([i, backoff](AdminCall& self, Links&) { self.attempt(i, backoff); }));
       return;
     }
     results_[i] = std::move(result);
     if (--pending_ > 0) return;
-    links.loop().cancel(timer_);
+    timer_.cancel();
     finish();
   }
 
@@ -100,7 +106,7 @@ class AdminCall : public std::enable_shared_from_this<AdminCall> {
   Done done_;
   std::vector<Result> results_;
   size_t pending_ = 0;
-  TimerId timer_ = 0;
+  Timer timer_;
 };
 
 std::optional<Command> command_for(Kind kind, const std::string& group,

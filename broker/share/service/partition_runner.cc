@@ -213,20 +213,19 @@ void PartitionRunner::retry_load(ErrorCode error) {
                 : error == ErrorCode::kFencedLeaderEpoch ? ErrorCode::kNotLeaderOrFollower
                                                          : ErrorCode::kNone;
   static LogLimit limit(std::chrono::seconds(10));
-  if (load_backoff_ == kMaxRetry && limit.admit(loop_.now()).has_value()) {
+  if (load_backoff_.at_max() && limit.admit(loop_.now()).has_value()) {
     LOG(WARNING) << "cannot load the state of share group " << escape_text(key_.group) << " for "
                  << replica_->topic() << "-" << key_.partition.index << ": "
                  << kafka::error_name(error) << "; retrying";
   }
-  loop_.after(load_backoff_, while_current([](PartitionRunner& self) { self.load(); }));
-  load_backoff_ = std::min(2 * load_backoff_, kMaxRetry);
+  loop_.after(load_backoff_.next(), while_current([](PartitionRunner& self) { self.load(); }));
 }
 
 void PartitionRunner::activate(const StoredState& stored, int32_t state_epoch,
                                Instant confirmed_at) {
   MutexLock lock(mutex_);
   if (stopped()) return;
-  load_backoff_ = kFirstRetry;
+  load_backoff_.reset();
   active_ = std::make_unique<Active>(Active{SharePartition(stored, settings_, now(), *random_),
                                             StateWriter(confirmed_at), state_epoch});
   if (confirmed_at == Instant::min()) active_->writer.request();  // the new start offset
@@ -361,7 +360,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   if (outcome.local_start.has_value()) active.cursor.defer_until(*outcome.local_start);
   if (outcome.error.empty()) {
     active.partition.retire(outcome.letters, outcome.gaps);
-    active.backoff = kFirstRetry;
+    active.backoff.reset();
     if (active.partition.phase(active.error_offset) != Phase::kArchiving) active.error.clear();
     return after_change();
   }
@@ -372,8 +371,7 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
                  << active.partition.count(Phase::kArchiving) << " failed records of "
                  << replica_->topic() << "-" << key_.partition.index << ": " << outcome.error;
   }
-  active.retry_at = loop_.now() + active.backoff;
-  active.backoff = std::min(2 * active.backoff, kMaxRetry);
+  active.retry_at = loop_.now() + active.backoff.next();
   active.error_offset = outcome.letters.front().first;
   outcome.error.resize(std::min(outcome.error.size(), kafka::kMaxDeadLetterErrorBytes));
   if (std::exchange(active.error, outcome.error) != outcome.error) active.writer.request();

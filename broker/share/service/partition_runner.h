@@ -30,6 +30,7 @@
 #include "broker/share/delivery/timed_out_acks.h"
 #include "broker/share/service/dead_letter_writer.h"
 #include "broker/share/service/links.h"
+#include "common/backoff.h"
 #include "common/mutex.h"
 
 namespace barnabas::share {
@@ -127,7 +128,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     bool writing = false;
     DeadLetterCursor cursor{};
     Instant retry_at = Instant::min();
-    Duration backoff = kFirstRetry;
+    Backoff backoff{kFirstRetry, kMaxRetry};
     std::optional<Instant> read_wait_began{};
     std::string error{};
     int64_t error_offset = -1;
@@ -171,11 +172,12 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   std::unique_ptr<Active> active_ GUARDED_BY(mutex_);
   uint64_t generation_ GUARDED_BY(mutex_) = 0;
   kafka::ErrorCode load_error_ GUARDED_BY(mutex_) = kafka::ErrorCode::kNone;
-  Duration load_backoff_ GUARDED_BY(mutex_) = kFirstRetry;
+  Backoff load_backoff_ GUARDED_BY(mutex_){kFirstRetry, kMaxRetry};
   uint64_t version_ GUARDED_BY(mutex_) = 0;
   std::vector<std::weak_ptr<partition::Waiter>> waiters_ GUARDED_BY(mutex_);
   Instant used_at_ GUARDED_BY(mutex_);
   bool step_posted_ GUARDED_BY(mutex_) = false;
+  // Not a Timer: a session on another loop may drop the last reference while it is pending.
   TimerId timer_ GUARDED_BY(mutex_) = 0;
   Instant timer_at_ GUARDED_BY(mutex_) = Instant::max();
   // Of the last read, to size the next one.
