@@ -150,12 +150,6 @@ std::string to_string(const QuorumChange& change) {
                                : "a leadership transfer is in progress";
 }
 
-QuorumChanges::~QuorumChanges() {
-  if (!under_way_.has_value()) return;
-  loop_.cancel(under_way_->look);
-  for (const auto& [number, waiter] : under_way_->waiters) loop_.cancel(waiter.timer);
-}
-
 std::string QuorumChanges::doing() const {
   return under_way_.has_value() ? to_string(under_way_->change) : "";
 }
@@ -194,7 +188,7 @@ void QuorumChanges::call(const proto::AdminRequest& request, Answered answered) 
   LOG(INFO) << "asked by " << (request.client_host().empty() ? "gRPC" : request.client_host())
             << ": " << to_string(*change);
   ended_.reset();
-  under_way_ = UnderWay{*change, request.client(), loop_.now(), 0, {}};
+  under_way_ = UnderWay{*change, request.client(), loop_.now(), Timer(loop_), {}};
   wait(std::move(answered));
   consider();
 }
@@ -209,17 +203,12 @@ void QuorumChanges::consider() {
   const Failure failure = check_majority(change, node_->status(), self_, since);
   if (!failure.failed()) return begin(change);
   if (since >= kSilent) return ended(absl::FailedPreconditionError(failure.message));
-  under_way_->look = loop_.after(kLookAgain, [this] {
-    under_way_->look = 0;
-    consider();
-  });
+  under_way_->look.after(kLookAgain, [this] { consider(); });
 }
 
 void QuorumChanges::begin(const QuorumChange& change) {
   // Raft may run the callback before the call returns, or after this object is destroyed.
-  auto done = [this, alive = std::weak_ptr<char>(alive_)](const absl::Status& outcome) {
-    if (alive.lock() != nullptr) ended(outcome);
-  };
+  auto done = tasks_.guard([this](const absl::Status& outcome) { ended(outcome); });
   switch (change.kind) {
     case QuorumChange::Kind::kAdd:
       return node_->add_voter(*change.id, std::move(done));
@@ -232,9 +221,9 @@ void QuorumChanges::begin(const QuorumChange& change) {
 
 void QuorumChanges::wait(Answered answered) {
   const uint64_t number = ++last_waiter_;
-  Waiter& waiter = under_way_->waiters[number];
-  waiter.answered = std::move(answered);
-  waiter.timer = loop_.after(kPatience, [this, number] {
+  Waiter& waiter =
+      under_way_->waiters.emplace(number, Waiter{std::move(answered), Timer(loop_)}).first->second;
+  waiter.timer.after(kPatience, [this, number] {
     Answered tell = std::move(under_way_->waiters.at(number).answered);
     under_way_->waiters.erase(number);
     tell(going_on());
@@ -247,7 +236,7 @@ void QuorumChanges::ended(const absl::Status& outcome) {
   LOG(INFO) << to_string(done.change) << ": " << (outcome.ok() ? "done" : outcome.ToString());
   if (done.waiters.empty()) ended_ = Ended{done.change, done.client, outcome};
   for (auto& [number, waiter] : done.waiters) {
-    loop_.cancel(waiter.timer);
+    waiter.timer.cancel();
     waiter.answered(answer_of(done.change, outcome));
   }
 }

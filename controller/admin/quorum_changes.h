@@ -15,13 +15,14 @@
 #include <absl/status/status.h>
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "common/executor.h"
 #include "common/ids.h"
+#include "common/task_scope.h"
+#include "common/timer.h"
 #include "common/uuid.h"
 #include "controller/decide/rules/decided.h"
 #include "proto/admin.pb.h"
@@ -45,7 +46,6 @@ class QuorumChanges {
   static constexpr Duration kPatience{std::chrono::milliseconds(800)};
 
   explicit QuorumChanges(ControllerId self, Executor& loop) : self_(self), loop_(loop) {}
-  ~QuorumChanges();
   QuorumChanges(const QuorumChanges&) = delete;
   QuorumChanges& operator=(const QuorumChanges&) = delete;
   void attach(raft::Node& node) { node_ = &node; }
@@ -59,13 +59,13 @@ class QuorumChanges {
  private:
   struct Waiter {
     Answered answered;
-    TimerId timer = 0;
+    Timer timer;
   };
   struct UnderWay {
     QuorumChange change;
     std::string client;
     Instant since;
-    TimerId look = 0;
+    Timer look;
     std::map<uint64_t, Waiter> waiters;
   };
   struct Ended {
@@ -85,7 +85,7 @@ class QuorumChanges {
   const ControllerId self_;
   Executor& loop_;
   raft::Node* node_ = nullptr;
-  std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
   std::optional<UnderWay> under_way_;
   std::optional<Ended> ended_;  // an outcome that no request waited for; its client gets it once
   uint64_t last_waiter_ = 0;

@@ -23,8 +23,7 @@ void Balance::active() {
 }
 
 void Balance::passive() {
-  loop_.cancel(timer_);
-  timer_ = 0;
+  timer_.cancel();
   due_.clear();
 }
 
@@ -51,14 +50,13 @@ void Balance::consider(const TopicPartition& id, const metadata::PartitionImage&
 }
 
 void Balance::arm() {
-  if (timer_ != 0 || due_.empty()) return;
+  if (timer_.pending() || due_.empty()) return;
   const auto first = std::min_element(
       due_.begin(), due_.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
-  timer_ = loop_.at(first->second, [this] { elect(); });
+  timer_.at(first->second, [this] { elect(); });
 }
 
 void Balance::elect() {
-  timer_ = 0;
   if (!ledger_.is_active()) return;
   std::set<TopicPartition> ripe;
   for (const auto& [id, when] : due_) {

@@ -6,6 +6,7 @@
 #include <absl/container/btree_map.h>
 
 #include "common/executor.h"
+#include "common/timer.h"
 #include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
 
@@ -15,7 +16,6 @@ class Balance {
  public:
   Balance(Ledger& ledger, Executor& loop, const Limits& limits, Duration delay)
       : ledger_(ledger), loop_(loop), limits_(limits), delay_(delay) {}
-  ~Balance() { loop_.cancel(timer_); }
 
   void active();
   void passive();
@@ -31,7 +31,7 @@ class Balance {
   const Limits& limits_;
   const Duration delay_;
   absl::btree_map<metadata::TopicPartition, Instant> due_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 }  // namespace barnabas::controller

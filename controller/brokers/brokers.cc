@@ -33,8 +33,6 @@ Brokers::Brokers(Ledger& ledger, Executor& loop, Transport& transport, const Lim
       options_(options),
       liveness_(options.liveness) {}
 
-Brokers::~Brokers() { loop_.cancel(timer_); }
-
 void Brokers::active(const std::string& cluster_id) {
   cluster_id_ = cluster_id;
   std::vector<Incarnation> counted;
@@ -46,8 +44,7 @@ void Brokers::active(const std::string& cluster_id) {
 }
 
 void Brokers::passive() {
-  loop_.cancel(timer_);
-  timer_ = 0;
+  timer_.cancel();
   applied_.clear();
   probe_addresses_.clear();
   about_.clear();
@@ -127,16 +124,16 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
       liveness_.registered({broker, BrokerEpoch{index.value()}}, now());
       arm();
     }
-    loop_.post([this, alive = std::weak_ptr(alive_), broker] {
-      if (!alive.expired() && ledger_.is_active()) try_register(broker);
+    tasks_.post([this, broker] {
+      if (ledger_.is_active()) try_register(broker);
     });
     return;
   }
   Registered done = std::move(found->second.done);
   waiting_.erase(found);
   LOG(INFO) << "broker " << broker << " registers with epoch " << index;
-  ledger_.commit(decided.decision, [this, alive = std::weak_ptr(alive_), done = std::move(done),
-                                    broker, index](Fate fate) mutable {
+  ledger_.commit(decided.decision, [this, alive = tasks_.token(), done = std::move(done), broker,
+                                    index](Fate fate) mutable {
     Outcome outcome;
     outcome.epoch = BrokerEpoch{index.value()};
     if (fate != Fate::kCommitted) return done(std::nullopt);
@@ -315,9 +312,7 @@ void Brokers::elect_best_copies() {
   ledger_.commit(decision, [](Fate) {});
   // If Raft refused the decision because too much is in flight, retry at the next heartbeat.
   if (!ledger_.is_active() || ledger_.working().index() < index) return;
-  loop_.post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) elect_best_copies();
-  });
+  tasks_.post([this] { elect_best_copies(); });
 }
 
 bool Brokers::may_stop(Incarnation who) const {
@@ -371,18 +366,16 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
   }
   // Also retry on kNotActive: Raft appends nothing during a leadership transfer, and this
   // controller stays active if the transfer is abandoned.
-  ledger_.commit(
-      decision, [this, gone, why, since = now(), alive = std::weak_ptr(alive_)](Fate fate) mutable {
-        const bool refused = fate == Fate::kBusy || fate == Fate::kNotActive;
-        if (!refused || alive.expired()) return;
-        loop_.after(std::chrono::milliseconds(100), [this, gone = std::move(gone), why, since,
-                                                     alive]() mutable {
-          if (alive.expired() || !ledger_.is_active()) return;
+  ledger_.commit(decision, tasks_.guard([this, gone, why, since = now()](Fate fate) mutable {
+    if (fate != Fate::kBusy && fate != Fate::kNotActive) return;
+    tasks_.after(
+        std::chrono::milliseconds(100), [this, gone = std::move(gone), why, since]() mutable {
+          if (!ledger_.is_active()) return;
           // Skip brokers that were heard from since. They have a new session deadline.
           std::erase_if(gone, [&](Incarnation who) { return liveness_.last_heard(who) > since; });
           if (!gone.empty()) fence(gone, why);
         });
-      });
+  }));
 }
 
 void Brokers::probe(Incarnation who, absl::AnyInvocable<void(Probe)> done) {
@@ -397,23 +390,23 @@ void Brokers::probe(Incarnation who, absl::AnyInvocable<void(Probe)> done) {
   };
   const auto round = std::make_shared<Round>(Round{addresses.size(), std::move(done)});
   for (const Endpoint& at : addresses) {
-    transport_.probe(at, loop_, [this, alive = std::weak_ptr(alive_), round](Probe result) {
+    transport_.probe(at, loop_, tasks_.guard([this, round](Probe result) {
       if (result != Probe::kRefused && round->result != Probe::kAccepted) round->result = result;
-      if (--round->pending > 0 || alive.expired() || !ledger_.is_active()) return;
+      if (--round->pending > 0 || !ledger_.is_active()) return;
       round->done(round->result);
       arm();
-    });
+    }));
   }
 }
 
 void Brokers::test_listeners(const BrokerImage& broker) {
   const Incarnation who = incarnation_of(broker);
   for (const Endpoint& at : probe_addresses_.to_test(broker, now())) {
-    transport_.probe(at, loop_, [this, alive = std::weak_ptr(alive_), who, at](Probe result) {
+    transport_.probe(at, loop_, tasks_.guard([this, who, at](Probe result) {
       // If the broker has died since its heartbeat, the result says nothing about the address.
-      if (alive.expired() || !liveness_.is_attached(who)) return;
+      if (!liveness_.is_attached(who)) return;
       probe_addresses_.tested(who, at, result);
-    });
+    }));
   }
 }
 
@@ -424,16 +417,14 @@ void Brokers::arm() {
     if (!when || next < *when) when = next;
   }
   // Deadlines mostly move later. A timer that fires early finds nothing due and is set again.
-  if (!when || (timer_ != 0 && timer_when_ <= *when)) return;
-  loop_.cancel(timer_);
+  if (!when || (timer_.pending() && timer_when_ <= *when)) return;
   // A postponed fence has a deadline in the past once the overdue broker is heard from. Clamp it,
   // so that on_timer() does not mistake the lateness for a pause of this process.
   timer_when_ = std::max(*when, now());
-  timer_ = loop_.at(timer_when_, [this] { on_timer(); });
+  timer_.at(timer_when_, [this] { on_timer(); });
 }
 
 void Brokers::on_timer() {
-  timer_ = 0;
   if (!ledger_.is_active()) return;
   if (const Duration late = now() - timer_when_; late > kStall) {
     LOG(WARNING) << "this process was paused for "

@@ -13,12 +13,13 @@
 #include <absl/functional/any_invocable.h>
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/executor.h"
+#include "common/task_scope.h"
+#include "common/timer.h"
 #include "common/transport.h"
 #include "controller/brokers/liveness.h"
 #include "controller/brokers/probe_addresses.h"
@@ -42,7 +43,6 @@ class Brokers {
   };
   Brokers(Ledger& ledger, Executor& loop, Transport& transport, const Limits& limits,
           Options options);
-  ~Brokers();
 
   void active(const std::string& cluster_id);
   void passive();
@@ -133,9 +133,9 @@ class Brokers {
   std::map<Incarnation, About> about_;          // from heartbeats
   std::map<Incarnation, LogIndex> stop_after_;  // index that the other brokers must apply first
   std::map<Incarnation, Instant> returning_since_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_when_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::controller

@@ -123,10 +123,6 @@ class EventLog::PageWriter {
   size_t scanned_ = 0;
 };
 
-EventLog::~EventLog() {
-  for (const auto& [id, waiter] : waiters_) loop_.cancel(waiter.timer);
-}
-
 void EventLog::restart(LogIndex base, Term term) {
   while (!entries_.empty()) evict_oldest();
   first_ = base.next().value();
@@ -163,15 +159,14 @@ void EventLog::when_ready(const proto::ListEventsRequest& request, Task then) {
   const std::optional<EventCursor> cursor = parse_cursor(request.page_token());
   if (!cursor.has_value() || cursor->index < end() || request.wait_ms() <= 0) return then();
   const uint64_t id = ++last_waiter_;
-  waiters_[id].then = std::move(then);
+  waiters_.emplace(id, Waiter{.timer = Timer(loop_), .then = std::move(then)});
   wake_after(id, std::min<Duration>(std::chrono::milliseconds(request.wait_ms()), kMaxWait));
 }
 
 void EventLog::wake_after(uint64_t id, Duration delay) {
   Waiter& waiter = waiters_.at(id);
-  loop_.cancel(waiter.timer);
   waiter.due = delay == Duration::zero();
-  waiter.timer = loop_.after(delay, [this, id] { waiters_.extract(id).mapped().then(); });
+  waiter.timer.after(delay, [this, id] { waiters_.extract(id).mapped().then(); });
 }
 
 Failure EventLog::list(const metadata::Image& image, const proto::ListEventsRequest& request,

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/executor.h"
+#include "common/timer.h"
 #include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
@@ -29,7 +30,6 @@ class EventLog {
 
   explicit EventLog(Executor& loop, size_t max_bytes = kMaxBytes)
       : loop_(loop), max_bytes_(max_bytes) {}
-  ~EventLog();
 
   // The committed image was replaced; the next entry follows `base`.
   void restart(LogIndex base, Term term);
@@ -52,7 +52,7 @@ class EventLog {
     std::vector<Uuid> removed_topics;
   };
   struct Waiter {
-    TimerId timer = 0;
+    Timer timer;
     bool due = false;
     Task then;
   };

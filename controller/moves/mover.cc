@@ -47,7 +47,7 @@ void Mover::active() {
 }
 
 void Mover::passive() {
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   moves_.clear();
 }
 
@@ -98,13 +98,9 @@ bool Mover::has_work() const {
 }
 
 void Mover::step_at(Instant when) {
-  if (timer_ != 0 && timer_when_ <= when) return;
-  loop_.cancel(timer_);
+  if (timer_.pending() && timer_when_ <= when) return;
   timer_when_ = when;
-  timer_ = loop_.at(when, [this] {
-    timer_ = 0;
-    step();
-  });
+  timer_.at(when, [this] { step(); });
 }
 
 bool Mover::commit(const proto::Decision& decision) {

@@ -7,6 +7,7 @@
 #include <absl/container/btree_set.h>
 
 #include "common/executor.h"
+#include "common/timer.h"
 #include "controller/brokers/storage_usage.h"
 #include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
@@ -18,7 +19,6 @@ class Mover {
  public:
   Mover(Ledger& ledger, StorageUsage& usage, Executor& loop, const Limits& limits)
       : ledger_(ledger), usage_(usage), loop_(loop), limits_(limits) {}
-  ~Mover() { loop_.cancel(timer_); }
 
   void active();
   void passive();
@@ -45,7 +45,7 @@ class Mover {
   absl::btree_set<metadata::TopicPartition> moves_;  // queued or running, as committed
   Instant evacuate_at_;
   Instant balanced_at_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_when_;
 };
 

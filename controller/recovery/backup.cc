@@ -86,11 +86,7 @@ Failure BackupPages::read(const std::string& token, const std::string& cluster_i
   } else {
     last_completed_ = now;
   }
-  loop_.cancel(timer_);
-  timer_ = loop_.after(kKeptFor, [this] {
-    timer_ = 0;
-    std::string().swap(bytes_);
-  });
+  timer_.after(kKeptFor, [this] { std::string().swap(bytes_); });
   return {};
 }
 

@@ -12,6 +12,7 @@
 
 #include "common/clock.h"
 #include "common/executor.h"
+#include "common/timer.h"
 #include "controller/decide/rules/decided.h"
 #include "metadata/image.h"
 
@@ -42,7 +43,6 @@ class BackupPages {
 
   explicit BackupPages(Executor& loop, size_t page_bytes = kPageBytes)
       : loop_(loop), page_bytes_(page_bytes) {}
-  ~BackupPages() { loop_.cancel(timer_); }
 
   Failure read(const std::string& token, const std::string& cluster_id, Term term,
                const metadata::Image& image, proto::BackupMetadataAnswer& page);
@@ -55,7 +55,7 @@ class BackupPages {
   std::string bytes_;
   LogIndex index_;
   std::string name_;  // the prefix of the tokens of `bytes_`
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   std::optional<WallTime> last_completed_;
 };
 

@@ -25,11 +25,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       ledger_(store, *this, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       clocks_(ledger_, loop, options_.limits, *options_.conditions,
-              [this] {
-                loop_.post([this, alive = std::weak_ptr(alive_)] {
-                  if (!alive.expired()) hand_over(*node_, loop_, [] {});
-                });
-              }),
+              [this] { tasks_.post([this] { hand_over(*node_, loop_, [] {}); }); }),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
       mover_(ledger_, brokers_.usage(), loop, options_.limits),
       admin_(
@@ -73,9 +69,7 @@ void Controller::load_acls() {
       ledger_.committed_term() == status.term) {
     return options_.authorizer->publish(ledger_.committed().acls());
   }
-  loop_.after(kCheckEvery, [this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) load_acls();
-  });
+  tasks_.after(kCheckEvery, [this] { load_acls(); });
 }
 
 void Controller::publish_acls() {
@@ -104,8 +98,8 @@ void Controller::batch_committed() {
   brokers_.committed();
   sessions_.committed();
   if (std::exchange(file_due_, false)) {
-    loop_.post([this, alive = std::weak_ptr(alive_)] {
-      if (alive.expired() || !is_active()) return;
+    tasks_.post([this] {
+      if (!is_active()) return;
       begin_tenure(ledger_.working().feature_level(kMetadataVersion), {});
       if (is_active()) publish_file();
     });
@@ -192,9 +186,7 @@ void Controller::compare_voters() {
   options_.conditions->set(Condition::kVotersDiffer, "", detail);
   if (!differ) return;
   LOG_FIRST_N(WARNING, 1) << detail << ": " << type_of(Condition::kVotersDiffer).meaning;
-  loop_.after(std::chrono::seconds(1), [this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) compare_voters();
-  });
+  tasks_.after(std::chrono::seconds(1), [this] { compare_voters(); });
 }
 
 void Controller::publish_file() {
@@ -212,8 +204,7 @@ void Controller::schedule_repair() {
   if (ledger_.take_unfinished()) repair_.begin();
   if (repair_.is_idle() || repairing_) return;
   repairing_ = true;
-  loop_.post([this, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
+  tasks_.post([this] {
     repairing_ = false;
     if (is_active()) repair_next();
   });
@@ -241,8 +232,7 @@ void Controller::repair_next() {
 void Controller::repair_later() {
   if (repair_retry_pending_) return;
   repair_retry_pending_ = true;
-  loop_.after(std::chrono::milliseconds(100), [this, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
+  tasks_.after(std::chrono::milliseconds(100), [this] {
     repair_retry_pending_ = false;
     if (is_active()) schedule_repair();
   });

@@ -20,6 +20,7 @@
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
 #include "common/random.h"
+#include "common/task_scope.h"
 #include "common/transport.h"
 #include "controller/admin/admin.h"
 #include "controller/brokers/balance.h"
@@ -121,7 +122,7 @@ class Controller final : private Ledger::Watcher {
   bool file_due_ = false;              // the feature level has changed since publish_file()
   bool repairing_ = false;             // a call of repair_next() is posted
   bool repair_retry_pending_ = false;  // a repair was refused, and the retry timer is running
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::controller

@@ -5,7 +5,6 @@
 #include <glog/logging.h>
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "common/probe.h"
@@ -79,8 +78,8 @@ void RollbackWitnesses::update() {
   std::erase_if(witnesses_,
                 [&](const auto& one) { return loop_.now() - one.second.heard >= kRemembered; });
   conditions_.set(Condition::kMetadataRolledBack, "", describe());
-  loop_.cancel(std::exchange(timer_, 0));
-  if (!witnesses_.empty()) timer_ = loop_.after(std::chrono::seconds(1), [this] { update(); });
+  timer_.cancel();
+  if (!witnesses_.empty()) timer_.after(std::chrono::seconds(1), [this] { update(); });
 }
 
 }  // namespace barnabas::controller

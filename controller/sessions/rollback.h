@@ -13,6 +13,7 @@
 
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
+#include "common/timer.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 
@@ -38,7 +39,6 @@ class RollbackWitnesses {
 
   RollbackWitnesses(Executor& loop, Conditions& conditions)
       : loop_(loop), conditions_(conditions) {}
-  ~RollbackWitnesses() { loop_.cancel(timer_); }
 
   // `stops_all`: the metadata counts on this broker. The others must then not follow the quorum
   // either, or it would elect one of them in this one's place.
@@ -61,7 +61,7 @@ class RollbackWitnesses {
   Executor& loop_;
   Conditions& conditions_;
   std::map<BrokerId, Witness> witnesses_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 }  // namespace barnabas::controller

@@ -137,8 +137,7 @@ void Ledger::applied_batch() {
 void Ledger::store_after(Duration delay) {
   if (storing_) return;
   storing_ = true;
-  loop_.after(delay, [this, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
+  tasks_.after(delay, [this] {
     storing_ = false;
     write_applied_to_store().IgnoreError();  // on error it has scheduled a retry or called fatal_
   });

@@ -17,12 +17,12 @@
 #include <absl/functional/any_invocable.h>
 
 #include <deque>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "common/executor.h"
+#include "common/task_scope.h"
 #include "controller/state/store_rows.h"
 #include "metadata/image.h"
 #include "proto/metadata.pb.h"
@@ -125,7 +125,7 @@ class Ledger final : public raft::StateMachine {
   bool storing_ = false;            // a write to the store is scheduled
   std::string trouble_;
   std::deque<Waiting> waiting_;  // by index, ascending
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::controller

@@ -40,9 +40,7 @@ void MessageSender::send(Message message) {
 
 void MessageSender::end_turn_soon() {
   if (std::exchange(ending_turn_, true)) return;
-  loop_.post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) end_turn();
-  });
+  tasks_.post([this] { end_turn(); });
 }
 
 void MessageSender::end_turn() {

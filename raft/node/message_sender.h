@@ -4,9 +4,9 @@
 #pragma once
 
 #include <deque>
-#include <memory>
 #include <utility>
 
+#include "common/task_scope.h"
 #include "raft/node/identity_checks.h"
 #include "raft/node/peer_connections.h"
 #include "raft/node/peer_directory.h"
@@ -19,7 +19,7 @@ class MessageSender {
  public:
   MessageSender(Executor& loop, Persistence& persistence, PeerDirectory& directory,
                 IdentityChecks& identity, PeerConnections& connections)
-      : loop_(loop),
+      : tasks_(loop),
         persistence_(persistence),
         directory_(directory),
         identity_(identity),
@@ -42,7 +42,7 @@ class MessageSender {
   void end_turn();
   void transmit(const Message& message);
 
-  Executor& loop_;
+  TaskScope tasks_;
   Persistence& persistence_;
   PeerDirectory& directory_;
   IdentityChecks& identity_;
@@ -52,7 +52,6 @@ class MessageSender {
   bool ending_turn_ = false;  // end_turn() is scheduled
   int64_t sent_messages_ = 0;
   int64_t sent_bytes_ = 0;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace barnabas::raft

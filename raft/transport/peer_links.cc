@@ -6,6 +6,9 @@
 #include <chrono>
 #include <utility>
 
+#include "common/backoff.h"
+#include "common/timer.h"
+
 namespace barnabas::raft {
 namespace {
 
@@ -20,12 +23,8 @@ class PeerLinks::Dialled final : public LinkSink {
  public:
   Dialled(PeerLinks& links, ControllerId peer, const Endpoint& to, Channel channel)
       : links_(links), peer_(peer), to_(to), channel_(channel) {}
-  ~Dialled() { links_.loop_.cancel(redial_); }
 
-  void dial() {
-    redial_ = 0;
-    link_ = links_.transport_.dial(to_, channel_, links_.loop_, *this);
-  }
+  void dial() { link_ = links_.transport_.dial(to_, channel_, links_.loop_, *this); }
   bool open() const { return open_; }
   void send(std::string frame) { link_->send({Buffer::own(std::move(frame))}); }
 
@@ -37,7 +36,7 @@ class PeerLinks::Dialled final : public LinkSink {
       return link_->close();
     }
     open_ = true;
-    backoff_ = kFirstRedial;
+    backoff_.reset();
     if (channel_ == Channel::kRaft && links_.listener_ != nullptr) {
       links_.listener_->link_opened(peer_);
     }
@@ -49,8 +48,7 @@ class PeerLinks::Dialled final : public LinkSink {
   void closed(Close) override {
     const bool was_open = std::exchange(open_, false);
     link_.reset();
-    redial_ = links_.loop_.after(was_open ? kReconnect : backoff_, [this] { dial(); });
-    if (!was_open) backoff_ = std::min(backoff_ * 2, kLastRedial);
+    redial_.after(was_open ? kReconnect : backoff_.next(), [this] { dial(); });
     if (was_open && channel_ == Channel::kRaft && links_.listener_ != nullptr) {
       links_.listener_->link_closed(peer_, false);
     }
@@ -64,8 +62,8 @@ class PeerLinks::Dialled final : public LinkSink {
   LinkPtr link_;
   std::optional<int32_t> certified_;
   bool open_ = false;
-  Duration backoff_ = kFirstRedial;
-  TimerId redial_ = 0;
+  Backoff backoff_{kFirstRedial, kLastRedial};
+  Timer redial_{links_.loop_};
 };
 
 class PeerLinks::Accepted final : public LinkSink {
