@@ -4,9 +4,13 @@
 
 #include <glog/logging.h>
 
+#include "metadata/default_layers.h"
+#include "metadata/delegation_tokens.h"
 #include "metadata/image.h"
+#include "metadata/mirrors.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
+#include "metadata/tiered_store.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -77,9 +81,33 @@ class Applier {
     }
   }
 
-  Delta take() { return std::move(delta_); }
+  // Call it after the last record: one typed value is spread over several config records.
+  Delta finish() {
+    for (const auto& [type, name] : delta_.configs) parse_resource(type, name);
+    return std::move(delta_);
+  }
 
  private:
+  void parse_resource(ResourceType type, const std::string& name) {
+    const ConfigMap& values = configs_of(image_.configs_, type, name);
+    const auto update = [&](auto& typed, auto parse) {
+      typed.erase(name);
+      if (!values.empty()) typed.emplace(name, parse(name, values));
+    };
+    switch (type) {
+      case ResourceType::kMirror:
+        return update(image_.mirrors_, parse_mirror);
+      case ResourceType::kMirrorAcls:
+        return update(image_.mirror_acls_, parse_owned_acls);
+      case ResourceType::kDelegationToken:
+        return update(image_.tokens_, parse_token);
+      case ResourceType::kTieredStore:
+        return parse_tiered_store(name, values, image_.tiered_store_);
+      default:
+        return;
+    }
+  }
+
   void apply(const proto::FeatureLevel& record) {
     image_.features_[record.name()] = record.level();
     delta_.features = true;
@@ -332,7 +360,7 @@ Delta Image::apply(LogIndex index, const proto::Decision& decision) {
   if (decision.has_request()) applier.remember(decision.request(), decision.outcome(), index);
   history_.add_decision(index);
   index_ = index;
-  return applier.take();
+  return applier.finish();
 }
 
 void Image::advance_to(LogIndex index) {
@@ -348,6 +376,7 @@ ImageReader::~ImageReader() = default;
 void ImageReader::add(const proto::Record& record) { applier_->apply(record); }
 
 Image ImageReader::take() {
+  applier_->finish();
   image_.index_ = index_;
   return std::move(image_);
 }

@@ -4,8 +4,6 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "common/delegation_token.h"
 #include "metadata/image.h"
@@ -18,15 +16,9 @@ inline constexpr size_t kMaxRenewersBytes = 2048;  // all renewers of one token
 inline constexpr size_t kMaxTokenRenewers = 32;
 
 ConfigMap token_values(const DelegationToken& token);
+// The inverse of token_values(). An unreadable time is 0, so a token without an expiry has expired.
+DelegationToken parse_token(const std::string& id, const ConfigMap& values);
+inline const DelegationTokens& all_tokens(const Image& image) { return image.tokens(); }
 std::optional<DelegationToken> find_token(const Image& image, const std::string& id);
-DelegationTokens all_tokens(const Image& image);
-
-// What the limits need of each token. It copies nothing, and points into the image.
-struct TokenLife {
-  std::string_view id;
-  std::string_view requester;
-  int64_t expiry_ms = 0;
-};
-std::vector<TokenLife> token_lives(const Image& image);
 
 }  // namespace barnabas::metadata

@@ -80,6 +80,12 @@ const ConfigMap* Image::configs(ResourceType type, std::string_view name) const 
   return find_or_null(configs_, std::make_pair(type, std::string(name)));
 }
 
+const std::set<acl::Acl>& Image::mirror_acls(const std::string& mirror) const {
+  static const auto& none = *new std::set<acl::Acl>();
+  const std::set<acl::Acl>* acls = find_or_null(mirror_acls_, mirror);
+  return acls == nullptr ? none : *acls;
+}
+
 std::shared_ptr<const acl::AclSet> Image::acls() const {
   static const auto& none = *new std::shared_ptr(std::make_shared<const acl::AclSet>());
   if (acls_ == nullptr) return none;

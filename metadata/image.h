@@ -15,6 +15,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -25,12 +26,15 @@
 #include <utility>
 #include <vector>
 
+#include "common/delegation_token.h"
 #include "common/ids.h"
 #include "common/scram_credential.h"
 #include "common/uuid.h"
 #include "metadata/history.h"
+#include "metadata/mirror_link.h"
 #include "metadata/partition_image.h"
 #include "metadata/partition_list.h"
+#include "security/acl/acl.h"
 
 namespace barnabas::acl {
 class AclSet;
@@ -122,6 +126,14 @@ enum class ResourceType {
 };
 using ConfigMap = std::map<std::string, std::string>;
 
+// The cluster's part of the object store. See tiered_store.h.
+struct TieredStore {
+  std::string owner;  // name of the cluster's folder; empty until a broker has claimed its store
+  // The folders that are to be emptied, each with its topic's file.delete.delay.ms.
+  std::map<std::string, std::chrono::milliseconds> deleted;
+  friend bool operator==(const TieredStore&, const TieredStore&) = default;
+};
+
 struct TopicPartition {
   Uuid topic;
   PartitionIndex index;
@@ -190,6 +202,12 @@ class Image {
     return configs_;
   }
 
+  // These are stored as config resources, and parsed when their records are applied.
+  const std::map<std::string, MirrorLink, std::less<>>& mirrors() const { return mirrors_; }
+  const std::set<acl::Acl>& mirror_acls(const std::string& mirror) const;  // those that it created
+  const DelegationTokens& tokens() const { return tokens_; }
+  const TieredStore& tiered_store() const { return tiered_store_; }
+
   const ScramUsers& users() const { return users_; }
   // Never null. A set that a caller holds does not change: the image then changes a copy.
   std::shared_ptr<const acl::AclSet> acls() const;
@@ -226,6 +244,11 @@ class Image {
   std::map<BrokerId, absl::btree_map<Uuid, size_t>> by_broker_;
   size_t partition_count_ = 0;
   std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
+  // These four are derived from configs_, which snapshots store.
+  std::map<std::string, MirrorLink, std::less<>> mirrors_;
+  std::map<std::string, std::set<acl::Acl>> mirror_acls_;
+  DelegationTokens tokens_;
+  TieredStore tiered_store_;
   ScramUsers users_;
   std::shared_ptr<acl::AclSet> acls_;  // null until the first ACL
   std::map<std::string, int32_t> features_;

@@ -2,7 +2,6 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 #include <glog/logging.h>
@@ -14,8 +13,8 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "common/topic_names.h"
-#include "metadata/default_layers.h"
 #include "metadata/records.h"
+#include "metadata/stored_values.h"
 #include "security/acl/acl_fields.h"
 
 namespace barnabas::metadata {
@@ -41,24 +40,13 @@ constexpr std::string_view kMirroredKeys[] = {"cleanup.policy",
                                               "segment.jitter.ms",
                                               "segment.ms"};
 
+constexpr const char* kMirrorStateNames[] = {"running", "paused", "promoted"};
+
 constexpr std::pair<const char*, std::string MirrorLink::*> kMirrorTexts[] = {
     {"bootstrap", &MirrorLink::bootstrap},  {"source_config", &MirrorLink::source_config},
     {"topics", &MirrorLink::topics},        {"exclude", &MirrorLink::exclude},
     {"groups", &MirrorLink::groups},        {"prefix", &MirrorLink::prefix},
     {"cluster_id", &MirrorLink::cluster_id}};
-
-MirrorLink link_of(const std::string& name, const ConfigMap& values) {
-  MirrorLink link{.name = name, .id = Uuid::parse(values.at("id")).value_or(Uuid())};
-  for (const auto& [key, field] : kMirrorTexts) link.*field = values.at(key);
-  link.acls = values.at("acls") == "true";
-  for (const auto state : {MirrorLink::State::kPaused, MirrorLink::State::kPromoted}) {
-    if (values.at("state") == name_of(state)) link.state = state;
-  }
-  CHECK(absl::SimpleAtoi(values.at("replication_factor"), &link.replication_factor) &&
-        absl::SimpleAtoi(values.at("throttle"), &link.throttle) &&
-        absl::SimpleAtoi(values.at("promotion"), &link.promotion));
-  return link;
-}
 
 std::shared_ptr<const RE2> compile_pattern(const std::string& pattern) {
   return pattern.empty() ? nullptr : std::make_shared<const RE2>(pattern, RE2::Quiet);
@@ -72,8 +60,7 @@ bool matches_whole(const std::shared_ptr<const RE2>& pattern, std::string_view n
 }  // namespace
 
 const char* name_of(MirrorLink::State state) {
-  constexpr const char* kNames[] = {"running", "paused", "promoted"};
-  return kNames[static_cast<size_t>(state)];
+  return kMirrorStateNames[static_cast<size_t>(state)];
 }
 
 ConfigMap values_of(const MirrorLink& link) {
@@ -87,20 +74,26 @@ ConfigMap values_of(const MirrorLink& link) {
   return values;
 }
 
-std::optional<MirrorLink> find_mirror(const Image& image, std::string_view name) {
-  const ConfigMap* values = image.configs(ResourceType::kMirror, name);
-  if (values == nullptr) return std::nullopt;
-  return link_of(std::string(name), *values);
+MirrorLink parse_mirror(const std::string& name, const ConfigMap& values) {
+  using State = MirrorLink::State;
+  StoredValues stored(values);
+  MirrorLink link{.name = name};
+  for (const auto& [key, field] : kMirrorTexts) link.*field = stored.text(key);
+  link.id = stored.parsed("id", Uuid::parse(stored.text("id")));
+  link.endpoints = stored.parsed("bootstrap", parse_bootstrap(link.bootstrap));
+  link.acls = stored.one_of("acls", {"false", "true"}) == 1;
+  link.replication_factor = stored.number<int32_t>("replication_factor");
+  link.throttle = stored.number<int64_t>("throttle");
+  link.promotion = stored.number<int64_t>("promotion");
+  link.state = static_cast<State>(stored.one_of("state", kMirrorStateNames));
+  stored.log_unreadable("mirror " + name);
+  if (!stored.is_readable() && link.state == State::kRunning) link.state = State::kPaused;
+  return link;
 }
 
-std::vector<MirrorLink> all_mirrors(const Image& image) {
-  std::vector<MirrorLink> links;
-  const ConfigResources& all = image.all_configs();
-  for (auto at = all.lower_bound({ResourceType::kMirror, ""});
-       at != all.end() && at->first.first == ResourceType::kMirror; ++at) {
-    links.push_back(link_of(at->first.second, at->second));
-  }
-  return links;
+std::optional<MirrorLink> find_mirror(const Image& image, std::string_view name) {
+  const auto found = image.mirrors().find(name);
+  return found == image.mirrors().end() ? std::nullopt : std::optional(found->second);
 }
 
 std::vector<const TopicImage*> topics_of(const Image& image, const MirrorLink& link) {
@@ -226,14 +219,16 @@ std::string owned_acl_key(const acl::Acl& acl) {
   return absl::Base64Escape(serialize(record));
 }
 
-std::set<acl::Acl> owned_acls(const Image& image, std::string_view mirror) {
+std::set<acl::Acl> parse_owned_acls(const std::string& mirror, const ConfigMap& values) {
   std::set<acl::Acl> acls;
-  for (const auto& [key, unused] :
-       configs_of(image.all_configs(), ResourceType::kMirrorAcls, mirror)) {
+  for (const auto& [key, unused] : values) {
     std::string bytes;
     proto::AccessControlEntry record;
-    CHECK(absl::Base64Unescape(key, &bytes) && record.ParseFromString(bytes));
-    acls.insert(acl::acl_of(record));
+    if (absl::Base64Unescape(key, &bytes) && record.ParseFromString(bytes)) {
+      acls.insert(acl::acl_of(record));
+    } else {
+      LOG(WARNING) << "ignoring an unreadable ACL of mirror " << escape_text(mirror);
+    }
   }
   return acls;
 }

@@ -13,6 +13,7 @@
 
 #include "common/transport.h"
 #include "metadata/image.h"
+#include "metadata/mirror_link.h"
 #include "security/acl/acl.h"
 
 namespace re2 {
@@ -26,32 +27,12 @@ inline constexpr size_t kMaxMirrorNameBytes = 64;
 inline constexpr size_t kMaxMirrorTextBytes = 4096;  // of its address, its path or a pattern
 inline constexpr size_t kMaxMirroredAcls = 10'000;
 
-// A kMirror resource, which no configuration request can change. See proto::MirrorSettings.
-struct MirrorLink {
-  enum class State { kRunning, kPaused, kPromoted };
-
-  std::string name{};
-  Uuid id{};
-  std::string bootstrap{};
-  std::string source_config{};
-  std::string topics{};
-  std::string exclude{};
-  std::string groups{};
-  std::string prefix{};
-  bool acls = false;
-  int32_t replication_factor = 0;
-  int64_t throttle = 0;
-  std::string cluster_id{};  // of the source; empty: no broker has reached it yet
-  State state = State::kRunning;
-  int64_t promotion = 0;  // the index at which the promotion under way began; 0: none is
-
-  friend bool operator==(const MirrorLink&, const MirrorLink&) = default;
-};
-
 const char* name_of(MirrorLink::State state);
 ConfigMap values_of(const MirrorLink& link);
+// The inverse of values_of(). If a value is missing or unreadable, its field has the default, and a
+// running mirror is paused.
+MirrorLink parse_mirror(const std::string& name, const ConfigMap& values);
 std::optional<MirrorLink> find_mirror(const Image& image, std::string_view name);
-std::vector<MirrorLink> all_mirrors(const Image& image);
 // The topics that it copies or has promoted, by name.
 std::vector<const TopicImage*> topics_of(const Image& image, const MirrorLink& link);
 // Changes whenever a group's coordinator does.
@@ -82,6 +63,7 @@ bool is_mirrored_key(std::string_view key);
 
 // The keys of a mirror's kMirrorAcls resource are the ACLs that it has created.
 std::string owned_acl_key(const acl::Acl& acl);
-std::set<acl::Acl> owned_acls(const Image& image, std::string_view mirror);
+// Skips unreadable keys, so the mirror never deletes those ACLs.
+std::set<acl::Acl> parse_owned_acls(const std::string& mirror, const ConfigMap& values);
 
 }  // namespace barnabas::metadata

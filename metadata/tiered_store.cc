@@ -7,6 +7,7 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "metadata/stored_values.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -43,13 +44,17 @@ absl::Status check_local_limit(const char* unit, int64_t local, int64_t total, b
 
 }  // namespace
 
-std::string tier_owner(const Image& image) {
-  const ConfigMap* values = image.configs(ResourceType::kTieredStore, kTierOwnerResource);
-  return values == nullptr ? std::string() : values->at(kTierOwnerKey);
-}
-
-const ConfigMap& deleted_tiers(const Image& image) {
-  return configs_of(image.all_configs(), ResourceType::kTieredStore, kDeletedTiersResource);
+void parse_tiered_store(const std::string& resource, const ConfigMap& values, TieredStore& store) {
+  StoredValues stored(values);
+  if (resource == kTierOwnerResource) {
+    store.owner = values.empty() ? "" : stored.text(kTierOwnerKey);
+  } else if (resource == kDeletedTiersResource) {
+    store.deleted.clear();
+    for (const auto& [folder, unused] : values) {
+      store.deleted[folder] = std::chrono::milliseconds(stored.number<int64_t>(folder));
+    }
+  }
+  stored.log_unreadable("tiered storage");
 }
 
 bool has_any_manifest(const Image& image) {

@@ -25,12 +25,12 @@ inline bool has_tiered_store(const BrokerImage& broker) {
 // The kTieredStore resources, which no admin request can change.
 inline constexpr char kTierOwnerResource[] = "owner";
 inline constexpr char kTierOwnerKey[] = "id";
-// The folders that are to be emptied, each with its topic's file.delete.delay.ms.
 inline constexpr char kDeletedTiersResource[] = "deleted";
 
-// Empty until a broker has claimed its store.
-std::string tier_owner(const Image& image);
-const ConfigMap& deleted_tiers(const Image& image);
+// Replaces the part of `store` that `resource` holds. An unreadable delay is 0.
+void parse_tiered_store(const std::string& resource, const ConfigMap& values, TieredStore& store);
+
+inline const std::string& tier_owner(const Image& image) { return image.tiered_store().owner; }
 // While no partition refers to the store, a broker may claim another one.
 bool has_any_manifest(const Image& image);
 

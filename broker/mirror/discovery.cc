@@ -233,7 +233,7 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
       own.insert(topic->name);
       if (!topic->is_mirrored()) promoted.insert(topic->name);
     }
-    owned = metadata::owned_acls(image, context_.link.name);
+    owned = image.mirror_acls(context_.link.name);
     existing = image.acls();
   });
   for (const auto& [name, found] : found_) mirrored.insert(name);

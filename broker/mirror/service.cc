@@ -26,8 +26,9 @@ class Service::Runners {
 
   void update_all() {
     std::vector<metadata::MirrorLink> links;
-    broker_.services.session.with_image(
-        [&](const metadata::Image& image) { links = metadata::all_mirrors(image); });
+    broker_.services.session.with_image([&](const metadata::Image& image) {
+      for (const auto& [name, link] : image.mirrors()) links.push_back(link);
+    });
     std::erase_if(runners_, [&](const auto& runner) {
       return std::ranges::count(links, runner.first, &metadata::MirrorLink::id) == 0;
     });
@@ -83,7 +84,7 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
   const bool is_all =
       !std::exchange(has_seen_image_, true) || delta.whole ||
       (changed != delta.configs.end() && changed->first == metadata::ResourceType::kMirror);
-  if (is_stopped_ || (runners_ == nullptr && (!is_all || metadata::all_mirrors(image).empty()))) {
+  if (is_stopped_ || (runners_ == nullptr && (!is_all || image.mirrors().empty()))) {
     return;
   }
   if (runners_ == nullptr) {

@@ -24,9 +24,9 @@ absl::Status check_destination(const Properties& file, const metadata::MirrorLin
   const Properties::Entry* pinned = file.find("bootstrap.servers");
   if (pinned == nullptr) return absl::OkStatus();
   const auto allowed = metadata::parse_bootstrap(pinned->value).value_or(std::vector<Endpoint>());
-  const std::vector<Endpoint> wanted = metadata::parse_bootstrap(link.bootstrap).value();
-  if (std::ranges::all_of(
-          wanted, [&](const Endpoint& at) { return std::ranges::count(allowed, at) > 0; })) {
+  if (std::ranges::all_of(link.endpoints, [&](const Endpoint& at) {
+        return std::ranges::count(allowed, at) > 0;
+      })) {
     return absl::OkStatus();
   }
   return absl::PermissionDeniedError("its bootstrap.servers does not list the mirror's source");

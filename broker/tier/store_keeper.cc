@@ -1,6 +1,5 @@
 #include "broker/tier/store_keeper.h"
 
-#include <absl/strings/numbers.h>
 #include <glog/logging.h>
 
 #include <algorithm>
@@ -13,7 +12,7 @@ namespace barnabas::tier {
 namespace {
 
 constexpr Duration kRecheckMismatch = std::chrono::seconds(2);
-constexpr int64_t kMaxDeleteDelayMs = int64_t{24} * 3600 * 1000;
+constexpr std::chrono::milliseconds kMaxDeleteDelay = std::chrono::hours(24);
 constexpr int kMaxEmptiedPerMessage = 1000;
 
 bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
@@ -48,7 +47,7 @@ void StoreKeeper::add_to(const metadata::Image& image, proto::ChangeTiers& messa
     message.set_owner(claimed_);
     message.set_previous_owner(*claimed_in_place_of_);
   }
-  const metadata::ConfigMap& listed = metadata::deleted_tiers(image);
+  const auto& listed = image.tiered_store().deleted;
   std::erase_if(deleted_, [&](const auto& entry) { return !listed.contains(entry.first); });
   for (const auto& [folder, deleted] : deleted_) {
     if (deleted.is_empty && message.emptied_size() < kMaxEmptiedPerMessage) {
@@ -93,11 +92,9 @@ void StoreKeeper::check(const std::string& owner) {
 void StoreKeeper::empty_next(const metadata::Image& image) {
   if (!empties_deleted_tiers(image, self_)) return deleted_.clear();
   const Instant now = clock_.now();
-  for (const auto& [folder, delay_ms] : metadata::deleted_tiers(image)) {
+  for (const auto& [folder, delay] : image.tiered_store().deleted) {
     // A leader that has not seen the deletion yet would report the objects as missing.
-    int64_t delay = 0;
-    static_cast<void>(absl::SimpleAtoi(delay_ms, &delay));
-    const Instant due = now + std::chrono::milliseconds(std::min(delay, kMaxDeleteDelayMs));
+    const Instant due = now + std::min(delay, kMaxDeleteDelay);
     const Deleted fresh{std::max(due, now + settings_.late_put_limit), due};
     Deleted& deleted = deleted_.try_emplace(folder, fresh).first->second;
     // An earlier owner's folder is in another store.

@@ -133,7 +133,7 @@ proto::Decision decide_change_tiers(const metadata::Image& image, BrokerId broke
     }
   }
   for (const std::string& folder : command.emptied()) {
-    if (!has_room() || !metadata::deleted_tiers(image).contains(folder)) continue;
+    if (!has_room() || !image.tiered_store().deleted.contains(folder)) continue;
     add_config(decision, proto::RESOURCE_TIERED_STORE, metadata::kDeletedTiersResource, folder);
   }
   return decision;

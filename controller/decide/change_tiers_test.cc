@@ -169,7 +169,7 @@ TEST_F(TiersTest, S43_EachEnablingHasItsOwnFolderAndEpoch) {
   EXPECT_FALSE(send(late));
   const std::string folder =
       metadata::tier_folder(owner(), cluster.id("t").topic, tier().generation);
-  const metadata::ConfigMap deleted = metadata::deleted_tiers(cluster.image());
+  const auto deleted = cluster.image().tiered_store().deleted;
   ASSERT_EQ(deleted.size(), 1);
   EXPECT_FALSE(deleted.contains(folder));
 
@@ -185,7 +185,7 @@ TEST_F(TiersTest, S43_EachEnablingHasItsOwnFolderAndEpoch) {
   proto::ChangeTiers emptied;
   emptied.add_emptied(folder);
   EXPECT_TRUE(send(emptied));
-  EXPECT_EQ(metadata::deleted_tiers(cluster.image()), deleted);
+  EXPECT_EQ(cluster.image().tiered_store().deleted, deleted);
 }
 
 TEST_F(TiersTest, S46_ARestoredTopicLeadsInAnEpochAboveItsRecords) {

@@ -69,19 +69,20 @@ Failure create_token(const metadata::Image& image, const TokenRequest& request,
       token.key_check.size() > kMaxTokenIdBytes || metadata::find_token(image, id).has_value()) {
     return {ErrorCode::kInvalidRequest, "The token id is invalid or in use."};
   }
-  const std::vector<metadata::TokenLife> lives = metadata::token_lives(image);
-  size_t kept = lives.size();
-  auto of_requester = static_cast<size_t>(std::ranges::count(
-      lives, std::string_view(token.requester), &metadata::TokenLife::requester));
+  size_t kept = image.tokens().size();
+  auto of_requester =
+      static_cast<size_t>(std::ranges::count_if(image.tokens(), [&](const auto& other) {
+        return other.second.requester == token.requester;
+      }));
   size_t swept = 0;
-  for (const metadata::TokenLife& other : lives) {
+  for (const auto& [other_id, other] : image.tokens()) {
     const bool is_own = other.requester == token.requester;
     const bool needs_room = kept >= metadata::kMaxDelegationTokens ||
                             (is_own && of_requester >= metadata::kMaxTokensPerRequester);
     const bool is_due =
         swept < kMaxSweptTokens && other.expiry_ms <= request.now_ms() - kExpiredTokenKeptMs;
     if (!is_due && !(needs_room && other.expiry_ms <= request.now_ms())) continue;
-    write_token(image, std::string(other.id), nullptr, out.decision);
+    write_token(image, other_id, nullptr, out.decision);
     ++swept;
     --kept;
     if (is_own) --of_requester;
@@ -143,10 +144,11 @@ DecidedOrRefused<proto::AlterTokenAnswer> decide_alter_token(const metadata::Ima
 void end_tokens_of(const metadata::Image& image, const std::set<std::string>& principals,
                    proto::Decision& decision) {
   if (principals.empty()) return;
-  for (auto& [id, token] : metadata::all_tokens(image)) {
+  for (const auto& [id, token] : image.tokens()) {
     if (!principals.contains(token.owner) && !principals.contains(token.requester)) continue;
-    token.expiry_ms = 0;
-    write_token(image, id, &token, decision);
+    DelegationToken ended = token;
+    ended.expiry_ms = 0;
+    write_token(image, id, &ended, decision);
   }
 }
 

@@ -43,7 +43,7 @@ class TokensTest : public ::testing::Test {
   ErrorCode renew(const std::string& caller) {
     return send(request(Request::SET_EXPIRY, "a", caller));
   }
-  DelegationTokens tokens() const { return metadata::all_tokens(cluster_.image()); }
+  DelegationTokens tokens() const { return cluster_.image().tokens(); }
 
   Cluster cluster_;
   int64_t now_ms_ = 1000;

@@ -97,7 +97,7 @@ class MirrorChanger {
       write_fields(acl, *out_.decision.add_records()->mutable_acl());
       ownership_of(acl).set_value("");
     }
-    std::set<acl::Acl> owned = metadata::owned_acls(image_, link_.name);
+    std::set<acl::Acl> owned = image_.mirror_acls(link_.name);
     INJECTED_BUG("mirror: deletes ACLs that it has not created",
                  for (const acl::Acl* acl : existing->select()) owned.insert(*acl));
     for (const acl::Acl& acl : owned) {

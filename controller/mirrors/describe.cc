@@ -181,8 +181,8 @@ proto::DescribeMirrorsAnswer describe_mirrors(const metadata::Image& image,
                                               const proto::DescribeMirrorsRequest& request,
                                               const MirrorReports& reports) {
   proto::DescribeMirrorsAnswer answer;
-  for (const metadata::MirrorLink& link : metadata::all_mirrors(image)) {
-    if (!request.name().empty() && request.name() != link.name) continue;
+  for (const auto& [name, link] : image.mirrors()) {
+    if (!request.name().empty() && request.name() != name) continue;
     MirrorDescriber(link, reports, *answer.add_mirrors()).describe(image, request);
   }
   return answer;

@@ -53,7 +53,7 @@ Failure check_new_mirror(const Image& image, const MirrorLink& link, bool is_rev
     return {ErrorCode::kDuplicateResource,
             absl::StrCat("Mirror '", link.name, "' already exists.")};
   }
-  if (!known.has_value() && metadata::all_mirrors(image).size() >= metadata::kMaxMirrors) {
+  if (!known.has_value() && image.mirrors().size() >= metadata::kMaxMirrors) {
     return {ErrorCode::kPolicyViolation,
             absl::StrCat("A cluster has at most ", metadata::kMaxMirrors, " mirrors.")};
   }
@@ -217,7 +217,8 @@ ChangedMirror decide_delete_mirror(const Image& image, const proto::DeleteMirror
   }
   ChangedMirror out;
   disown_acls(image, link->name, out.decision);
-  for (const auto& [key, value] : metadata::values_of(*link)) {
+  for (const auto& [key, unused] :
+       metadata::configs_of(image.all_configs(), metadata::ResourceType::kMirror, link->name)) {
     add_config(out.decision, proto::RESOURCE_MIRROR, link->name, key);
   }
   return out;

@@ -113,7 +113,7 @@ TEST_F(MirrorsTest, RefusesWrongSettings) {
   request = settings("other");
   request.mutable_settings()->set_source_cluster_id("own");
   EXPECT_THAT(create(request), HasSubstr("this cluster itself"));
-  EXPECT_EQ(metadata::all_mirrors(cluster.image()).size(), 1U);
+  EXPECT_EQ(cluster.image().mirrors().size(), 1U);
 }
 
 TEST_F(MirrorsTest, NeedsItsFinalizedLevel) {

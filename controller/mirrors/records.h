@@ -2,6 +2,7 @@
 #pragma once
 
 #include "controller/decide/rules/decided.h"
+#include "metadata/default_layers.h"
 #include "metadata/mirrors.h"
 #include "metadata/records.h"
 
@@ -14,9 +15,10 @@ inline Failure unknown_mirror(const std::string& name) {
 
 inline void store_mirror(const metadata::Image& image, const metadata::MirrorLink& link,
                          proto::Decision& decision) {
-  const metadata::ConfigMap* before = image.configs(metadata::ResourceType::kMirror, link.name);
+  const metadata::ConfigMap& stored =
+      metadata::configs_of(image.all_configs(), metadata::ResourceType::kMirror, link.name);
   for (const auto& [key, value] : metadata::values_of(link)) {
-    if (before != nullptr && before->at(key) == value) continue;
+    if (stored.contains(key) && stored.at(key) == value) continue;
     add_config(decision, proto::RESOURCE_MIRROR, link.name, key).set_value(value);
   }
 }

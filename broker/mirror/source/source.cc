@@ -43,8 +43,7 @@ Source::Source(metadata::MirrorLink link, OpenAccess open, Executor& loop, Task 
       open_(std::move(open)),
       loop_(loop),
       on_open_(std::move(on_open)),
-      bootstrap_(metadata::parse_bootstrap(link_.bootstrap).value()),
-      described_by_(bootstrap_.front()) {
+      described_by_(link_.endpoints.front()) {
   reopen();
 }
 
@@ -109,8 +108,8 @@ void Source::describe(std::optional<std::vector<std::string>> topics, Described 
   for (size_t i = 0; i < std::min(brokers_.size(), kBrokersTried); ++i) {
     candidates.push_back(brokers_[(turn_ + i) % brokers_.size()]);
   }
-  for (size_t i = 0; i < std::min(bootstrap_.size(), kBrokersTried + 1); ++i) {
-    const Endpoint& next = bootstrap_[(turn_ + i) % bootstrap_.size()];
+  for (size_t i = 0; i < std::min(link_.endpoints.size(), kBrokersTried + 1); ++i) {
+    const Endpoint& next = link_.endpoints[(turn_ + i) % link_.endpoints.size()];
     if (std::ranges::count(candidates, next) == 0) candidates.push_back(next);
   }
   std::ranges::reverse(candidates);

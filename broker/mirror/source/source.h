@@ -95,7 +95,7 @@ class Source {
   Instant reopen_at_{};
   std::string open_error_, describe_error_;
   std::optional<Instant> describing_since_;
-  std::vector<Endpoint> bootstrap_, brokers_;
+  std::vector<Endpoint> brokers_;
   size_t turn_ = 0;
   Endpoint described_by_;
   Connections shared_{[this](const Endpoint& to) { return connect(to); }};

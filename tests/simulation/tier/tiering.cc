@@ -103,8 +103,7 @@ std::string Tiering::unfinished() {
   if (switcher_ != nullptr && !switcher_->finished()) return "tiering is being switched; ";
   if (cluster_.objects().late_writes() > 0) return "writes to the store are under way; ";
   ControllerProcess* const active = cluster_.active_controller();
-  if (active == nullptr ||
-      !metadata::deleted_tiers(active->controller().committed_image()).empty()) {
+  if (active == nullptr || !active->controller().committed_image().tiered_store().deleted.empty()) {
     return "the folders of deleted tiers are being emptied; ";
   }
   for (const auto& [folder, known] : ledger_.partitions()) {
