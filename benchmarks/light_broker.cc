@@ -30,12 +30,6 @@ LightBroker::LightBroker(Options options, Executor& loop, Transport& transport, 
       incarnation_(Uuid::make(random).bytes()),
       directory_(Uuid::make(random).bytes()) {}
 
-LightBroker::~LightBroker() {
-  loop_.cancel(retry_);
-  loop_.cancel(beat_);
-  loop_.cancel(patience_);
-}
-
 absl::Status LightBroker::start() {
   auto listening =
       transport_.listen({"127.0.0.1", 0}, {Channel::kKafka}, {&loop_},
@@ -47,26 +41,24 @@ absl::Status LightBroker::start() {
 }
 
 void LightBroker::connect() {
-  retry_ = 0;
   at_ = hint_ ? *hint_ : options_.controllers[next_controller_++ % options_.controllers.size()];
   hint_.reset();
   link_ = transport_.dial(*at_, Channel::kController, loop_, *this);
-  patience_ = loop_.after(kOpening, [this] { leave(); });
+  patience_.after(kOpening, [this] { leave(); });
 }
 
 // Nothing is heard: the link may never say that it is closed.
 void LightBroker::leave() {
-  patience_ = 0;
   loop_.post([link = std::shared_ptr<Link>(std::move(link_))] {});
   closed(Close::kTimeout);
 }
 
 void LightBroker::closed(Close) {
   joined_ = false;
-  loop_.cancel(std::exchange(beat_, 0));
-  loop_.cancel(std::exchange(patience_, 0));
+  beat_.cancel();
+  patience_.cancel();
   const Duration wait = hint_ ? Duration(0) : options_.reconnect;
-  if (retry_ == 0) retry_ = loop_.after(wait, [this] { connect(); });
+  if (!retry_.pending()) retry_.after(wait, [this] { connect(); });
   tell();
 }
 
@@ -75,8 +67,7 @@ void LightBroker::send(const proto::BrokerMessage& message) {
 }
 
 void LightBroker::opened() {
-  loop_.cancel(patience_);
-  patience_ = loop_.after(kIntroduction, [this] { leave(); });
+  patience_.after(kIntroduction, [this] { leave(); });
   proto::BrokerMessage message;
   if (epoch_ >= 0) {
     proto::Attach* attach = message.mutable_attach();
@@ -115,10 +106,10 @@ void LightBroker::frame(Buffer bytes) {
       LOG_IF(FATAL, message.refused().final()) << message.refused().error().message();
       return;
     case proto::ControllerMessage::kHeartbeat:
-      loop_.cancel(std::exchange(patience_, 0));
+      patience_.cancel();
       return;
     case proto::ControllerMessage::kRegistered:
-      loop_.cancel(std::exchange(patience_, 0));
+      patience_.cancel();
       return join(message.registered());
     case proto::ControllerMessage::kImageChunk:
       return receive(message.image_chunk());
@@ -177,7 +168,7 @@ void LightBroker::join(const proto::Registered& registered) {
 }
 
 void LightBroker::heartbeat() {
-  loop_.cancel(beat_);
+  beat_.cancel();
   proto::BrokerMessage message;
   proto::Heartbeat* heartbeat = message.mutable_heartbeat();
   heartbeat->set_epoch(epoch_);
@@ -185,8 +176,8 @@ void LightBroker::heartbeat() {
   heartbeat->set_ready(image_.index().value() >= target_);
   heartbeat->set_sequence(++heartbeats_);
   send(message);
-  beat_ = loop_.after(kHeartbeat, [this] { this->heartbeat(); });
-  if (patience_ == 0) patience_ = loop_.after(options_.answer_limit, [this] { leave(); });
+  beat_.after(kHeartbeat, [this] { this->heartbeat(); });
+  if (!patience_.pending()) patience_.after(options_.answer_limit, [this] { leave(); });
 }
 
 void LightBroker::receive(const proto::ImageChunk& chunk) {

@@ -18,6 +18,7 @@
 
 #include "common/executor.h"
 #include "common/random.h"
+#include "common/timer.h"
 #include "common/transport.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
@@ -34,7 +35,6 @@ class LightBroker final : private LinkSink {
     Duration answer_limit = std::chrono::milliseconds(1000);
   };
   LightBroker(Options options, Executor& loop, Transport& transport, Random& random);
-  ~LightBroker();
 
   absl::Status start();
   // After each run of committed entries, and when something of the session changes.
@@ -80,9 +80,9 @@ class LightBroker final : private LinkSink {
   std::optional<Endpoint> at_;
   std::optional<Endpoint> hint_;
   size_t next_controller_ = 0;
-  TimerId retry_ = 0;
-  TimerId beat_ = 0;
-  TimerId patience_ = 0;
+  Timer retry_{loop_};
+  Timer beat_{loop_};
+  Timer patience_{loop_};
 
   std::string cluster_id_;
   int64_t epoch_ = -1;

@@ -13,6 +13,7 @@
 #include "common/limits/memory_report.h"
 #include "common/process/process_metrics.h"
 #include "common/status.h"
+#include "common/timer.h"
 #include "common/tls/context_set.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator.h"
@@ -62,7 +63,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
     missing_ = loops.size();
     for (const Observed::Loop& loop : loops) turns_.push_back({loop.name, std::nullopt});
     if (loops.empty()) return finish();
-    timer_ = home_->after(limit, [self = shared_from_this()] { self->finish(); });
+    timer_.after(limit, [self = shared_from_this()] { self->finish(); });
     for (size_t i = 0; i < loops.size(); ++i) {
       loops[i].loop->post([self = shared_from_this(), i, look] {
         if (look && i == 0) self->observed_->look();
@@ -78,7 +79,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
     if (--missing_ == 0) finish();
   }
   void finish() {
-    home_->cancel(timer_);
+    timer_.cancel();
     if (!std::exchange(finished_, true)) done_(turns_);
   }
 
@@ -88,7 +89,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
   Instant begun_;
   std::vector<Turn> turns_;
   size_t missing_ = 0;
-  TimerId timer_ = 0;
+  Timer timer_{*home_};
   bool finished_ = false;
 };
 

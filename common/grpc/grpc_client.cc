@@ -95,8 +95,7 @@ GrpcClientStream::GrpcClientStream(std::shared_ptr<GrpcQueue> queue, const GrpcO
 void GrpcClientStream::connect(LinkSink& to_tell) {
   listen_to(to_tell);
   auto self = std::static_pointer_cast<GrpcClientStream>(shared_from_this());
-  connect_timer_ = loop().after(options().connect_timeout, [self] {
-    self->connect_timer_ = 0;
+  connect_timer_.after(options().connect_timeout, [self] {
     self->cancel();
     self->over(Close::kTimeout);
   });
@@ -104,14 +103,14 @@ void GrpcClientStream::connect(LinkSink& to_tell) {
 }
 
 void GrpcClientStream::started(bool ok) {
-  if (is_over()) return loop().cancel(std::exchange(connect_timer_, 0));
+  if (is_over()) return connect_timer_.cancel();
   if (!ok) return ended();
   start([this](void* tag) { call_->ReadInitialMetadata(tag); },
         [this](bool answer) { answered(answer); });
 }
 
 void GrpcClientStream::answered(bool ok) {
-  loop().cancel(std::exchange(connect_timer_, 0));
+  connect_timer_.cancel();
   if (is_over()) return;
   if (!ok) return ended();
   // A server that refuses the call sends no headers, and its status follows.
@@ -165,7 +164,7 @@ void GrpcClientStream::end_gracefully() {
 void GrpcClientStream::ended() {
   start([this](void* tag) { call_->Finish(&status_, tag); },
         [this](bool) {
-          loop().cancel(std::exchange(connect_timer_, 0));
+          connect_timer_.cancel();
           const Close why = meaning(status_, opened_);
           if (options().dial_tls != nullptr && !opened_ && why != Close::kRefused && !is_over() &&
               status_.error_code() != grpc::StatusCode::CANCELLED) {

@@ -7,6 +7,7 @@
 
 #include "common/grpc/grpc_stream.h"
 #include "common/net/socket_address.h"
+#include "common/timer.h"
 
 namespace barnabas {
 
@@ -34,7 +35,7 @@ class GrpcClientStream final : public GrpcStream {
   grpc::Status status_;
   std::string address_;  // for the log
   bool opened_ = false;
-  TimerId connect_timer_ = 0;
+  Timer connect_timer_{loop()};
 };
 
 }  // namespace barnabas

@@ -25,19 +25,17 @@ struct GrpcFront::Undecided final : EventLoop::Watcher {
         id(++front.last_id_),
         socket(std::move(accepted)),
         watch(front.thread_.loop().watch(socket.get(), *this)),
-        timer(front.thread_.loop().after(kGrpcHandshakeTimeout,
-                                         [&front, key = id] { front.undecided_.erase(key); })) {}
-  ~Undecided() {
-    owner.thread_.loop().cancel(timer);
-    owner.thread_.loop().unwatch(watch);
+        timer(front.thread_.loop()) {
+    timer.after(kGrpcHandshakeTimeout, [&front, key = id] { front.undecided_.erase(key); });
   }
+  ~Undecided() { owner.thread_.loop().unwatch(watch); }
   void ready(uint32_t /*events*/) override { owner.decide(*this); }
 
   GrpcFront& owner;
   const uint64_t id;
   Fd socket;
   EventLoop::Watch* const watch;
-  const TimerId timer;
+  Timer timer;
 };
 
 GrpcFront::GrpcFront(Fd socket, const GrpcOptions& options, grpc::ServerBuilder& builder)
@@ -66,13 +64,12 @@ void GrpcFront::start() {
 }
 
 void GrpcFront::ready(uint32_t /*events*/) {
-  thread_.loop().cancel(std::exchange(retry_timer_, 0));
+  retry_timer_.cancel();
   for (;;) {
     Fd accepted(::accept4(socket_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (!accepted.ok()) {
       if (errno == EINTR || errno == ECONNABORTED) continue;
-      if (errno != EAGAIN)
-        retry_timer_ = thread_.loop().after(kAcceptRetryDelay, [this] { ready(0); });
+      if (errno != EAGAIN) retry_timer_.after(kAcceptRetryDelay, [this] { ready(0); });
       return;
     }
     if (undecided_.size() >= kMaxUndecided) undecided_.erase(undecided_.begin());

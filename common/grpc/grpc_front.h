@@ -15,6 +15,7 @@
 #include "common/grpc/grpc_peers.h"
 #include "common/net/event_loop.h"
 #include "common/net/socket_address.h"
+#include "common/timer.h"
 
 namespace barnabas {
 
@@ -46,7 +47,7 @@ class GrpcFront final : private EventLoop::Watcher {
   LoopThread thread_{"grpc-accept"};
   std::optional<GrpcPeers> peers_;
   EventLoop::Watch* watch_ = nullptr;
-  TimerId retry_timer_ = 0;
+  Timer retry_timer_{thread_.loop()};
   uint64_t last_id_ = 0;
   std::map<uint64_t, std::unique_ptr<Undecided>> undecided_;
 };

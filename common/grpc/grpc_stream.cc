@@ -245,7 +245,7 @@ void GrpcStream::close() {
     return;
   }
   inbox_.clear();
-  close_timer_ = loop_.after(options_.close_timeout, [self = shared_from_this()] {
+  close_timer_.after(options_.close_timeout, [self = shared_from_this()] {
     self->cancel();
     self->over(Close::kLocal);
   });
@@ -260,7 +260,7 @@ void GrpcStream::close() {
 void GrpcStream::over(Close why) {
   if (is_over()) return;
   state_ = State::kOver;
-  loop_.cancel(std::exchange(close_timer_, 0));
+  close_timer_.cancel();
   inbox_.clear();
   LinkSink* const sink = std::exchange(sink_, nullptr);
   if (sink != nullptr) sink->closed(closing_ ? Close::kLocal : why);
@@ -270,7 +270,7 @@ void GrpcStream::abandon() {
   sink_ = nullptr;
   if (is_over()) return;
   state_ = State::kOver;
-  loop_.cancel(std::exchange(close_timer_, 0));
+  close_timer_.cancel();
   inbox_.clear();
   cancel();
 }

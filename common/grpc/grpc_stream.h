@@ -25,6 +25,7 @@
 
 #include "common/grpc/grpc_link.h"
 #include "common/grpc/grpc_queue.h"
+#include "common/timer.h"
 #include "common/transport.h"
 
 namespace barnabas {
@@ -105,7 +106,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   bool closing_ = false;
   bool failed_ = false;
   bool ended_called_ = false;
-  TimerId close_timer_ = 0;
+  Timer close_timer_{loop_};
 
   grpc::ByteBuffer incoming_;
   bool reading_ = false;

@@ -16,10 +16,9 @@ ResolvingLink::ResolvingLink(Resolver& resolver, Endpoint to, Executor& loop, Li
       sink_(sink),
       max_queued_bytes_(max_queued_bytes),
       dial_(std::move(dial)) {
-  request_ = resolver_.resolve(
-      to_, loop_, [this, alive = std::weak_ptr(alive_)](const Resolver::Addresses& found) {
-        if (!alive.expired() && !closed_) resolved(found);
-      });
+  request_ = resolver_.resolve(to_, loop_, tasks_.guard([this](const Resolver::Addresses& found) {
+    if (!closed_) resolved(found);
+  }));
 }
 
 ResolvingLink::~ResolvingLink() { resolver_.cancel(request_); }
@@ -54,9 +53,7 @@ void ResolvingLink::mute(bool muted) {
 void ResolvingLink::close() {
   if (link_ != nullptr) return link_->close();
   if (std::exchange(closed_, true)) return;
-  loop_.post([this, alive = std::weak_ptr(alive_)] {
-    if (!alive.expired()) sink_.closed(Close::kLocal);
-  });
+  tasks_.post([this] { sink_.closed(Close::kLocal); });
 }
 
 }  // namespace barnabas

@@ -3,10 +3,10 @@
 
 #pragma once
 
-#include <memory>
 #include <vector>
 
 #include "common/net/resolver.h"
+#include "common/task_scope.h"
 #include "common/transport.h"
 
 namespace barnabas {
@@ -46,7 +46,7 @@ class ResolvingLink final : public Link {
   size_t queued_bytes_ = 0;
   bool muted_ = false;
   bool closed_ = false;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas

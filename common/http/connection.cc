@@ -31,7 +31,6 @@ Connection::Connection(Fd socket, std::shared_ptr<EventLoop> loop, const Options
       grew_(std::move(grew)) {}
 
 Connection::~Connection() {
-  loop_.cancel(timer_);
   if (watch_ != nullptr) loop_.unwatch(watch_);
 }
 
@@ -220,7 +219,7 @@ void Connection::write() {
   if (!keep_alive_) return close();
   // From the loop, so that a client that pipelines cannot make this call itself without end.
   state_ = State::kAnswering;
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   loop_.post([weak = weak_from_this()] {
     if (const auto self = weak.lock(); self != nullptr && self->state_ != State::kClosed) {
       self->next();
@@ -239,15 +238,14 @@ void Connection::drain() {
 }
 
 void Connection::limit(Duration time, absl::AnyInvocable<void()> then) {
-  loop_.cancel(timer_);
-  timer_ = loop_.after(time, [self = weak_from_this(), then = std::move(then)]() mutable {
+  timer_.after(time, [self = weak_from_this(), then = std::move(then)]() mutable {
     if (const auto alive = self.lock()) then();
   });
 }
 
 void Connection::close() {
   if (std::exchange(state_, State::kClosed) == State::kClosed) return;
-  loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   if (tls_ != nullptr) tls_->shut_down();
   ::shutdown(socket_.get(), SHUT_WR);

@@ -9,6 +9,7 @@
 #include "common/http/request_parser.h"
 #include "common/http/server.h"
 #include "common/net/socket_address.h"
+#include "common/timer.h"
 #include "common/tls/session.h"
 
 namespace barnabas::http {
@@ -63,7 +64,7 @@ class Connection final : public std::enable_shared_from_this<Connection>, EventL
   Task grew_;
   size_t reported_bytes_ = 0;
   EventLoop::Watch* watch_ = nullptr;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext
   bool in_handshake_ = false;
 

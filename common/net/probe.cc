@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/net/tcp_link.h"
+#include "common/timer.h"
 
 namespace barnabas {
 namespace {
@@ -21,7 +22,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
 
   void start(Duration timeout) {
     const auto self = shared_from_this();
-    timer_ = loop_.after(timeout, [self] { self->finish(Probe::kUnknown); });
+    timer_.after(timeout, [self] { self->finish(Probe::kUnknown); });
     next();
   }
 
@@ -57,7 +58,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
     const auto self = shared_from_this();
     if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
     socket_.reset();
-    loop_.cancel(std::exchange(timer_, 0));
+    timer_.cancel();
     auto done = std::exchange(done_, nullptr);
     done(answer);
   }
@@ -68,7 +69,7 @@ class Attempt final : public std::enable_shared_from_this<Attempt>, EventLoop::W
   bool all_refused_ = true;
   Fd socket_;
   EventLoop::Watch* watch_ = nullptr;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 }  // namespace

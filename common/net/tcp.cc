@@ -76,17 +76,14 @@ LinkPtr TcpTransport::dial(const Endpoint& to, Channel, Executor& executor, Link
     link->connect_to({*numeric});
     return link;
   }
-  shared_->resolver.resolve(to, executor, [self = link->self()](Resolver::Addresses found) {
-    if (*self == nullptr) return;
-    if (found.ok()) {
-      (*self)->connect_to(*std::move(found));
-    } else {
-      // A restarting pod has no name, and its peers dial it many times a second.
-      static LogLimit limit(std::chrono::seconds(1));
-      LOG_IF(WARNING, limit.admit(system_clock().now()).has_value()) << found.status().message();
-      (*self)->fail(Close::kTimeout);
-    }
-  });
+  const auto resolved = [self = link.get()](Resolver::Addresses found) {
+    if (found.ok()) return self->connect_to(*std::move(found));
+    // A restarting pod has no name, and its peers dial it many times a second.
+    static LogLimit limit(std::chrono::seconds(1));
+    LOG_IF(WARNING, limit.admit(system_clock().now()).has_value()) << found.status().message();
+    self->fail(Close::kTimeout);
+  };
+  shared_->resolver.resolve(to, executor, link->tasks().guard(resolved));
   return link;
 }
 

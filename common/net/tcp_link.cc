@@ -77,7 +77,6 @@ TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket acce
       principal_(tls_ == nullptr ? Principal{} : tls_->principal()),
       local_(local_address(socket_.get()).endpoint()),
       peer_(peer_address(socket_.get()).endpoint()),
-      self_(std::make_shared<TcpLink*>(this)),
       reader_(options.max_frame_bytes),
       writable_(true),
       last_activity_(loop.woke_at()) {
@@ -92,23 +91,15 @@ TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, Endpoint to, LinkSi
       sink_(&sink),
       state_(State::kConnecting),
       peer_(std::move(to)),
-      self_(std::make_shared<TcpLink*>(this)),
       reader_(options.max_response_bytes) {
   // For the name, first: where one of two name servers is dead each question takes 5 s.
   constexpr Duration kLookUp = std::chrono::seconds(15);
-  connect_timer_ = loop_.after(kLookUp, if_alive(self_, [](TcpLink& link) {
-                                 link.connect_timer_ = 0;
-                                 link.finish(Close::kTimeout);
-                               }));
+  connect_timer_.after(kLookUp, [this] { finish(Close::kTimeout); });
 }
 
 TcpLink::~TcpLink() {
-  *self_ = nullptr;
+  tasks_.close();
   if (destroyed_ != nullptr) *destroyed_ = true;
-  loop_.cancel(connect_timer_);
-  loop_.cancel(idle_timer_);
-  loop_.cancel(close_timer_);
-  loop_.cancel(progress_timer_);
   give_memory_back();
   end_security();
   if (watch_ != nullptr) loop_.unwatch(watch_);
@@ -128,12 +119,10 @@ void TcpLink::fail(Close why) {
 void TcpLink::connect_next() {
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   socket_.reset();
-  loop_.cancel(connect_timer_);
-  connect_timer_ = loop_.after(options_.connect_timeout, if_alive(self_, [](TcpLink& link) {
-                                 link.connect_timer_ = 0;
-                                 link.last_failure_ = Close::kTimeout;
-                                 link.connect_next();
-                               }));
+  connect_timer_.after(options_.connect_timeout, [this] {
+    last_failure_ = Close::kTimeout;
+    connect_next();
+  });
   while (!addresses_.empty()) {
     socket_ = start_connecting(addresses_.front());
     addresses_.erase(addresses_.begin());
@@ -159,7 +148,7 @@ void TcpLink::connect_ready() {
 }
 
 void TcpLink::become_open() {
-  loop_.cancel(std::exchange(connect_timer_, 0));
+  connect_timer_.cancel();
   state_ = State::kOpen;
   local_ = local_address(socket_.get()).endpoint();
   sink_->opened();
@@ -279,10 +268,10 @@ bool TcpLink::deliver(std::string_view bytes) {
 void TcpLink::read_later() {
   if (read_posted_) return;
   read_posted_ = true;
-  loop_.post(if_alive(self_, [](TcpLink& link) {
-    link.read_posted_ = false;
-    link.ready(0);
-  }));
+  tasks_.post([this] {
+    read_posted_ = false;
+    ready(0);
+  });
 }
 
 bool TcpLink::take_memory() {
@@ -305,25 +294,20 @@ bool TcpLink::take_memory() {
                  << " or of queued.max.request.bytes.per.ip. Usual cause: many large requests "
                  << "over slow networks; raise the limits if this continues";
   }
-  loop_.cancel(memory_timer_);
-  memory_timer_ =
-      loop_.after(kAskForMemoryAgain, if_alive(self_, [](TcpLink& link) { link.ready(0); }));
+  memory_timer_.after(kAskForMemoryAgain, [this] { ready(0); });
   return false;
 }
 
 void TcpLink::give_memory_back() {
   frame_progress_ = {};
-  if (memory_timer_ != 0) loop_.cancel(std::exchange(memory_timer_, 0));
+  memory_timer_.cancel();
   if (charge_.bytes > 0) ticket_.frames()->release(charge_, peer_.host);
 }
 
 void TcpLink::watch_progress() {
-  if (progress_timer_ != 0 || state_ != State::kOpen || ticket_.frames() == nullptr) return;
+  if (progress_timer_.pending() || state_ != State::kOpen || ticket_.frames() == nullptr) return;
   if (reader_.unfinished() == 0 && queue_.empty()) return;
-  progress_timer_ = loop_.after(options_.progress_interval, if_alive(self_, [](TcpLink& link) {
-                                  link.progress_timer_ = 0;
-                                  link.check_progress();
-                                }));
+  progress_timer_.after(options_.progress_interval, [this] { check_progress(); });
 }
 
 void TcpLink::check_progress() {
@@ -437,19 +421,16 @@ void TcpLink::close() {
   if (state_ == State::kConnecting) return finish_later(Close::kLocal);
   state_ = State::kClosing;
   read_later();  // its flush() ends the link if nothing is left to send
-  close_timer_ = loop_.after(options_.close_timeout, if_alive(self_, [](TcpLink& link) {
-                               link.close_timer_ = 0;
-                               link.finish(Close::kLocal);
-                             }));
+  close_timer_.after(options_.close_timeout, [this] { finish(Close::kLocal); });
 }
 
 void TcpLink::finish(Close why) {
   if (state_ == State::kClosed) return;
   state_ = State::kClosed;
-  loop_.cancel(std::exchange(connect_timer_, 0));
-  loop_.cancel(std::exchange(idle_timer_, 0));
-  loop_.cancel(std::exchange(close_timer_, 0));
-  loop_.cancel(std::exchange(progress_timer_, 0));
+  connect_timer_.cancel();
+  idle_timer_.cancel();
+  close_timer_.cancel();
+  progress_timer_.cancel();
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   end_security();
   socket_.reset();
@@ -461,17 +442,16 @@ void TcpLink::finish(Close why) {
 }
 
 void TcpLink::finish_later(Close why) {
-  loop_.post(if_alive(self_, [why](TcpLink& link) { link.finish(why); }));
+  tasks_.post([this, why] { finish(why); });
 }
 
 void TcpLink::watch_idleness(Duration delay) {
-  idle_timer_ = loop_.after(delay, if_alive(self_, [](TcpLink& link) {
-                              link.idle_timer_ = 0;
-                              const Duration idle = link.loop_.now() - link.last_activity_;
-                              const Duration allowed = link.options_.idle_timeout;
-                              if (idle >= allowed) return link.finish(Close::kTimeout);
-                              link.watch_idleness(allowed - idle);
-                            }));
+  idle_timer_.after(delay, [this] {
+    const Duration idle = loop_.now() - last_activity_;
+    const Duration allowed = options_.idle_timeout;
+    if (idle >= allowed) return finish(Close::kTimeout);
+    watch_idleness(allowed - idle);
+  });
 }
 
 }  // namespace barnabas

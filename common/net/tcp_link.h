@@ -21,6 +21,8 @@
 #include "common/net/socket_address.h"
 #include "common/net/tcp.h"
 #include "common/net/tls_acceptor.h"
+#include "common/task_scope.h"
+#include "common/timer.h"
 
 namespace barnabas {
 
@@ -46,14 +48,8 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Endpoint peer() const override { return peer_; }
   Principal principal() const override { return principal_; }
 
-  // Runs `task` with this link on its loop, unless the link is gone by then.
-  template <class Function>
-  static Task if_alive(const std::shared_ptr<TcpLink*>& self, Function function) {
-    return [self, function = std::move(function)]() mutable {
-      if (*self != nullptr) function(**self);
-    };
-  }
-  const std::shared_ptr<TcpLink*>& self() const { return self_; }
+  // For callbacks that may come after the link is destroyed.
+  const TaskScope& tasks() const { return tasks_; }
 
  private:
   enum class State { kConnecting, kOpen, kClosing, kClosed };
@@ -96,12 +92,12 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Principal principal_;
   uint64_t login_ = 0;  // from Ticket::begin_login(); 0: none is pending
   Endpoint local_, peer_;
-  std::shared_ptr<TcpLink*> self_;
+  TaskScope tasks_{loop_};
   bool* destroyed_ = nullptr;  // set while the loop is inside one of our calls
 
   std::vector<SocketAddress> addresses_;  // still to be tried
   Close last_failure_ = Close::kTimeout;
-  TimerId connect_timer_ = 0;
+  Timer connect_timer_{loop_};
 
   bool muted_ = false;
   int frames_left_ = 0;  // of this turn of the loop
@@ -111,7 +107,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   FrameReader reader_;
   std::string unparsed_;  // received before mute() and not yet cut into frames
   FrameMemory::Charge charge_;
-  TimerId memory_timer_ = 0;  // to ask for memory again
+  Timer memory_timer_{loop_};  // to ask for memory again
 
   struct FrameProgress {
     bool checked = false;  // the frame was already unfinished at the last check
@@ -123,7 +119,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   size_t written_ = 0;
   size_t taken_by_peer_ = 0;  // of written_, at the last check
   Duration unread_for_{0};
-  TimerId progress_timer_ = 0;
+  Timer progress_timer_{loop_};
 
   bool writable_ = false;
   bool in_loop_call_ = false;  // answers wait for its end
@@ -131,8 +127,8 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   SendQueue queue_;
 
   Instant last_activity_;
-  TimerId idle_timer_ = 0;
-  TimerId close_timer_ = 0;
+  Timer idle_timer_{loop_};
+  Timer close_timer_{loop_};
 };
 
 // A non-blocking TCP socket on its way to `address`. Not ok(): errno says why.

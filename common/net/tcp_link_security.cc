@@ -24,11 +24,7 @@ void log_tls_failure(const tls::Session& session, const Endpoint& peer, Instant 
 
 void TcpLink::begin_handshake() {
   tls_ = std::make_unique<tls::Session>(options_.dial_tls, socket_.get(), peer_.host);
-  loop_.cancel(connect_timer_);
-  connect_timer_ = loop_.after(options_.handshake_timeout, if_alive(self_, [](TcpLink& link) {
-                                 link.connect_timer_ = 0;
-                                 link.finish(Close::kTimeout);
-                               }));
+  connect_timer_.after(options_.handshake_timeout, [this] { finish(Close::kTimeout); });
   continue_handshake();
 }
 
@@ -67,19 +63,17 @@ void TcpLink::limit_frames(size_t bytes) {
   reader_.set_limit(std::min(bytes, options_.max_frame_bytes));
   if (login_ != 0) ticket_.end_login(std::exchange(login_, 0));
   if (bytes == SIZE_MAX) return;
-  login_ = ticket_.begin_login([&loop = loop_, self = self_] {
-    loop.post(if_alive(self, [](TcpLink& link) {
-      if (link.login_ == 0) return;
-      static LogLimit limit(std::chrono::seconds(1));
-      if (const auto held_back = limit.admit(link.loop_.woke_at())) {
-        LOG(WARNING) << "closing the connection from " << link.peer_ << ": it is the oldest of "
-                     << "max.unauthenticated.connections=" << link.options_.max_unauthenticated
-                     << " that have not logged in (" << *held_back
-                     << " more since the last such line)";
-      }
-      link.finish(Close::kTimeout);
-    }));
-  });
+  login_ = ticket_.begin_login(tasks_.on_loop([this] {
+    if (login_ == 0) return;
+    static LogLimit limit(std::chrono::seconds(1));
+    if (const auto held_back = limit.admit(loop_.woke_at())) {
+      LOG(WARNING) << "closing the connection from " << peer_ << ": it is the oldest of "
+                   << "max.unauthenticated.connections=" << options_.max_unauthenticated
+                   << " that have not logged in (" << *held_back
+                   << " more since the last such line)";
+    }
+    finish(Close::kTimeout);
+  }));
 }
 
 void TcpLink::end_security() {

@@ -13,6 +13,7 @@
 #include "common/net/listening_socket.h"
 #include "common/net/tcp_link.h"
 #include "common/status.h"
+#include "common/timer.h"
 
 namespace barnabas {
 namespace {
@@ -50,7 +51,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
     }
     const auto unwatch = [self = shared_from_this()] {
       if (self->watch_ != nullptr) self->loops_[0]->unwatch(std::exchange(self->watch_, nullptr));
-      self->loops_[0]->cancel(std::exchange(self->pause_, 0));
+      self->pause_.cancel();
       self->socket_.reset();
     };
     // The port is free as soon as this returns, whatever the loop is doing.
@@ -64,7 +65,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
 
  private:
   void ready(uint32_t) override {
-    if (pause_ == 0) accept_all();
+    if (!pause_.pending()) accept_all();
   }
 
   void accept_all() {
@@ -134,10 +135,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
     reserve_.reset();
     Fd(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC)).reset();
     reserve_ = Fd(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    pause_ = loops_[0]->after(kPauseWithoutDescriptors, [self = shared_from_this()] {
-      self->pause_ = 0;
-      self->accept_all();
-    });
+    pause_.after(kPauseWithoutDescriptors, [self = shared_from_this()] { self->accept_all(); });
   }
 
   Fd socket_;
@@ -149,7 +147,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
   const ListenerTls security_;
   size_t next_loop_ = 0;
   EventLoop::Watch* watch_ = nullptr;
-  TimerId pause_ = 0;
+  Timer pause_{*loops_[0]};
 
   // Recursive, because the accept function may destroy the Listening.
   std::recursive_mutex mutex_;

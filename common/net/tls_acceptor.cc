@@ -37,7 +37,6 @@ struct TlsAcceptor::Pending final : EventLoop::Watcher {
   Pending(TlsAcceptor& acceptor, AcceptedSocket from)
       : owner(acceptor), accepted(std::move(from)), peer(peer_address(socket()).endpoint()) {}
   ~Pending() {
-    owner.loop_.cancel(timer);
     if (watch != nullptr) owner.loop_.unwatch(watch);
   }
   void ready(uint32_t events) override { owner.ready(*this, events); }
@@ -52,7 +51,7 @@ struct TlsAcceptor::Pending final : EventLoop::Watcher {
   Phase phase = Phase::kHello;
   Instant activated{};
   EventLoop::Watch* watch = nullptr;
-  TimerId timer = 0;
+  Timer timer{owner.loop_};
 };
 
 TlsAcceptor::TlsAcceptor(size_t max_active, Duration timeout)
@@ -72,7 +71,7 @@ void TlsAcceptor::accept(AcceptedSocket accepted, std::shared_ptr<const tls::Con
     const int on = 1;
     ::setsockopt(pending.socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     pending.watch = loop_.watch(pending.socket(), pending);
-    pending.timer = loop_.after(timeout_, [this, &pending] { time_out(pending); });
+    pending.timer.after(timeout_, [this, &pending] { time_out(pending); });
     pending_.emplace(pending.id, std::move(made));
   });
 }
@@ -138,8 +137,7 @@ void TlsAcceptor::close_gently(Pending& pending) {
   pending.phase = Pending::Phase::kClosing;
   pending.accepted.tls.reset();
   ::shutdown(pending.socket(), SHUT_WR);
-  loop_.cancel(pending.timer);
-  pending.timer = loop_.after(kAlertLinger, [this, &pending] { remove(pending); });
+  pending.timer.after(kAlertLinger, [this, &pending] { remove(pending); });
   discard_input(pending);
 }
 
@@ -170,8 +168,7 @@ void TlsAcceptor::release_slot(Pending& pending) {
 
 void TlsAcceptor::schedule_activation(Instant when) {
   if (queued_.empty()) return;
-  loop_.cancel(activation_timer_);
-  activation_timer_ = loop_.at(when, [this] { activate(); });
+  activation_timer_.at(when, [this] { activate(); });
 }
 
 // Starts one handshake per turn of the loop, so that those under way finish in between.

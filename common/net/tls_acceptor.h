@@ -20,6 +20,7 @@
 #include "common/net/admission.h"
 #include "common/net/event_loop.h"
 #include "common/net/socket_address.h"
+#include "common/timer.h"
 #include "common/tls/session.h"
 
 namespace barnabas {
@@ -66,7 +67,7 @@ class TlsAcceptor {
   std::map<uint64_t, std::unique_ptr<Pending>> pending_;
   std::set<uint64_t> queued_;
   std::set<std::pair<Instant, uint64_t>> active_;  // by the time of activation
-  TimerId activation_timer_ = 0;
+  Timer activation_timer_{loop_};
 };
 
 }  // namespace barnabas

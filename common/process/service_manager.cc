@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include "common/timer.h"
+
 namespace barnabas {
 namespace {
 
@@ -47,7 +49,7 @@ struct Watchdog::Round : std::enable_shared_from_this<Round> {
   explicit Round(std::vector<Executor*> l) : loops(std::move(l)) {}
 
   void begin(Duration every) {
-    timer = loops[0]->after(every, [self = shared_from_this(), every] { self->pass(1, every); });
+    timer.after(every, [self = shared_from_this(), every] { self->pass(1, every); });
   }
 
   void pass(size_t to, Duration every) {
@@ -63,7 +65,7 @@ struct Watchdog::Round : std::enable_shared_from_this<Round> {
   }
 
   const std::vector<Executor*> loops;
-  TimerId timer = 0;
+  Timer timer{*loops[0]};
   bool ended = false;  // of the first loop
 };
 
@@ -74,7 +76,7 @@ Watchdog::Watchdog(std::vector<Executor*> loops)
 
 Watchdog::~Watchdog() {
   round_->ended = true;
-  round_->loops[0]->cancel(round_->timer);
+  round_->timer.cancel();
 }
 
 }  // namespace barnabas

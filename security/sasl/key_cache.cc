@@ -48,8 +48,7 @@ void KeyCache::refresh(Refreshed done) {
 }
 
 void KeyCache::fetch_at(Instant when) {
-  thread_.cancel(timer_);
-  timer_ = thread_.at(when, [this] { fetch_now(); });
+  timer_.at(when, [this] { fetch_now(); });
 }
 
 void KeyCache::fetch_now() {

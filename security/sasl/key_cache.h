@@ -14,6 +14,7 @@
 
 #include "common/executor.h"
 #include "common/mutex.h"
+#include "common/timer.h"
 #include "security/sasl/jwt.h"
 
 namespace barnabas::sasl {
@@ -46,7 +47,7 @@ class KeyCache {
   const Duration refresh_interval_;
   Executor& thread_;
   // On thread_.
-  TimerId timer_ = 0;
+  Timer timer_{thread_};
   Instant fetched_at_{};
 
   mutable Mutex mutex_;

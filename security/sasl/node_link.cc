@@ -11,7 +11,6 @@
 namespace barnabas::sasl {
 
 NodeLink::~NodeLink() {
-  if (timer_ != 0) loop_.cancel(timer_);
   if (is_tolerated_) options_.conditions->set(Condition::kNodeWithoutLogin, subject(), "");
 }
 
@@ -39,7 +38,7 @@ void NodeLink::close() {
 }
 
 void NodeLink::finish_login() {
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   is_open_ = true;
 }
 
@@ -64,7 +63,7 @@ void NodeLink::drained() {
 
 // The sink may destroy this link.
 void NodeLink::closed(Close why) {
-  if (timer_ != 0) loop_.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   inner_.reset();
   sink_->closed(why);
 }

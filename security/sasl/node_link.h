@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "common/timer.h"
 #include "security/sasl/grant.h"
 #include "security/sasl/node_login.h"
 
@@ -48,7 +49,7 @@ class NodeLink : public Link, protected LinkSink {
   Endpoint peer_;
   Principal principal_;
   Grant grant_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   bool is_open_ = false;
   LinkPtr inner_;  // null after the end
 

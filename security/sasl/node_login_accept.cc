@@ -9,6 +9,7 @@
 
 #include "common/log_limit.h"
 #include "common/status.h"
+#include "common/task_scope.h"
 #include "security/sasl/authenticator.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/node_link.h"
@@ -76,7 +77,7 @@ class NodeGate::Accepted final : public NodeLink {
           std::nullopt);
     }
     inner_->limit_frames(authenticator_.settings().max_request_bytes);
-    timer_ = loop_.after(authenticator_.settings().login_timeout, [this] {
+    timer_.after(authenticator_.settings().login_timeout, [this] {
       authenticator_.metrics().count_drop(Drop::kLoginTimeout);
       closed(Close::kTimeout);
     });
@@ -130,11 +131,7 @@ class NodeGate::Accepted final : public NodeLink {
     }
     is_waiting_ = true;
     authenticator_.check(listener().second, peer_.host, std::move(secret),
-                         [this, loop = &loop_, alive = std::weak_ptr(alive_)](Verdict verdict) {
-                           loop->post([this, alive, verdict = std::move(verdict)] {
-                             if (!alive.expired()) checked(verdict);
-                           });
-                         });
+                         tasks_.on_loop([this](const Verdict& verdict) { checked(verdict); }));
   }
 
   void checked(const Verdict& verdict) {
@@ -183,9 +180,7 @@ class NodeGate::Accepted final : public NodeLink {
     LOG_IF(WARNING, limit.admit(loop_.now()).has_value()) << what;
     is_waiting_ = true;
     inner_->mute(true);
-    if (timer_ != 0) loop_.cancel(timer_);
-    timer_ = loop_.at(received_ + authenticator_.settings().failure_delay, [this, told] {
-      timer_ = 0;
+    timer_.at(received_ + authenticator_.settings().failure_delay, [this, told] {
       if (told.has_value()) send_text(static_cast<char>(Reply::kRefused) + *told);
       close();
     });
@@ -205,7 +200,7 @@ class NodeGate::Accepted final : public NodeLink {
   Instant received_ = loop_.now();
   bool has_own_password_ = false;
   bool is_waiting_ = false;  // for a check, or for the delay of a failure
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 };
 
 NodeGate::~NodeGate() { listening.reset(); }
