@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "client/operations/offset_reset.h"
+
 namespace barnabas::client {
 
 Result<std::set<TopicPartition>> expand(ClusterPort& brokers,
@@ -53,29 +55,10 @@ Result<std::map<TopicPartition, Place>> places_of(ClusterPort& brokers,
     if (place.code != 0) continue;
     place.start = first.offset;
     place.end = last.offset;
-    switch (position.kind) {
-      case Position::Kind::kStart:
-        place.offset = place.start;
-        break;
-      case Position::Kind::kEnd:
-        place.offset = place.end;
-        break;
-      case Position::Kind::kLast:
-        place.offset = place.end - position.value;
-        break;
-      case Position::Kind::kOffset:
-        place.offset = position.value;
-        break;
-      case Position::Kind::kShift: {
-        const auto now = now_at.find(one);
-        place.offset = (now == now_at.end() ? place.end : now->second) + position.value;
-        break;
-      }
-      case Position::Kind::kTime:  // nothing is that young: where the next record comes
-        place.offset = at_time[one].offset < 0 ? place.end : at_time[one].offset;
-        break;
-    }
-    place.offset = std::clamp(place.offset, place.start, place.end);
+    KnownOffsets known{.start = place.start, .end = place.end};
+    if (now_at.contains(one)) known.current = now_at.at(one);
+    if (at_time.contains(one)) known.at_time = at_time.at(one).offset;
+    place.offset = resolve_position(position, known).offset;
   }
   return out;
 }

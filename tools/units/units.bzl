@@ -173,8 +173,8 @@ TESTS = {
     "cli_tests": _tests("""
         cli cli/commands cli/commands/bench cli/commands/moves cli/commands/topic cli/kafka_tools
         cli/kafka_tools/consumer cli/kafka_tools/node cli/kafka_tools/perf cli/kafka_tools/registry
-        cli/kafka_tools/streams cli/server client client/clients client/registry client/share client/text
-        console/access console/api console/records
+        cli/kafka_tools/streams cli/server client client/clients client/operations client/registry client/share
+        client/text console/access console/api console/records
     """),
     "simulation_tests": _tests("""
         tests/simulation/checks tests/simulation/checks/groups tests/simulation/checks/log

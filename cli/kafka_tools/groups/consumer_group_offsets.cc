@@ -20,20 +20,17 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-// What a wish comes to within what there is.
-Offsets within(const Offsets& wishes, const std::map<TopicPartition, OffsetAnswer>& first,
-               const std::map<TopicPartition, OffsetAnswer>& last, Streams streams) {
-  Offsets out;
-  for (const auto& [id, wish] : wishes) {
-    const int64_t low = first.at(id).offset, high = last.at(id).offset;
-    out[id] = std::clamp(wish, low, high);
-    if (wish == out[id]) continue;
-    streams.err << "New offset (" << wish << ") is "
-                << (wish < low ? "lower than earliest offset for topic partition "
-                               : "higher than latest offset for topic partition ")
-                << id.topic << '-' << id.partition << ". Value will be set to " << out[id] << '\n';
-  }
-  return out;
+void print_fallback_to_end(const TopicPartition& id, std::ostream& out) {
+  out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
+      << " is empty. Falling back to latest known offset.\n";
+}
+
+void print_out_of_range(const TopicPartition& id, const client::NewOffset& next,
+                        std::ostream& out) {
+  out << "New offset (" << next.wanted << ") is "
+      << (next.wanted < next.offset ? "lower than earliest" : "higher than latest")
+      << " offset for topic partition " << id.topic << '-' << id.partition
+      << ". Value will be set to " << next.offset << '\n';
 }
 
 // What all groups of one --reset-offsets share, so that it is read once.
@@ -48,9 +45,7 @@ absl::StatusOr<ResetInputs> reset_inputs(const Arguments& arguments) {
   if (const auto file = arguments.value("from-file")) {
     ASSIGN_OR_RETURN(inputs.file, read_reset_plan(*file));
   }
-  if (arguments.has("to-datetime") || arguments.has("by-duration")) {
-    ASSIGN_OR_RETURN(inputs.time, reset_time_of(arguments));
-  }
+  ASSIGN_OR_RETURN(inputs.time, reset_time_of(arguments));
   return inputs;
 }
 
@@ -67,11 +62,11 @@ absl::Status look_up_offsets(WireCluster& cluster, std::vector<TopicPartition> i
 absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& arguments,
                                        const Group& group, std::vector<TopicPartition> ids,
                                        ResetInputs& inputs, Streams streams) {
-  Offsets wishes;
+  Offsets from_file;
   if (inputs.file.has_value()) {
-    wishes = inputs.file->offsets_of(group.name);
+    from_file = inputs.file->offsets_of(group.name);
     ids.clear();
-    for (const auto& [id, offset] : wishes) ids.push_back(id);
+    for (const auto& [id, offset] : from_file) ids.push_back(id);
   }
   // A consumer may have committed beyond the end that was looked up for an earlier batch.
   for (const auto& [id, committed] : group.committed) {
@@ -82,34 +77,32 @@ absl::StatusOr<Offsets> wanted_offsets(WireCluster& cluster, const Arguments& ar
   RETURN_IF_ERROR(look_up_offsets(cluster, ids, kLatest, inputs.last));
   if (inputs.time.has_value()) {
     RETURN_IF_ERROR(look_up_offsets(cluster, ids, *inputs.time, inputs.at_time));
-    for (const TopicPartition& id : ids) {
-      const int64_t at = inputs.at_time.at(id).offset;
-      wishes[id] = at >= 0 ? at : inputs.last.at(id).offset;
-      if (at < 0) print_fallback_to_end(id, streams.out);
-    }
   }
+  std::map<TopicPartition, client::NewOffset> resolved;
   for (const TopicPartition& id : ids) {
-    if (arguments.has("to-earliest")) wishes[id] = inputs.first.at(id).offset;
-    if (arguments.has("to-latest")) wishes[id] = inputs.last.at(id).offset;
-    const auto present = group.committed.find(id);
-    if (arguments.has("to-offset")) {
-      ASSIGN_OR_RETURN(wishes[id], arguments.number("to-offset"));
+    client::KnownOffsets known{.start = inputs.first.at(id).offset,
+                               .end = inputs.last.at(id).offset};
+    if (inputs.time.has_value()) {
+      known.at_time = inputs.at_time.at(id).offset;
+      if (known.at_time < 0) print_fallback_to_end(id, streams.out);
     }
-    if (arguments.has("to-current")) {
-      wishes[id] =
-          present != group.committed.end() ? present->second.offset : inputs.last.at(id).offset;
+    ASSIGN_OR_RETURN(client::Position position, reset_position_of(arguments, inputs.time));
+    if (inputs.file.has_value()) position = {client::Position::Kind::kOffset, from_file.at(id)};
+    if (group.committed.contains(id)) {
+      known.current = group.committed.at(id).offset;
+    } else if (arguments.has("shift-by")) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
+                       " since there is no current committed offset"));
     }
-    if (arguments.has("shift-by")) {
-      ASSIGN_OR_RETURN(const auto by, arguments.number("shift-by"));
-      if (present == group.committed.end()) {
-        return absl::FailedPreconditionError(
-            absl::StrCat("Cannot shift offset for partition ", id.topic, "-", id.partition,
-                         " since there is no current committed offset"));
-      }
-      wishes[id] = shifted_offset(present->second.offset, by);
-    }
+    resolved[id] = client::resolve_position(position, known);
   }
-  return within(wishes, inputs.first, inputs.last, streams);
+  Offsets out;
+  for (const auto& [id, next] : resolved) {
+    if (next.wanted != next.offset) print_out_of_range(id, next, streams.err);
+    out[id] = next.offset;
+  }
+  return out;
 }
 
 void print_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
@@ -180,12 +173,7 @@ absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluste
   return out;
 }
 
-void print_fallback_to_end(const TopicPartition& id, std::ostream& out) {
-  out << "\nWarn: Partition " << id.partition << " from topic " << id.topic
-      << " is empty. Falling back to latest known offset.\n";
-}
-
-absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
+absl::StatusOr<std::optional<int64_t>> reset_time_of(const Arguments& arguments) {
   if (const auto text = arguments.value("to-datetime")) {
     absl::Time time;
     std::string error;
@@ -197,8 +185,26 @@ absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments) {
     }
     return std::max<int64_t>(0, absl::ToUnixMillis(time));
   }
+  if (!arguments.has("by-duration")) return std::nullopt;
   ASSIGN_OR_RETURN(const auto duration, parse_iso_duration(arguments.value_or("by-duration", "")));
   return std::max<int64_t>(0, absl::ToUnixMillis(absl::Now()) - duration.count());
+}
+
+absl::StatusOr<client::Position> reset_position_of(const Arguments& arguments,
+                                                   std::optional<int64_t> time) {
+  using client::Position;
+  if (time.has_value()) return Position{Position::Kind::kTime, *time};
+  if (arguments.has("to-latest")) return Position{Position::Kind::kEnd};
+  if (arguments.has("to-current")) return Position{Position::Kind::kShift, 0};
+  if (arguments.has("to-offset")) {
+    ASSIGN_OR_RETURN(const int64_t offset, arguments.number("to-offset"));
+    return Position{Position::Kind::kOffset, offset};
+  }
+  if (arguments.has("shift-by")) {
+    ASSIGN_OR_RETURN(const int64_t by, arguments.number("shift-by"));
+    return Position{Position::Kind::kShift, by};
+  }
+  return Position{Position::Kind::kStart};
 }
 
 absl::StatusOr<Offsets> plan_offsets(WireCluster& cluster, const Arguments& arguments,

@@ -14,6 +14,7 @@
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/groups/groups.h"
+#include "client/operations/offset_reset.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -28,15 +29,13 @@ absl::StatusOr<std::vector<std::string>> meant_groups(WireCluster& cluster,
 absl::StatusOr<std::vector<TopicPartition>> meant_partitions(WireCluster& cluster,
                                                              const Arguments& arguments,
                                                              const char* flag = "topic");
-// --to-datetime or --by-duration, in milliseconds since 1970. Earlier times give 0, because
-// negative ones have other meanings in ListOffsets.
-absl::StatusOr<int64_t> reset_time_of(const Arguments& arguments);
-// For --shift-by: the sum, or the largest offset. `offset` is not negative.
-inline int64_t shifted_offset(int64_t offset, int64_t by) {
-  return by > 0 && offset > INT64_MAX - by ? INT64_MAX : offset + by;
-}
-// For a reset to a time after the last record.
-void print_fallback_to_end(const TopicPartition& id, std::ostream& out);
+// --to-datetime or --by-duration, in milliseconds since 1970; nullopt without them. Earlier times
+// give 0, because negative ones have other meanings in ListOffsets.
+absl::StatusOr<std::optional<int64_t>> reset_time_of(const Arguments& arguments);
+// The position that a target other than --from-file names; the start if there is none. `time` is
+// from reset_time_of().
+absl::StatusOr<client::Position> reset_position_of(const Arguments& arguments,
+                                                   std::optional<int64_t> time);
 
 // `kind` is "consumer", "share" or "streams". The names in `deleted` are quoted; `failed` has the
 // reasons.

@@ -140,18 +140,23 @@ class ApplicationReset {
     if (ids.empty()) return absl::OkStatus();
     out_ << "Following input topics offsets will be reset to (for consumer group " << shown_id_
          << ")\n";
-    int64_t when = arguments_.has("to-latest") ? kLatest : kEarliest;
-    if (arguments_.count({"to-datetime", "by-duration"}) > 0) {
-      ASSIGN_OR_RETURN(when, reset_time_of(arguments_));
-    }
+    ASSIGN_OR_RETURN(const std::optional<int64_t> time, reset_time_of(arguments_));
     if (const auto path = arguments_.value("from-file")) {
       ASSIGN_OR_RETURN(const ResetPlan file, read_reset_plan(*path));
       from_file_ = file.offsets_of(id_);
     }
-    ASSIGN_OR_RETURN(const auto found, list_offsets(cluster_, ids, when));
+    std::map<TopicPartition, OffsetAnswer> at_time;
+    if (time.has_value()) {
+      ASSIGN_OR_RETURN(at_time, list_offsets(cluster_, ids, *time));
+    }
+    ASSIGN_OR_RETURN(const auto starts, list_offsets(cluster_, ids, kEarliest));
     ASSIGN_OR_RETURN(const auto ends, list_offsets(cluster_, ids, kLatest));
     for (const TopicPartition& id : ids) {
-      ASSIGN_OR_RETURN(plan_[id], new_offset(id, found.at(id).offset, ends.at(id).offset));
+      client::KnownOffsets known{
+          .start = starts.at(id).offset, .end = ends.at(id).offset, .at_time = at_time[id].offset};
+      if (group_.committed.contains(id)) known.current = group_.committed.at(id).offset;
+      ASSIGN_OR_RETURN(const client::Position position, position_of(id, time));
+      plan_[id] = new_offset(id, position, known);
     }
     for (const auto& [id, offset] : plan_) {
       out_ << "Topic: " << id.topic << " Partition: " << id.partition << " Offset: " << offset
@@ -160,33 +165,32 @@ class ApplicationReset {
     return absl::OkStatus();
   }
 
-  // `found` is the offset at the requested time, or else the start of the partition.
-  absl::StatusOr<int64_t> new_offset(const TopicPartition& id, int64_t found, int64_t end) const {
-    if (found < 0) {
-      out_ << "Partition " << id.partition << " from topic " << id.topic
-           << " is empty, without a committed record. Falling back to latest known offset.\n";
-      return end;
-    }
-    if (arguments_.count({"to-offset", "shift-by", "from-file"}) == 0) return found;
-    ASSIGN_OR_RETURN(const int64_t wanted, numbered_offset(id, end));
-    if (found < wanted && wanted < end) return wanted;
-    const int64_t limit = wanted < end ? found : end;
-    out_ << "New offset (" << wanted << ") is "
-         << (wanted < end ? "lower than earliest" : "higher than latest")
-         << " offset. Value will be set to " << limit << '\n';
-    return limit;
+  absl::StatusOr<client::Position> position_of(const TopicPartition& id,
+                                               std::optional<int64_t> time) const {
+    const auto path = arguments_.value("from-file");
+    if (!path.has_value()) return reset_position_of(arguments_, time);
+    if (from_file_.contains(id))
+      return client::Position{client::Position::Kind::kOffset, from_file_.at(id)};
+    return absl::NotFoundError(
+        absl::StrCat(*path, " has no offset for ", id.topic, "-", id.partition));
   }
 
-  absl::StatusOr<int64_t> numbered_offset(const TopicPartition& id, int64_t end) const {
-    if (arguments_.has("to-offset")) return arguments_.number("to-offset");
-    if (const auto path = arguments_.value("from-file")) {
-      if (from_file_.contains(id)) return from_file_.at(id);
-      return absl::NotFoundError(
-          absl::StrCat(*path, " has no offset for ", id.topic, "-", id.partition));
+  int64_t new_offset(const TopicPartition& id, const client::Position& position,
+                     const client::KnownOffsets& known) const {
+    using enum client::Position::Kind;
+    const auto [wanted, offset] = client::resolve_position(position, known);
+    if (position.kind == kTime && known.at_time < 0) {
+      out_ << "Partition " << id.partition << " from topic " << id.topic
+           << " is empty, without a committed record. Falling back to latest known offset.\n";
     }
-    ASSIGN_OR_RETURN(const int64_t by, arguments_.number("shift-by"));
-    const auto committed = group_.committed.find(id);
-    return shifted_offset(committed == group_.committed.end() ? end : committed->second.offset, by);
+    // Kafka's tool also prints this for an offset that equals the start or the end.
+    if ((position.kind == kOffset || position.kind == kShift) &&
+        (wanted <= known.start || wanted >= known.end)) {
+      out_ << "New offset (" << wanted << ") is "
+           << (wanted < known.end ? "lower than earliest" : "higher than latest")
+           << " offset. Value will be set to " << offset << '\n';
+    }
+    return offset;
   }
 
   absl::Status plan_intermediate() {
