@@ -68,8 +68,7 @@ int start(int argc, char** argv) {
   return parsed.usage_exit;
 }
 
-// What was done and could not be told has failed; but a reader that closed the pipe has what it
-// wanted.
+// A command fails if its output could not be written, unless the reader closed the pipe.
 int told(int code, int argc, char** argv) {
   std::cout.flush();
   pollfd out{STDOUT_FILENO, 0, 0};

@@ -77,7 +77,7 @@ class AdminClient {
   // one than the timeout.
   Result<proto::AdminAnswer> call(proto::AdminRequest request, const std::string& tried,
                                   Milliseconds limit = Milliseconds::zero());
-  // Asks `endpoint` alone or, where it is empty, whoever answers first; once around, no waiting.
+  // Calls `endpoint` or, if it is empty, the first controller that responds. Tries each once.
   Result<proto::AdminAnswer> call_any(proto::AdminRequest request, const std::string& tried,
                                       const std::string& endpoint = "");
 

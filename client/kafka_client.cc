@@ -22,8 +22,8 @@ namespace {
 void no_log(const rd_kafka_t* /*handle*/, int /*level*/, const char* /*facility*/,
             const char* /*text*/) {}
 
-// Whether somebody listens, or lets a connection hang. librdkafka has one error for silence and for
-// nobody there.
+// Whether a connection is accepted or hangs, rather than refused. librdkafka reports the same error
+// for all three.
 bool is_silent(const std::string& bootstrap) {
   const std::vector<std::string> addresses = absl::StrSplit(bootstrap, ',', absl::SkipWhitespace());
   for (const std::string& address : addresses) {
@@ -219,7 +219,7 @@ Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptio
       return *std::move(refusal);
     Problem problem = kafka_problem(error, tried, stream);
     if (problem.exit != ExitCode::kTimedOut) return problem;
-    // Nobody has said a word yet: that is not about records.
+    // No broker has responded yet, so this is a connection problem.
     problem.came_back = absl::StrCat("no response from ", stream.connection.bootstrap, " in time");
     problem.cause = "that address is a controller's or another program's, or the broker hangs";
     problem.next = absl::StrCat("barnabas doctor ", stream.connection.bootstrap.substr(

@@ -1,8 +1,8 @@
 // Bytes that are passed on without being copied.
 //
-// A Buffer is a read-only view together with a share in whatever owns the bytes; slices share the
-// owner. A Buffer without owner is *borrowed*: valid only as long as the caller says.
-// A BufferChain is what one send() takes: pieces that lie behind each other on the wire.
+// A Buffer is a read-only view together with a shared reference to the owner of the bytes; slices
+// share the owner. A Buffer without owner is *borrowed*: valid only as long as the caller says. A
+// BufferChain is the argument of one send(): pieces that are consecutive on the wire.
 
 #pragma once
 
@@ -37,7 +37,7 @@ class Buffer {
   bool borrowed() const { return owner_ == nullptr; }
   const std::shared_ptr<const void>& owner() const { return owner_; }
 
-  // `from` must not lie past the end; `count` is cut to what there is.
+  // `from` must not be past the end. `count` is limited to the remaining bytes.
   Buffer slice(size_t from, size_t count = std::string_view::npos) const {
     return Buffer(owner_, bytes_.substr(from, count));
   }

@@ -5,7 +5,7 @@
 namespace barnabas {
 namespace {
 
-// Messages that somebody has a use for stay below four times their size, but for small ones.
+// Legitimate messages decode to less than four times their size, except small ones.
 constexpr size_t kMemoryPerByte = 4;
 constexpr size_t kMemoryAlways = size_t{16} << 20;
 

@@ -1,9 +1,9 @@
-// Reading and writing of big-endian numbers and byte runs, bounded.
+// Bounds-checked reading and writing of big-endian numbers and byte strings.
 //
-// ByteReader walks over bytes that somebody else owns. Its first failure sticks: from then on
-// every read gives zero or nothing and consumes nothing, so a decoder may read a whole structure
-// and ask once at the end; only loops over counts must look at ok() on the way. A reader never
-// looks past its end and never allocates.
+// ByteReader reads bytes that it does not own. Its first failure is sticky: every later read
+// returns zero or nothing and consumes nothing. So a decoder may read a whole structure and check
+// once at the end; only a loop over a count must check ok() as it runs. A reader never reads past
+// its end and never allocates.
 //
 // ByteWriter appends to a string of its own.
 
@@ -24,7 +24,7 @@
 
 namespace barnabas {
 
-// Big-endian numbers at a place that the caller has checked to have room.
+// Big-endian numbers. The caller has checked the bounds.
 template <class T>
 T load_big_endian(const char* at) {
   static_assert(std::is_integral_v<T>);
@@ -54,7 +54,7 @@ void store_big_endian(char* at, T number) {
   std::memcpy(at, &value, sizeof value);
 }
 
-// The array elements that a decoder has met in one message, and how many it may meet.
+// The number of array elements decoded from one message, and their limit.
 struct EntryCount {
   size_t limit = SIZE_MAX;
   size_t taken = 0;
@@ -78,7 +78,7 @@ class ByteReader {
   bool at_end() const { return at_ == end_; }
   // How many bytes have been read.
   size_t position() const { return static_cast<size_t>(at_ - begin_); }
-  // What has not been read yet.
+  // The unread bytes.
   std::string_view rest() const { return {at_, remaining()}; }
 
   bool ok() const { return reason_ == nullptr; }
@@ -104,9 +104,8 @@ class ByteReader {
   int32_t read_varint() { return unzigzag(read_uvarint()); }
   int64_t read_varlong() { return unzigzag(read_uvarlong()); }
 
-  // For decoders that allocate: they are about to take `size` bytes of memory for what they read.
-  // Fails if all of it together is out of proportion to the bytes: elements of next to nothing, in
-  // great number.
+  // A decoder calls this before it allocates `size` bytes. Fails if the total is out of proportion
+  // to the input, as when a small message declares a huge number of tiny elements.
   void take_memory(size_t size);
 
   // A view of the next `size` bytes.
@@ -173,7 +172,7 @@ class ByteWriter {
   void patch(size_t position, T value) {
     store_big_endian<T>(out_.data() + position, value);
   }
-  // Moves what follows `position` back to make room for `bytes`.
+  // Inserts `bytes` at `position`.
   void insert(size_t position, std::string_view bytes) { out_.insert(position, bytes); }
   void reserve(size_t total) { out_.reserve(total); }
   std::string take() { return std::exchange(out_, {}); }

@@ -1,6 +1,6 @@
-// The clock seam. Time is a value passed in or asked of a Clock, never read from the system by
-// protocol code. Two kinds that do not convert into each other: Instant for every decision
-// (monotonic), WallTime only for what is shown or stored as a record's timestamp.
+// The clock interface. Protocol code gets the time as an argument or from a Clock, never from the
+// system. There are two types, with no conversion between them: the monotonic Instant for
+// decisions, and WallTime for display and for record timestamps.
 
 #pragma once
 

@@ -1,5 +1,5 @@
-// Strong types for the numbers that must never be mixed up. Zero cost; no conversion back to the
-// raw number without saying value(), and no arithmetic beyond what each kind needs.
+// Strong types for numbers that must not be confused. They cost nothing at runtime, convert to the
+// raw number only through value(), and have only the arithmetic that each kind needs.
 
 #pragma once
 
@@ -17,7 +17,7 @@ class Id {
   constexpr Id() = default;
   constexpr explicit Id(Rep value) : value_(value) {}
   constexpr Rep value() const { return value_; }
-  // The number that comes directly after; offsets, epochs and indexes all count by one.
+  // The next offset, epoch or index.
   constexpr Id next() const { return Id(static_cast<Rep>(value_ + 1)); }
   friend constexpr auto operator<=>(Id, Id) = default;
   friend std::ostream& operator<<(std::ostream& out, Id id) { return out << +id.value_; }
@@ -30,14 +30,13 @@ template <class Tag, class Rep>
 constexpr Id<Tag, Rep> advance(Id<Tag, Rep> from, Rep by) {
   return Id<Tag, Rep>(static_cast<Rep>(from.value() + by));
 }
-// How far `to` lies behind `from`; negative when it lies before.
+// `to` minus `from`.
 template <class Tag, class Rep>
 constexpr Rep distance(Id<Tag, Rep> from, Id<Tag, Rep> to) {
   return static_cast<Rep>(to.value() - from.value());
 }
 
-// A broker or a controller, as the operator numbers them (`node.id`). The two kinds of process
-// have name spaces of their own.
+// The `node.id` of a broker or a controller. The two roles have separate id spaces.
 using BrokerId = Id<struct BrokerIdTag, int32_t>;
 using ControllerId = Id<struct ControllerIdTag, int32_t>;
 
@@ -47,7 +46,7 @@ using BrokerEpoch = Id<struct BrokerEpochTag, int64_t>;
 using PartitionIndex = Id<struct PartitionIndexTag, int32_t>;
 // A record's position in its partition, and (for the Raft log) an entry's index.
 using Offset = Id<struct OffsetTag, int64_t>;
-// Which leadership of a partition appended a record. In the Raft log: the term. -1: none.
+// The epoch of the leader that appended a record; in the Raft log, the term. -1: none.
 using LeaderEpoch = Id<struct LeaderEpochTag, int32_t>;
 // Bumped by every committed change of a partition's state.
 using PartitionEpoch = Id<struct PartitionEpochTag, int32_t>;

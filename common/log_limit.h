@@ -1,5 +1,5 @@
-// Holds back log lines that others can cause at will (a client that sends garbage, a peer that
-// does not answer): one line per interval, and each line says how many were held back before it.
+// Rate-limits a log line that clients or peers can trigger, for example with malformed requests. It
+// admits one line per interval, and counts the suppressed ones.
 //
 //   static LogLimit limit(std::chrono::seconds(1));
 //   if (auto held_back = limit.admit(clock.now())) LOG(WARNING) << ... << *held_back;
@@ -18,8 +18,8 @@ class LogLimit {
  public:
   explicit LogLimit(Duration interval) : interval_(interval) {}
 
-  // The number of lines held back since the last one admitted, or nothing if this one is to be
-  // held back too. Thread-safe.
+  // The number of lines suppressed since the last admitted one, or nullopt if this one is
+  // suppressed too. Thread-safe.
   std::optional<uint64_t> admit(Instant now) {
     int64_t next = next_.load(std::memory_order_relaxed);
     const int64_t at = now.time_since_epoch().count();

@@ -8,7 +8,7 @@
 #include <condition_variable>
 #include <mutex>
 
-// Abseil's containers define three of these names; ours, for both orders of inclusion.
+// Abseil's containers define three of these macros. Ours must win in either include order.
 #undef GUARDED_BY
 #undef PT_GUARDED_BY
 #undef NO_THREAD_SAFETY_ANALYSIS

@@ -1,4 +1,4 @@
-// The word that was probably meant by a misspelt one.
+// Suggests a correction for a misspelt word.
 
 #pragma once
 
@@ -10,10 +10,10 @@
 
 namespace barnabas {
 
-// How many single-character edits (insert, delete, replace, swap of neighbours) lie between.
+// The edit distance, counting insertions, deletions, replacements and swaps of adjacent characters.
 size_t edit_distance(std::string_view a, std::string_view b);
 
-// The candidate that `word` is most likely meant to be, unless none is near.
+// The candidate closest to `word`, unless none is close.
 std::optional<std::string> nearest_match(std::string_view word,
                                          const std::vector<std::string>& candidates);
 

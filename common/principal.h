@@ -1,4 +1,4 @@
-// Who a connection or a call has been authenticated as.
+// The authenticated identity of a connection or a call.
 
 #pragma once
 

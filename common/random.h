@@ -1,5 +1,5 @@
-// The random seam. Protocol code draws only from a Random that it was given: the daemons pass one
-// seeded by the kernel, the simulator one made from the run's seed, so that a run can be repeated.
+// The interface for randomness. Protocol code uses only a Random that it was given. The daemons
+// seed it from the kernel, and the simulator from the run's seed, so that a run can be repeated.
 
 #pragma once
 
@@ -13,8 +13,8 @@ class Random {
  public:
   virtual ~Random() = default;
   virtual uint64_t next() = 0;
-  // A stream of its own, fixed by this stream's seed and `name` alone: a draw added in one
-  // stream does not shift the others.
+  // An independent stream that depends only on this stream's seed and `name`. An extra draw from
+  // one stream does not change the others.
   virtual std::unique_ptr<Random> fork(std::string_view name) = 0;
 
   // Uniform in [0, below); `below` must not be 0.

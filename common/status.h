@@ -1,5 +1,5 @@
-// absl::Status helpers. Inside the project an error is a Status whose message says what was tried
-// and what came back; Kafka's codes appear only at the edge (broker/api).
+// absl::Status helpers. The message of a Status names the operation and its failure. Code whose
+// result goes into a Kafka response returns a kafka::ErrorCode instead.
 
 #pragma once
 

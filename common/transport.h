@@ -1,14 +1,14 @@
-// The transport seam: ordered, message-framed links between processes.
+// The transport interface: ordered, message-framed links between processes.
 //
 //   dial ----> [connecting] --opened()--> [open] --frame()*--> closed(why)
 //                   \______________________________________________^
 //
 // All events of a link arrive on the executor that it was given, never from inside send() or
-// close(). A frame is delivered whole or not at all; frames keep their order on one link. Nothing
-// is said about frames sent before a link closed: they may or may not have arrived.
+// close(). A frame is delivered whole or not at all; frames keep their order on one link. Frames
+// sent just before a link closed may or may not have arrived.
 //
-// A frame above the transport's limit is not delivered, and ends the link. Whoever refuses it hears
-// closed(kProtocol), the other end closed(kPeer):
+// A frame above the transport's limit is not delivered, and ends the link. The end that refuses it
+// gets closed(kProtocol), and the other end closed(kPeer):
 //   - Kafka frames are refused by the end that accepted the link, when their length arrives; the
 //     end that dialled has asked for what it gets and takes any size;
 //   - over gRPC the sender refuses, whichever end it is.
@@ -47,8 +47,8 @@ inline std::ostream& operator<<(std::ostream& out, const Endpoint& endpoint) {
   return out << to_string(endpoint);
 }
 
-// Why a link ended. Only kRefused says that no process listens there; only kPeer says that an
-// open link's other end is gone (process death included).
+// The reason why a link ended. Only kRefused proves that no process listens there. Only kPeer means
+// that the other end of an open link is gone, possibly because its process died.
 enum class Close { kPeer, kRefused, kTimeout, kLocal, kProtocol };
 const char* to_string(Close why);
 
@@ -69,7 +69,7 @@ class LinkSink {
   // Everything that was queued by send() has been handed to the kernel, after send() had
   // returned false.
   virtual void drained() {}
-  // Last call. The link may be destroyed from inside.
+  // The last event. The handler may destroy the link.
   virtual void closed(Close why) = 0;
 
  protected:
@@ -82,8 +82,8 @@ class Link {
   virtual ~Link() = default;
   // For accepted links: events start to flow to `sink`. Dialled links have theirs from the start.
   virtual void start(LinkSink& sink) = 0;
-  // Queues one frame, in order. False: more than the byte limit is queued now (the frame is
-  // queued all the same); stop until drained(). On a closed link the frame is dropped.
+  // Queues one frame, in order. False: the frame is queued, but the queue exceeds its byte limit,
+  // so stop sending until drained(). A closed link drops the frame.
   virtual bool send(BufferChain frame) = 0;
   // While muted no frame() is delivered and the kernel's buffers push back on the peer.
   virtual void mute(bool muted) = 0;
@@ -134,7 +134,7 @@ class Transport {
                                                                std::vector<Executor*> loops,
                                                                Accept accept);
 
-  // Starts to connect; `sink` hears of it on `loop` and must outlive the link.
+  // Starts to connect. `sink` gets the events on `loop`, and must outlive the link.
   virtual LinkPtr dial(const Endpoint& to, Channel channel, Executor& loop, LinkSink& sink) = 0;
 
   // One connection attempt, bounded in time: is a process listening there (S12)?

@@ -25,7 +25,8 @@ class Uuid {
   // A random (version 4) id from `random`. Never one that is reserved (zero, one) and never one
   // whose text starts with '-', which command lines would take for a flag.
   static Uuid make(Random& random);
-  // From exactly 16 bytes, most significant first; empty gives none. Anything else is an error.
+  // Parses 16 bytes, most significant first. Empty input gives the zero id, and any other length an
+  // error.
   static absl::StatusOr<Uuid> from_bytes(std::string_view bytes);
   static absl::StatusOr<Uuid> parse(std::string_view text);
 

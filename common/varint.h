@@ -38,15 +38,15 @@ constexpr size_t uvarint_size(uint64_t value) {
 constexpr size_t varint_size(int32_t value) { return uvarint_size(zigzag(value)); }
 constexpr size_t varlong_size(int64_t value) { return uvarint_size(zigzag(value)); }
 
-// Writes at `out`, which has room for kMaxVarlongSize bytes (kMaxVarintSize for values of 32
-// bits); returns the place behind what was written.
+// Writes at `out`, which has room for kMaxVarlongSize bytes (kMaxVarintSize for values of 32 bits);
+// returns the position after the last byte.
 inline char* put_uvarint(char* out, uint64_t value) {
   for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>(value | 0x80);
   *out++ = static_cast<char>(value);
   return out;
 }
 
-// Reads from [at, end). Returns the place behind the number, or nullptr if it is cut off or
+// Reads from [at, end). Returns the position after the number, or nullptr if it is cut off or
 // longer than the type allows.
 const char* get_uvarint32(const char* at, const char* end, uint32_t& value);
 const char* get_uvarint64(const char* at, const char* end, uint64_t& value);

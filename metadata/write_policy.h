@@ -1,5 +1,6 @@
-// Who may append to a partition, by its committed metadata. A replica computes it when its state or
-// its topic's settings change. To add a reason to refuse writes, add a row in write_policy.cc.
+// The writers that may append to a partition, according to its committed metadata. A replica
+// computes it when its state or its topic's settings change. To add a reason to refuse writes, add
+// a row in write_policy.cc.
 
 #pragma once
 

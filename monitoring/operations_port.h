@@ -1,5 +1,4 @@
-// The port at which a daemon is watched: metrics for Prometheus, probes for whoever starts and
-// stops processes.
+// A daemon's monitoring port: metrics for Prometheus, and health probes for a process manager.
 //
 //   GET /metrics          the small, stable set
 //   GET /metrics/full     and a series per topic, partition, group   ?topic=NAME  ?group=NAME
@@ -59,7 +58,7 @@ class Observed {
   };
   virtual ~Observed() = default;
 
-  // Those that must turn. They must outlive the port. Any thread.
+  // The loops that must make progress. They must outlive the port. Any thread.
   virtual std::vector<Loop> loops() = 0;
   // On the first of loops(): copies what may be seen there only.
   virtual void look() = 0;

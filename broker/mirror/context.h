@@ -1,4 +1,4 @@
-// What the parts of one mirror share on a broker. They all run on `loop`.
+// The state that the parts of one mirror share on a broker. They all run on `loop`.
 #pragma once
 
 #include <functional>

@@ -18,7 +18,7 @@
 
 namespace barnabas::tier {
 
-// What the replicas of one broker share.
+// The state that the replicas of one broker share.
 struct TierContext {
   BrokerId self;
   const broker::TierSettings& settings;

@@ -1,6 +1,5 @@
-// What makes shells complete these words: a script for each, and the hidden verb `__complete` that
-// the scripts call at every press of the key, which is why it must be quick and never says a word
-// about what went wrong.
+// Shell completion: a script for each shell, and the hidden subcommand `__complete`. The scripts
+// call it on each key press, so it must be fast and print no errors.
 
 #pragma once
 

@@ -80,7 +80,7 @@ void print_nodes(const Output& output, const proto::DescribeClusterAnswer& clust
   output.print(table);
 }
 
-// What clients are told of where each broker is, and why: a wrong guess is seen here first.
+// Prints each broker's advertised addresses and their sources, to expose a wrong guess.
 void print_told(const Output& output, const proto::DescribeClusterAnswer& cluster) {
   bool any = false;
   Table table({{"node"}, {"listener"}, {"clients from"}, {"are told"}, {"because"}});

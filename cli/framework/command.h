@@ -23,7 +23,7 @@
 
 namespace barnabas::cli {
 
-// What a running command works with. Neither client connects before its first request.
+// The environment of a running command. Neither client connects before its first request.
 struct Context {
   AdminClient& client;   // the controllers
   ClusterPort& brokers;  // the Kafka admin client
@@ -81,7 +81,7 @@ struct CommandEntry {
 };
 using CommandTable = std::span<const CommandEntry>;
 
-// What a validation step may read besides the command's own options.
+// The input of a validation step, besides the command's own options.
 struct Input {
   const CommonOptions& common;
   const std::vector<std::string>& words;  // the whole command line, without the program's name

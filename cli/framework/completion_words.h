@@ -1,5 +1,5 @@
-// What may follow the words typed so far: verbs, flags and fixed values from the grammar itself,
-// and the kind of name where only the cluster knows.
+// The completions of the words typed so far: subcommands, flags and fixed values from the grammar,
+// or the kind of name to look up in the cluster.
 
 #pragma once
 

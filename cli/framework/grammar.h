@@ -39,7 +39,7 @@ class Grammar {
   std::optional<Problem> finish(const std::vector<std::string>& words,
                                 const Environment& environment, int64_t now_ms);
 
-  // The app that `words` lead to, and the first word nobody knows there.
+  // The app that `words` lead to, and the first word that it does not know.
   std::pair<CLI::App*, std::string> first_unknown(const std::vector<std::string>& words);
 
  private:

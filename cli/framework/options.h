@@ -1,4 +1,4 @@
-// What was typed, as plain values: the command line's result and each verb's input.
+// The parsed command line as plain values, which are the input of each subcommand.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// --watch: the same look again every second, until ^C or until nobody reads it any more.
+// --watch: repeats a command every second, until ^C or until stdout is closed.
 
 #pragma once
 

@@ -294,7 +294,7 @@ absl::Status describe(WireCluster& cluster, const Arguments& arguments, const En
   return absl::OkStatus();
 }
 
-// Those of the file and those of the words; where both name a key, the words win.
+// The configs from the file and from the command line, which wins for a key in both.
 absl::StatusOr<std::map<std::string, std::string>> additions_of(const Arguments& arguments) {
   std::map<std::string, std::string> out;
   if (const auto file = arguments.value("add-config-file")) {

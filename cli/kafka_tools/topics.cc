@@ -143,7 +143,7 @@ absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
     if (!text.has_value()) continue;
     ASSIGN_OR_RETURN(auto assignment, parse_assignment(*text));
     topic.assignments.emplace();
-    // Those of the partitions that exist already are named too, and left out here.
+    // The assignment also lists the existing partitions. Skip them.
     for (size_t i = present.partitions.size(); i < assignment.size(); ++i) {
       topic.assignments->emplace_back().broker_ids = std::move(assignment[i]);
     }

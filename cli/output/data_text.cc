@@ -8,7 +8,7 @@
 namespace barnabas::cli {
 namespace {
 
-// What YAML would read as a number, a boolean, a null, or as syntax.
+// Whether YAML would read `text` as a number, a boolean, a null or syntax.
 bool needs_quotes(const std::string& text) {
   static constexpr std::string_view kWords[] = {"null", "true", "false", "yes", "no",
                                                 "on",   "off",  "y",     "n",   "~"};

@@ -1,4 +1,4 @@
-// What became of several things that were asked for at once, and the exit code for all of them.
+// The results of several operations of one command, and their combined exit code.
 
 #pragma once
 

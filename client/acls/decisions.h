@@ -11,7 +11,7 @@
 
 namespace barnabas::client {
 
-// What some nodes decide, and why.
+// The decision of some nodes, and its reason.
 struct TestOutcome {
   bool allowed = false;
   std::string rule;

@@ -75,7 +75,7 @@ class Connection {
   Reach reach() const { return reach_; }
   // Why the body of the last response did not decode; empty if that was not the failure.
   const std::string& decode_error() const { return decode_error_; }
-  // What the broker has, by API key.
+  // The versions that the broker supports, by API key.
   const std::map<int16_t, Versions>& apis() const { return apis_; }
   // The newest version that both sides know, up to `at_most`.
   absl::StatusOr<int16_t> version_of(int16_t api_key, Versions ours) const;

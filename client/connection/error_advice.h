@@ -1,5 +1,4 @@
-// What usually lies behind each error code of Kafka's, and what to do: for the problems that verbs
-// report, and for `barnabas explain`.
+// The usual cause and remedy of each Kafka error code, for error reports and `barnabas explain`.
 
 #pragma once
 

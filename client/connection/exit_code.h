@@ -1,4 +1,4 @@
-// What a process that called `barnabas` learns from its exit code. Stable: scripts branch on it.
+// The exit codes of `barnabas`. They are stable, because scripts depend on them.
 //
 // `barnabas status` has a scale of its own (0 healthy, 1 degraded, 2 down), so that monitoring can
 // use it as it is; a refused caller gets 5, and a usage error is 64, because 2 is taken.

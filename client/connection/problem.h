@@ -1,6 +1,5 @@
-// What a person is told when something did not work, always in four parts: what was tried, what
-// came back (code and number, and the other side's own sentence), the usual cause, what to type
-// next.
+// An error for the user, in four parts: the operation, the response (code, number and the server's
+// message), the usual cause, and the next step.
 
 #pragma once
 

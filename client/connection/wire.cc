@@ -155,7 +155,7 @@ Reach Wire::receive_frame(std::string& frame, size_t max_size, Time limit) {
   size_t size = 0;
   for (const char c : length) size = size << 8 | static_cast<unsigned char>(c);
   if (size > max_size) {
-    // What stands behind it helps to tell what this is.
+    // The following bytes help to identify the protocol.
     std::string more;
     static_cast<void>(receive_some(more, Time(50)));
     first_bytes_ += more;

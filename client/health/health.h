@@ -20,10 +20,9 @@ struct Health {
   const char* word() const { return level == 0 ? "healthy" : level == 1 ? "degraded" : "down"; }
 };
 
-// Down: nobody can write anywhere (no active controller that answers is degraded only, because
-// records still flow: that case has no DescribeClusterAnswer and is the caller's). Degraded:
-// something that should be there is not. `quorum` may be null. `voters` are asked for their
-// conditions only.
+// Down: no partition can be written. The loss of the active controller is only degraded, because
+// records still flow; it yields no DescribeClusterAnswer, so the caller handles it. Degraded: a
+// node or a replica is missing. `quorum` may be null. Only the conditions of `voters` are used.
 Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQuorumAnswer* quorum,
              const std::vector<proto::DescribeQuorumAnswer>& voters = {});
 

@@ -27,7 +27,7 @@ bool has_version(const Connection& broker, int16_t api_key, int16_t version);
 // Supplies "HOST:PORT,..." if the settings name no broker. Called once, at the first request.
 using Bootstrap = std::function<Result<std::string>()>;
 
-// Codes that pass by themselves: a leader or a coordinator is moving or loading.
+// Whether a retry soon may succeed: a leader or a coordinator is moving or loading.
 bool is_transient_error(int code);
 
 // Bounds the size of a request and of its response, and the time that a broker spends on it.

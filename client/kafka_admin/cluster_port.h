@@ -1,5 +1,5 @@
-// What verbs ask of brokers, in plain values: the seam between what a verb decides and how brokers
-// are reached. wire_cluster.h is the real one; tests bring their own.
+// The interface between the subcommands and the brokers, in plain values. wire_cluster.h implements
+// it, and tests have their own implementations.
 //
 // A Result that is a problem concerns the whole question. What concerns one group or one partition
 // comes as Kafka's error code beside it (0: none).
@@ -170,7 +170,7 @@ class ClusterPort {
   // Committed batches from `offset` on, from the replica on `node`, leader or follower.
   virtual Result<ReplicaRecords> read_replica(int32_t node, const TopicPartition& partition,
                                               int64_t offset) = 0;
-  // What lies on the brokers' disks of `topics`; none named: of all.
+  // The replicas of `topics` in the brokers' log directories; empty: of all topics.
   virtual Result<LogDirs> log_dirs(const std::set<std::string>& topics) = 0;
   // Of one broker, from its own mouth.
   virtual Result<std::vector<ConfigValue>> node_config(int32_t node) = 0;

@@ -9,7 +9,7 @@
 namespace barnabas::client {
 namespace {
 
-// From the next ones on topics go by id, which nobody has told us.
+// Later versions name topics by id, and the ids are not known here.
 constexpr int16_t kOffsetFetchByName = 9;
 constexpr int16_t kOffsetCommitByName = 9;
 constexpr int16_t kWholeGroup = 2;  // the first OffsetFetch that need not name topics

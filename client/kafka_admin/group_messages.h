@@ -1,5 +1,5 @@
-// What a group's coordinator is asked for, as messages: how a group's whole offsets are fetched and
-// set in the versions that name topics by name, and what a consumer's assignment says.
+// The messages to fetch and commit all offsets of a group, in the versions that use topic names,
+// and the decoding of a consumer's assignment.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// What is asked about consumer groups.
+// The requests about consumer groups.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/strings/str_cat.h>

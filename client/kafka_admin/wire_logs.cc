@@ -1,4 +1,4 @@
-// What is asked about partitions' logs, and about brokers' settings.
+// The requests about partitions' logs and brokers' settings.
 
 #include <absl/strings/str_cat.h>
 

@@ -52,7 +52,7 @@ const char* source_of(const ConfigTarget& target) {
   }
 }
 
-// What holds before and after; what the controllers do not know of stands in the broker's file.
+// The values before and after. A value that the controllers lack comes from the broker's file.
 std::vector<SettingChange> changes_of(const ConfigTarget& target, const ConfigOptions& options,
                                       const std::vector<Setting>& before,
                                       const std::vector<Setting>& after) {
@@ -158,7 +158,7 @@ Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTar
   };
   if (!options.unset.empty()) {
     const auto below = settings_below(client, target);
-    // Who may change a topic or a group may not be allowed to read the cluster's defaults.
+    // A user who may change a topic or a group may not be allowed to read the cluster's defaults.
     const bool assumes = !below.ok() && below.problem().exit == ExitCode::kUnauthorised;
     if (!below.ok() && !assumes) return below.problem();
     for (const std::string& key : options.unset) {

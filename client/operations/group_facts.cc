@@ -6,7 +6,7 @@
 namespace barnabas::client {
 namespace {
 
-// What the group has committed and what its members read, each partition once.
+// The partitions that the group has committed or is assigned, each once.
 std::vector<PartitionLag> partitions_of(
     const GroupView& view, const std::map<TopicPartition, CommittedOffset>& committed) {
   std::map<TopicPartition, PartitionLag> found;

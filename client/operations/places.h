@@ -1,4 +1,4 @@
-// What people name ("board:0,3", "end", "@-5m"), as partitions and offsets of this cluster.
+// Resolves arguments ("board:0,3", "end", "@-5m") to partitions and offsets of this cluster.
 
 #pragma once
 

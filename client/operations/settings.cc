@@ -20,7 +20,7 @@ constexpr char kHiddenValue[] = "(hidden)";
 
 using Values = std::map<std::string, std::string>;
 
-// What was set, of each resource in turn.
+// The dynamic configs of each resource, in order.
 Result<std::vector<Values>> ask_configs(
     AdminClient& client, const std::vector<std::pair<int32_t, std::string>>& resources,
     const std::string& tried, std::string& note) {
@@ -88,7 +88,7 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const 
   for (const ConfigKey& key : metadata::broker_keys()) {
     out.push_back(resolve(key, std::string(key.name), "node", own, cluster, files));
   }
-  // What stands in the file is not known to the controllers, what goes before it is.
+  // The controllers do not know the file's values, only those that override them.
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     const auto set = own.find(std::string(key.name));
     if (set != own.end() && key.change == metadata::KeyChange::kBroker) {

@@ -1,5 +1,5 @@
-// What is set for a topic, for a broker or for all brokers, what holds where nothing is set, and
-// where each value comes from.
+// The settings of a topic, a broker or all brokers, with their defaults and the source of each
+// value.
 
 #pragma once
 
@@ -48,7 +48,7 @@ std::optional<Problem> hidden_configs(AdminClient& client,
 // Converts a broker's response to DescribeConfigs.
 std::vector<Setting> settings_from_broker(const ConfigTarget& target,
                                           const std::vector<ConfigValue>& values);
-// What would hold for `target` if nothing were set for it itself.
+// The values that `target` would have without its own settings.
 Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target);
 // Only those of `keys`, in their order; all of them where none is named. A key that does not exist
 // is a problem that names the nearest one.

@@ -1,4 +1,4 @@
-// What the user said about a schema registry: its URLs, and credentials that are meant for it.
+// The user's settings for a schema registry: its URLs, and credentials that are meant for it.
 
 #pragma once
 

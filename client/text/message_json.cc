@@ -96,7 +96,7 @@ Json message_json(const Message& message) {
   Json out = Json::object();
   for (int i = 0; i < type.field_count(); ++i) {
     const FieldDescriptor& field = *type.field(i);
-    // What has presence and is absent has no value to print.
+    // An optional field that is unset has no value to print.
     if (field.has_presence() && !reflection.HasField(message, &field)) continue;
     out[field.name()] = field.is_map()        ? map_json(message, field)
                         : field.is_repeated() ? list_json(message, field)

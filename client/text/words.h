@@ -13,7 +13,7 @@ namespace barnabas::client {
 // empty if none is near enough to be worth naming (a third of the word's length, at least 2 edits).
 std::string nearest(std::string_view word, const std::vector<std::string>& candidates);
 
-// Why nobody knows a word, given what nearest() found.
+// The likely cause of an unknown word, given the result of nearest().
 std::string cause_of_unknown(const std::string& meant);
 
 // "1 partition", "3 partitions"

@@ -1,4 +1,4 @@
-// Kafka's keys that stand in files which people bring along, and that none of our daemons reads.
+// Keys that occur in Apache Kafka's properties files, and that no Barnabas daemon reads.
 
 #pragma once
 
@@ -25,16 +25,16 @@ inline constexpr OtherUnit kOtherUnits[] = {
 };
 
 enum class ForeignKey {
-  kNone,         // nothing known of it
+  kNone,         // an unknown key
   kNotNeeded,    // tunes the JVM broker's threads, buffers or JMX, or ZooKeeper
   kUnsupported,  // see unsupported_keys.h
-  kRefused,      // security, and limits that are not here: to ignore it would be to lie
+  kRefused,      // unsupported security or limits, which are unsafe to ignore
 };
 
 ForeignKey foreign_key(std::string_view key);
-// Of a key that is kRefused: what it asks for, and what to do.
+// For a kRefused key: the feature that it requests, and what to do.
 std::string_view refusal_of(std::string_view key);
-// All that are accepted by their whole name, for the nearest match of a misspelt one.
+// The keys that are accepted by their full name, to suggest one for a misspelt key.
 std::vector<std::string> foreign_key_names();
 
 }  // namespace barnabas

@@ -25,7 +25,7 @@
 
 namespace barnabas {
 
-// One thing about a settings file that somebody should know.
+// An error or a warning about a settings file.
 struct ConfigFinding {
   int line = 0;      // from 1; 0: of the file as a whole, or not from a file
   std::string key;   // empty: of no key
@@ -49,8 +49,7 @@ class Properties {
   // `source` is the file's name, for messages.
   explicit Properties(std::string source = "") : source_(std::move(source)) {}
   static absl::StatusOr<Properties> parse(std::string_view text, std::string source);
-  // What can be understood; everything else is added to `findings`.
-  // `any_keys`: the file is not one of settings, so no line is dropped for the form of its key.
+  // Returns the valid settings, and adds the problems to `findings`.
   static Properties parse_all(std::string_view bytes, std::string source,
                               std::vector<ConfigFinding>& findings, bool any_keys = false);
   static absl::StatusOr<Properties> read_file(const std::string& path);
@@ -60,15 +59,15 @@ class Properties {
   const std::vector<ConfigFinding>& warnings() const { return warnings_; }
   const Entry* find(std::string_view key) const;
   const std::map<std::string, Entry, std::less<>>& entries() const { return entries_; }
-  // In place of what is there, as a command line's --set does.
+  // Replaces any existing value, as --set does on a command line.
   void set(std::string key, std::string value);
-  // The same with the place that messages name.
+  // The same, with the origin that messages show.
   void put(const std::string& key, Entry entry) { entries_[key] = std::move(entry); }
   void erase(const std::string& key) { entries_.erase(key); }
   void add_warning(ConfigFinding warning) { warnings_.push_back(std::move(warning)); }
-  // Takes KAFKA_* variables, which count more than the file: `.` is written `_`, `_` is `__`, `-`
-  // is `___`. Returns a remark for each that replaces a line. Those that Kafka's scripts use for
-  // themselves (KAFKA_HEAP_OPTS, ...) are none of ours.
+  // Takes KAFKA_* variables, which override the file: `.` is written `_`, `_` is `__`, `-` is
+  // `___`. Returns a remark for each that replaces a line. The variables of Kafka's scripts
+  // (KAFKA_HEAP_OPTS, ...) are skipped.
   std::vector<std::string> take_environment(const std::vector<std::string>& environment);
 
   // "server.properties:12: node.id=1", for messages.
@@ -82,11 +81,11 @@ class Properties {
   std::vector<ConfigFinding> warnings_;
 };
 
-// All of a file, and what could not be read of it as a finding.
+// Reads a whole file. A read error becomes a finding.
 std::string read_whole_file(const std::string& path, std::vector<ConfigFinding>& findings);
 
-// Whether the setting holds a password, a key, a token or the like, by its name. Such values are
-// shown to nobody: not in messages, not in logs.
+// Whether the setting holds a password, a key, a token or the like, by its name. Such values never
+// appear in messages or logs.
 bool is_secret(std::string_view key);
 
 // "KAFKA_LOG_DIRS" -> "log.dirs"; "" for a variable that is none of a broker's settings.

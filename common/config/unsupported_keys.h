@@ -9,9 +9,9 @@
 
 namespace barnabas {
 
-// What the operator does not get from this key; empty if it is not such a key.
+// The warning for this key; empty if it is not such a key.
 std::string_view unsupported_reason(std::string_view key);
-// Those that are listed by their whole name, for the nearest match of a misspelt key.
+// The keys that are listed by their full name, to suggest one for a misspelt key.
 std::vector<std::string> unsupported_key_names();
 
 }  // namespace barnabas

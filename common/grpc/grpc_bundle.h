@@ -1,6 +1,6 @@
-// Several frames of a link in one gRPC message. What a message costs, two threads woken and some
-// 20 us of processor time on each side, hardly depends on its size: under load the frames that a
-// loop has sent in one turn share it.
+// Packs several frames of a link into one gRPC message. A message wakes two threads and takes about
+// 20 us of CPU on each side, almost regardless of its size. So the frames that a loop sends in one
+// iteration share a message.
 //
 //   bundle:  00 | length u32, big-endian | frame | length | frame | ...
 //
@@ -20,21 +20,21 @@
 namespace barnabas {
 
 inline constexpr char kBundleKey[] = "barnabas-bundles";
-// One that is this large gains nothing by growing.
+// A larger bundle would save nothing more.
 inline constexpr size_t kBundleBytes = size_t{64} << 10;
-// What a bundle of one frame is longer than the frame.
+// The overhead of a bundle with one frame.
 inline constexpr size_t kBundleOverhead = 5;
 
 inline bool begins_like_bundle(std::string_view message) {
   return !message.empty() && message.front() == '\0';
 }
 
-// What stands before the one frame of a bundle.
+// The header of a bundle with one frame.
 std::string bundle_head(size_t frame_size);
 // Begins a bundle if `bundle` is empty.
 void add_to_bundle(std::string& bundle, std::string_view frame);
-// Its frames, behind those that `into` holds; they share the message's owner. False: it is none,
-// and `into` is as it was.
+// Appends the bundle's frames to `into`; they share the message's owner. False: the bundle is
+// malformed, and `into` is unchanged.
 bool take_apart(const Buffer& message, std::deque<Buffer>& into);
 
 }  // namespace barnabas

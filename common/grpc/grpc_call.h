@@ -1,7 +1,7 @@
-// One call as it came in, before and while somebody takes care of it.
+// One incoming call, from its arrival until it ends.
 //
-// That the call is over, by the server's answer or because the client has left, is known as soon as
-// gRPC knows: who holds a call and has nothing to send would learn it in no other way.
+// The call reports its end, by the server's response or the client's cancellation, as soon as gRPC
+// knows it. A handler with nothing to send has no other way to learn that.
 
 #pragma once
 
@@ -59,7 +59,7 @@ struct GrpcCall {
   GrpcCall() : tag_(GrpcQueue::announce([end = end](bool) { end->is_over(); })) {
     context.AsyncNotifyWhenDone(tag_);
   }
-  // Of a call that never came in nothing is announced.
+  // gRPC reports no completion for a call that never arrived.
   ~GrpcCall() {
     if (!began_) GrpcQueue::forget(tag_);
   }
@@ -74,8 +74,8 @@ struct GrpcCall {
     return {static_cast<grpc::StatusCode>(status.code()), std::string(status.message())};
   }
 
-  // The request that Read() has filled in, inflated. A stranger's may be only as large as it could
-  // have been sent.
+  // The request that Read() has filled in, inflated. For an unauthenticated caller, the size limit
+  // also applies after inflating.
   absl::StatusOr<Buffer> open(grpc::ByteBuffer request) {
     return inflate_message(std::move(request),
                            usage->is_stranger() ? GrpcPeers::kMaxStrangerBytes : max_message_bytes);

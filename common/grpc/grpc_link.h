@@ -8,13 +8,13 @@
 // gRPC's completions arrive on one thread for dialled links and one for accepted ones; they are
 // posted to the link's loop and forgotten. All state of a link belongs to its loop. Those threads
 // wait without a timeout: gRPC's callback interface is avoided because its threads, when a second
-// has passed without an event, sleep for 100 ms and hear nothing.
+// has passed without an event, sleep for 100 ms and handle no events.
 //
 // Each dial() is one attempt on a connection of its own, so that the failure of an earlier one
 // delays nothing. The dialling side of kRaft and kRaftBulk keeps the link alive (HTTP/2 PING): it
 // closes when the other machine falls silent, or a middle box has forgotten the connection, which
-// TCP alone would not notice for minutes. Whoever dials another channel sends heartbeats of its
-// own.
+// TCP alone would not notice for minutes. The users of the other channels send their own
+// heartbeats.
 
 #pragma once
 
@@ -42,8 +42,8 @@ struct GrpcOptions {
   // After close(): how long to wait for the peer.
   Duration close_timeout = std::chrono::seconds(5);
   Duration probe_timeout = std::chrono::milliseconds(300);
-  // Links of the quorum: asked for a sign of life after so much silence, closed when none comes in
-  // time. Below a second gRPC does not ask.
+  // For Raft links: the idle time before a keepalive ping, and the timeout of its response. gRPC
+  // sends no pings at intervals below a second.
   Duration keep_alive_after = std::chrono::seconds(1);
   Duration keep_alive_timeout = std::chrono::seconds(3);
   // With a context, listeners accept TLS, and the transport's channels need a node's certificate.
@@ -55,14 +55,14 @@ struct GrpcOptions {
   bool nodes_log_in = false;
   // True for a caller that has a node's certificate and no longer counts as a node. Any thread.
   std::function<bool(const Principal&, const std::string& host)> is_revoked_node = {};
-  // What clients' connections are charged to (grpc_peers.h). nullptr: they are not accounted for.
+  // The budget for clients' connections (grpc_peers.h). nullptr: they are not accounted for.
   std::shared_ptr<const MemoryBudget> memory = nullptr;
 };
 
 class GrpcTransport final : public Transport {
  public:
   explicit GrpcTransport(GrpcOptions options = {});
-  ~GrpcTransport() override;  // after all that it made
+  ~GrpcTransport() override;  // destroy its links and listeners first
 
   // Unlike TCP's, the links that it accepted close with the Listening, which may block for the
   // milliseconds that this takes.
@@ -74,33 +74,34 @@ class GrpcTransport final : public Transport {
   // `loop` must be an EventLoop.
   void probe(const Endpoint& to, Executor& loop, ProbeDone done) override;
 
-  // Answers one call, with the serialized response or an error; from any thread. Not calling it
-  // answers "aborted" when it is destroyed. The payloads of an error become trailing metadata.
+  // Responds to one call with a serialized message or an error, from any thread. If it is destroyed
+  // without a call, the response is ABORTED. The payloads of an error become trailing metadata.
   using Respond = absl::AnyInvocable<void(absl::StatusOr<std::string>)>;
-  // `method` is the name behind the service, as in "CreateTopic".
+  // `method` is the part after the service name, such as "CreateTopic".
   using Unary = absl::AnyInvocable<void(const Caller& caller, const std::string& method,
                                         Buffer request, Respond)>;
   // Checks a caller before its request is read.
   struct Admission {
     Caller caller;              // for the handler
-    bool is_known = true;       // false: it has only a stranger's limits
+    bool is_known = true;       // false: the limits for unauthenticated callers apply
     bool reads_request = true;  // false: the handler gets an empty one
   };
   using Admit = std::function<void(const Caller&, absl::AnyInvocable<void(Admission)>)>;
   // From the next listen() on: calls of "/<service>/<method>" reach `handler` on `loop`. Clients
   // may use the stub that is generated for the service. `admit` runs on `loop` too; without it,
-  // every caller is a stranger.
+  // every caller counts as unauthenticated.
   void serve(const std::string& service, Executor& loop, Unary handler, Admit admit = nullptr);
-  // The same for bidirectional streams in which every request gets one answer, in order, before the
-  // next one is read. An error ends the stream; so does the client, when it has asked all.
+  // The same for bidirectional streams, in which each request gets one response before the next is
+  // read. The stream ends with an error, or after the client's last request.
   void converse(const std::string& service, Executor& loop, Unary handler);
-  // Somebody who has asked once and is told the state of things as it changes. Thread-safe.
+  // A client that has sent one request, and gets a response whenever the state changes.
+  // Thread-safe.
   class Watcher {
    public:
     virtual ~Watcher() = default;
-    // Who reads slowly is told the newest state, not each one on the way to it.
+    // A slow reader gets the newest state, and skips the ones in between.
     virtual void tell(std::string state) = 0;
-    virtual void end(absl::Status status) = 0;  // after what was told last
+    virtual void end(absl::Status status) = 0;  // after the last tell()
     virtual bool is_gone() const = 0;
     // True while another tell() would replace the previous one.
     virtual bool has_unsent() const = 0;

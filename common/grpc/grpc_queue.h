@@ -18,7 +18,7 @@ namespace barnabas {
 
 class GrpcQueue {
  public:
-  // Runs on the queue's thread when the operation is over; it must only hand on.
+  // Runs on the queue's thread when the operation completes. It must only pass the result on.
   using Completion = absl::AnyInvocable<void(bool ok)>;
 
   GrpcQueue(std::unique_ptr<grpc::CompletionQueue> queue, const std::string& thread_name);
@@ -35,8 +35,8 @@ class GrpcQueue {
     return true;
   }
 
-  // For what gRPC announces without being asked each time: a tag that is good for one completion.
-  // Of a call that never began, gRPC forgets it, and so must its owner: forget().
+  // A tag for one completion that gRPC delivers without a started operation. If the call never
+  // begins, gRPC drops the tag, and its owner must call forget().
   static void* announce(Completion completion);
   static void forget(void* tag) { delete static_cast<Completion*>(tag); }
 

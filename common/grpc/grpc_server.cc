@@ -123,7 +123,7 @@ class GrpcListening final : public Listening {
     builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
     builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 1024 * 1024);
-    // Those who keep their links alive ask more often than gRPC would put up with.
+    // Our keepalive pings are more frequent than gRPC allows by default.
     builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
     builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);  // grpc_inflate.h
     int port = 0;
@@ -165,7 +165,7 @@ class GrpcListening final : public Listening {
   Endpoint endpoint() const override { return endpoint_; }
 
  private:
-  // What tasks on the loops still need when this is gone.
+  // The state that tasks on the loops still need after this object is destroyed.
   struct State {
     std::recursive_mutex mutex;  // the accept function may destroy the Listening
     bool ended = false;

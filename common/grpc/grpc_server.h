@@ -16,16 +16,16 @@ namespace barnabas {
 
 const char* method_of(Channel channel);
 
-// Who answers calls, by service.
+// The handlers of calls, by service.
 struct UnaryService {
   std::shared_ptr<FairRunner> runner;
   std::shared_ptr<GrpcTransport::Unary> handler;
-  bool goes_on;  // a stream: after the answer comes the next request
+  bool goes_on;  // a stream: the next request follows the response
   GrpcTransport::Admit admit = nullptr;
 };
 using UnaryServices = std::map<std::string, UnaryService>;
 
-// Who tells watchers, by method.
+// The handlers of watches, by method.
 struct WatchedMethod {
   std::shared_ptr<FairRunner> runner;
   std::shared_ptr<GrpcTransport::Watch> handler;

@@ -166,7 +166,7 @@ bool GrpcStream::send(BufferChain chain) {
   return !over_limit_;
 }
 
-// What else this turn of the loop sends shall go along.
+// Defers the write, to batch it with the other frames of this loop iteration.
 void GrpcStream::write_soon() {
   if (writing_ || write_posted_) return;
   write_posted_ = true;
@@ -222,7 +222,7 @@ void GrpcStream::write_done(bool ok) {
 
 // ---- Ending ----
 
-// What the peer sent before it ended is delivered first, unless nobody wants it now.
+// Frames that arrived before the end are delivered first, unless the link does not want them now.
 void GrpcStream::fail() {
   failed_ = true;
   if (writing_ || reading_) {

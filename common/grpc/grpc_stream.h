@@ -1,5 +1,5 @@
-// One bidirectional gRPC stream, seen as a link. What client and server do alike is here; how a
-// stream begins and ends is in GrpcClientStream and GrpcServerStream.
+// One bidirectional gRPC stream, seen as a link. This is the part that client and server share.
+// Opening and closing are in GrpcClientStream and GrpcServerStream.
 //
 //   beginning --begun()--> open --close(), all written--> ending --> over
 //        \___________________\_________ failure ____________/
@@ -46,11 +46,11 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   bool send(BufferChain chain);
   void mute(bool muted);
   void close();
-  // The link is gone: no more events, and the peer shall know.
+  // The link was destroyed: stops all events, and notifies the peer.
   void abandon();
   // Thread-safe: ends all operations that are under way.
   virtual void cancel() = 0;
-  // Of an accepted stream: whether its peer has only a stranger's limits.
+  // For an accepted stream: whether the limits for unauthenticated callers apply.
   virtual void await_login(bool /*awaits*/) {}
   const Principal& principal() const { return principal_; }
   bool peer_uses_logins() const { return peer_uses_logins_; }
@@ -114,7 +114,7 @@ class GrpcStream : public std::enable_shared_from_this<GrpcStream> {
   bool delivery_posted_ = false;
   std::deque<Buffer> inbox_;
 
-  // A small frame, to be put into a bundle, or the message that a large one is.
+  // A small frame that will go into a bundle, or the whole message of a large frame.
   struct Outgoing {
     std::string small;
     grpc::ByteBuffer large;

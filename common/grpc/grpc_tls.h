@@ -30,7 +30,7 @@ absl::StatusOr<std::optional<tls::Role>> identify_grpc_caller(const tls::Context
 std::vector<tls::CertificateId> grpc_peer_chain(const tls::Context& context,
                                                 const grpc::AuthContext* peer);
 // Whether `peer` has the principal of the context's own certificate. A Deny for such a controller
-// does not end its Raft streams: without a quorum nobody could remove that ACL.
+// does not end its Raft streams: without a quorum, that ACL could not be removed.
 bool shares_principal(const tls::Context& context, const Principal& peer);
 // gRPC has verified it.
 std::optional<tls::CertificateInfo> grpc_peer_certificate(const grpc::AuthContext* peer);

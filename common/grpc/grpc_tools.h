@@ -1,5 +1,5 @@
-// What gRPC's own tools expect of a server: the standard health service, and reflection, by which
-// grpcurl and the like list services and call them without a .proto file.
+// The standard health service and server reflection. With reflection, tools such as grpcurl list
+// and call services without a .proto file.
 //
 //   grpcurl -plaintext HOST:PORT list
 //   grpcurl -plaintext HOST:PORT grpc.health.v1.Health/Check      (or Watch)
@@ -20,8 +20,8 @@
 namespace barnabas {
 
 // From the next listen() on. `is_serving` is called on `loop` with a service's name ("": the whole
-// process); nullopt: there is no such service (yet). Who watches is told at once, and again within
-// a quarter of a second of each change.
+// process); nullopt: there is no such service (yet). A watcher gets the status at once, and again
+// within a quarter of a second of each change.
 using IsServing = absl::AnyInvocable<std::optional<bool>(const std::string& service)>;
 void serve_grpc_health(GrpcTransport& transport, Executor& loop, IsServing is_serving);
 

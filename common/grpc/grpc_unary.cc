@@ -7,7 +7,7 @@
 namespace barnabas {
 namespace {
 
-// What a handler holds until it responds: an estimate.
+// An estimate of the memory that a handler holds until it responds.
 constexpr size_t kCopiesOfRequest = 3;
 
 class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {

@@ -34,7 +34,7 @@ void GrpcWatch::read(FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> h
         self->done(ok);
         if (!ok) return;
         runner->run(self->caller().peer.host, [self, handler, bytes] {
-          // What to watch takes few bytes to say, and nobody has checked this caller yet.
+          // A watch request is small, and this caller is not authenticated yet.
           absl::StatusOr<Buffer> request = inflate_message(bytes, GrpcPeers::kMaxStrangerBytes);
           if (request.ok() && request->size() > GrpcPeers::kMaxStrangerBytes) {
             request = absl::ResourceExhaustedError("the request is too large");

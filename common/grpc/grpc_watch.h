@@ -1,10 +1,10 @@
-// A call with one request and as many answers as there is news, until either side ends it:
+// A call with one request and a response for each change, until either side ends it:
 //
 //   reading --request--> told --end()--> finishing --> over
 //       \__________ the client has left ____________/
 //
-// One operation is under way at most. A call that is over is freed at once, whoever still holds the
-// watcher: gRPC does not let a server go while it has calls.
+// One operation is under way at most. A call that is over is freed at once, even if its watcher is
+// still held: gRPC cannot shut a server down while it has calls.
 
 #pragma once
 
@@ -38,7 +38,7 @@ class GrpcWatch final : public GrpcTransport::Watcher,
       : queue_(std::move(queue)), caller_(std::move(caller)), call_(std::move(call)) {}
 
   void read(FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> handler);
-  // Starts what is to be done next, if nothing is under way.
+  // Starts the next operation, unless one is in flight.
   void go_on() REQUIRES(mutex_);
   void done(bool ok);
   void client_left();

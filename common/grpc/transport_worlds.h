@@ -1,5 +1,5 @@
-// Where the transport contract is tested: two sides over TCP, over gRPC and in the simulator, with
-// the same limits.
+// Fixtures for the transport's contract tests: two endpoints over TCP, over gRPC and in the
+// simulator, with the same limits.
 
 #pragma once
 
@@ -17,7 +17,7 @@ namespace barnabas {
 constexpr size_t kQueueLimit = 1024 * 1024;
 constexpr size_t kFrameLimit = 6 * 1024 * 1024;
 
-// Two sides that can reach each other, and the time in which they live.
+// Two endpoints that can reach each other, and their clock.
 class World {
  public:
   virtual ~World() = default;

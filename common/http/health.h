@@ -1,4 +1,4 @@
-// What a probe is told: 200 or 503, and why, as JSON.
+// The response to a health probe: 200 or 503, with the reasons as JSON.
 
 #pragma once
 
@@ -12,7 +12,7 @@ namespace barnabas::http {
 
 class Health {
  public:
-  // `reason`: what is missing, in words that tell what to look at.
+  // `reason` names the problem, and what to check.
   void fail(std::string reason) { reasons_.push_back(std::move(reason)); }
   // Shown with the verdict, in this order.
   void note(std::string name, std::string value) {

@@ -1,4 +1,4 @@
-// What an HTTP request asks for, and what it is answered.
+// An HTTP request and its response.
 
 #pragma once
 
@@ -38,8 +38,8 @@ struct Response {
   std::vector<std::pair<std::string, std::string>> headers = {};
 };
 
-// The parts of a request target ("/metrics/full?topic=board"). What is wrongly encoded stays as it
-// was sent; a fragment is cut off.
+// The parts of a request target ("/metrics/full?topic=board"). Invalid percent escapes are kept as
+// sent; a fragment is cut off.
 Request parse_target(std::string_view target);
 
 // "Service Unavailable"; "" for a status that is never sent.

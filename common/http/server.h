@@ -50,7 +50,7 @@ struct Options {
 
 class Connection;
 
-// Answers one request, once, from any thread. Dropping it unused answers 500.
+// Responds to one request, once, from any thread. If it is dropped unused, the response is 500.
 class Respond {
  public:
   Respond(std::shared_ptr<EventLoop> loop, std::weak_ptr<Connection> connection, uint64_t serial)
@@ -61,7 +61,7 @@ class Respond {
   void operator()(Response response);
 
  private:
-  std::shared_ptr<EventLoop> loop_;  // nullptr: has answered
+  std::shared_ptr<EventLoop> loop_;  // nullptr: it has responded
   std::weak_ptr<Connection> connection_;
   uint64_t serial_;
 };

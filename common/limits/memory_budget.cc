@@ -114,7 +114,7 @@ struct MemoryBudget::Pool {
     last_refused = account.user;
   }
 
-  // What one user may hold now.
+  // The current limit for one user.
   size_t share() const {
     if (bytes <= limit / 2) return user_limit;
     return std::min(user_limit, limit / std::max<size_t>(users, 1));

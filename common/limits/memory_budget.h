@@ -26,7 +26,7 @@ enum class MemoryUse : uint8_t { kConnections, kSessions, kCoordinators };
 inline constexpr std::array kMemoryUses = {MemoryUse::kConnections, MemoryUse::kSessions,
                                            MemoryUse::kCoordinators};
 
-// Whom a client's memory and time are charged to: its principal, or its address if it has none.
+// The account for a client's memory and time: its principal, or its address if it has none.
 std::string user_of(std::string_view principal, std::string_view host);
 
 class MemoryBudget {
@@ -57,11 +57,11 @@ class MemoryBudget {
   std::array<std::shared_ptr<Pool>, kMemoryUses.size()> pools_;
 };
 
-// What one connection, request or piece of state holds. It may outlive the budget. Use one charge
-// on one thread at a time.
+// The memory of one connection, request or piece of state. It may outlive the budget. Use one
+// charge on one thread at a time.
 class MemoryCharge {
  public:
-  MemoryCharge();  // charges nobody, and always has room
+  MemoryCharge();  // has no budget, and always has room
   // `budget` may be null. `evict` is called at most once, on any thread and under a lock: it must
   // only post the end of this charge.
   MemoryCharge(const MemoryBudget* budget, MemoryUse use, std::string_view user, Task evict = {});

@@ -7,7 +7,8 @@
 namespace barnabas {
 
 inline constexpr size_t kMaxRequestEntries = 100'000;
-// So many more for each partition of the cluster: enough to name each with its topic and replicas.
+// The extra entries for each partition of the cluster: enough to name each with its topic and
+// replicas.
 inline constexpr size_t kEntriesPerPartition = 5;
 
 }  // namespace barnabas

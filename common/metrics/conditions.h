@@ -1,4 +1,4 @@
-// What is wrong on a node and would otherwise be only in its log: a setting that is not in force, a
+// A node's problems that would otherwise appear only in its log:: a setting that is not in force, a
 // part that does not work, a weakened guarantee. A condition reaches `status`, `doctor`, the metric
 // barnabas_condition and its alerts. To add one, add a row below and raise it.
 
@@ -246,13 +246,14 @@ class Conditions : public std::enable_shared_from_this<Conditions> {
   // Raises the condition for `subject`, such as a partition. An empty `detail` clears it.
   void set(Condition condition, const std::string& subject, std::string detail);
 
-  // Likewise, for a failed attempt that nobody may repeat: it clears itself after kShownFor. On
-  // `loop`, and a shared_ptr must own this object. Returns whether it was clear before.
+  // Likewise, for a failed attempt that may never be repeated:: it clears itself after kShownFor.
+  // On `loop`, and a shared_ptr must own this object. Returns whether it was clear before.
   static constexpr std::chrono::seconds kShownFor{15};
   bool set_for_a_while(Condition condition, const std::string& subject, std::string detail,
                        Executor& loop);
 
-  // `source` is asked at each look, on any thread. What it refers to must outlive the last look.
+  // `source` is called at each read of the conditions, on any thread. Its captures must outlive the
+  // last read.
   using Raise = absl::FunctionRef<void(Condition, std::string detail)>;
   void watch(std::function<void(Raise)> source);
 

@@ -1,6 +1,6 @@
-// Numbers that a hot path counts with: relaxed atomics and nothing else, so that counting costs a
-// few nanoseconds and needs no lock. Who wants to see them copies them (snapshot()); a copy that is
-// taken while others count may miss some of them, and never invents any.
+// Counters and histograms for hot paths. They use only relaxed atomics, so an update takes a few
+// nanoseconds and no lock. Readers take a snapshot(), which may miss concurrent updates but never
+// overcounts.
 
 #pragma once
 
@@ -45,10 +45,9 @@ class Histogram {
     int64_t sum = 0;
     int64_t count = 0;
 
-    // The value below which the part `q` of all lies, as far as the buckets tell; 0 if there is
-    // nothing.
+    // The quantile `q`, estimated from the buckets; 0 if the histogram is empty.
     double quantile(double q) const;
-    // What has come since an earlier snapshot of the same histogram.
+    // The samples added since an earlier snapshot of the same histogram.
     Snapshot since(const Snapshot& earlier) const;
   };
 
@@ -68,9 +67,8 @@ class Histogram {
   Count sum_;
 };
 
-// What a histogram has counted lately, for views that know no histograms. "Lately" is the last one
-// to two windows: what has come since a copy that is at least one window old, and the youngest
-// such.
+// A histogram's recent samples, for metrics that show quantiles. They cover one to two windows: the
+// samples since the newest snapshot that is at least one window old.
 class RecentHistogram {
  public:
   explicit RecentHistogram(Duration window = std::chrono::minutes(1)) : window_(window) {}

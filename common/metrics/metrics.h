@@ -1,9 +1,8 @@
-// What one scrape shows, in Prometheus' text format.
+// The output of one scrape, in Prometheus' text format.
 //
-// An exposition is made anew for each scrape from counters that exist anyway
-// (common/metrics/histogram.h), so nothing is kept here for a topic that is gone, and nobody pays
-// while nobody looks. Families keep the order in which they were first named; the samples of one
-// name stand together.
+// Each scrape builds an exposition from existing counters (common/metrics/histogram.h). So a
+// deleted topic leaves no state here, and there is no cost between scrapes. Families keep the order
+// of their first use, and the samples of one name are adjacent.
 
 #pragma once
 
@@ -31,8 +30,8 @@ class Exposition {
                const Labels& labels = {});
   void gauge(const std::string& name, const std::string& help, double value,
              const Labels& labels = {});
-  // `per_unit`: how many of what the histogram counts make one of what the name says (1e6:
-  // microseconds are shown as seconds).
+  // `per_unit`: the histogram's units in one unit of the metric, such as 1e6 to show microseconds
+  // as seconds.
   void histogram(const std::string& name, const std::string& help,
                  const Histogram::Snapshot& snapshot, double per_unit, const Labels& labels = {});
 

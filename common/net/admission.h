@@ -1,5 +1,5 @@
-// Who may still connect: counts open connections, in all and by address. A Ticket stands for one
-// connection and gives its place back when it dies. Thread-safe.
+// Enforces the connection limits, in total and for each address. A Ticket represents one
+// connection, and frees its slot when it is destroyed. Thread-safe.
 
 #pragma once
 
@@ -44,7 +44,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     ~Ticket() {
       if (from_ != nullptr) from_->leave(ip_);
     }
-    // What all who were admitted share; nullptr without an admission.
+    // The state that all tickets share; nullptr without an admission.
     FrameMemory* frames() const { return from_ == nullptr ? nullptr : &from_->frames_; }
     void count(uint64_t TcpStats::* event) const {
       MutexLock lock(from_->mutex_);
@@ -63,7 +63,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     std::string ip_;
   };
 
-  // Nothing when a limit is reached; `limit` then says which.
+  // nullopt if a limit is reached. `limit` then names it.
   std::optional<Ticket> admit(const std::string& ip, Channel channel, const char*& limit) {
     MutexLock lock(mutex_);
     if (count_ >= max_ + (channel == Channel::kKafka ? 0 : reserved_)) {

@@ -43,7 +43,7 @@ EventLoop::EventLoop() : woke_at_(system_clock().now()) {
   PCHECK(wake_ >= 0) << "cannot create an eventfd";
   alarm_ = ::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
   PCHECK(alarm_ >= 0) << "cannot create a timerfd";
-  // Edge-triggered: each write and each ring is one event, and nobody has to read a counter back.
+  // Edge-triggered: each write and each ring is one event, so the counters need not be read.
   epoll_event event{};
   event.events = EPOLLIN | EPOLLET;
   event.data.ptr = nullptr;
@@ -162,8 +162,8 @@ void EventLoop::turn(Instant limit) {
     std::move(local_.begin(), local_.end(), std::back_inserter(running_));
     local_.clear();
   }
-  // What a task has posted to its own loop usually ends what an event began: then a look at the
-  // descriptors is a system call for nothing.
+  // A task that the loop posts to itself usually finishes the work of an event. Polling the
+  // descriptors before it would waste a system call.
   constexpr int kBatchesWithoutALook = 4;
   const bool look = running_.empty() || ++batches_ >= kBatchesWithoutALook;
   if (look) {

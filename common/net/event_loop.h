@@ -1,15 +1,15 @@
 // One thread's loop of tasks, timers and file descriptors, on epoll. The daemons' Executor.
 //
-// What it promises: tasks of one thread run in the order they were posted; a burst of posts costs
-// at most one wake-up, and none at all while the loop is awake; an idle loop sleeps in the kernel
-// with no tick; descriptors are watched edge-triggered, so that no system call is made to change
-// interest. Why that is safe: the queue is the only state that other threads touch, under one
-// mutex, and the loop looks into it once more, under the same mutex, before it goes to sleep.
+// Tasks from one thread run in the order of posting. A burst of posts costs at most one wake-up,
+// and none while the loop is awake. An idle loop sleeps in the kernel without a tick. Descriptors
+// are edge-triggered, so changing interest needs no system call. No wake-up is lost: other threads
+// touch only the queue, under one mutex, and the loop checks the queue under that mutex just before
+// it sleeps.
 //
-// The sleep itself has no time limit, which the kernel would set and take back each time. One alarm
-// (timerfd) stays set across sleeps instead, and is only ever brought forward: the timer of a
-// request, cancelled long before it is due, costs no system call. An alarm that has lost its timer
-// wakes the loop once for nothing.
+// The loop sleeps without a timeout, which the kernel would have to set and cancel each time.
+// Instead one timerfd stays armed, and is only ever moved earlier. So a request's timer that is
+// cancelled long before it is due costs no system call. If the timerfd fires for a cancelled timer,
+// the loop wakes once without work.
 
 #pragma once
 
@@ -31,7 +31,7 @@ namespace barnabas {
 
 class EventLoop final : public Executor {
  public:
-  // Hears of readiness, on the loop's thread. `events` are epoll's bits.
+  // Receives readiness events on the loop's thread. `events` are epoll's bits.
   class Watcher {
    public:
     virtual void ready(uint32_t events) = 0;
@@ -47,8 +47,8 @@ class EventLoop final : public Executor {
   EventLoop(const EventLoop&) = delete;
   EventLoop& operator=(const EventLoop&) = delete;
 
-  // Runs on the calling thread until stop(). What is left in the queue is then destroyed unrun,
-  // and everything posted later is dropped.
+  // Runs on the calling thread until stop(). Queued tasks are then destroyed without running, and
+  // so are tasks that are posted later.
   void run();
   // Runs on the calling thread until `done` holds or the time has come; true if `done` holds.
   // For tests and for tools with one thread; may be called again and again.
@@ -62,14 +62,14 @@ class EventLoop final : public Executor {
   bool here() const override;
 
   static constexpr uint32_t kEverything = EPOLLIN | EPOLLOUT | EPOLLRDHUP;
-  // Watches `fd`, edge-triggered: after an event, read or write until the kernel says "again" or
-  // delivers less than asked. On the loop's own thread, or while it does not run. Does not own
-  // `fd`; unwatch before closing it. After unwatch() returns the watcher hears nothing more, also
-  // when called from inside ready() of another one.
+  // Watches `fd`, edge-triggered: after an event, read or write until EAGAIN or a short transfer.
+  // On the loop's own thread, or while it does not run. Does not own `fd`; unwatch before closing
+  // it. After unwatch() returns the watcher gets no more events, also when called from inside
+  // ready() of another one.
   Watch* watch(int fd, Watcher& watcher, uint32_t events = kEverything);
   void unwatch(Watch* watch);
-  // Whose news interrupt the sleep, as io_uring's do: it is asked at once, with no events, which
-  // saves the system call that would say the same. nullptr: nobody.
+  // Sets the watcher whose completions interrupt the sleep, as io_uring's do. It is then called at
+  // once, with no events, which saves a system call. nullptr: none.
   void ask_when_interrupted(Watcher* watcher) { interrupted_ = watcher; }
 
   // 64 KiB that any reader on this loop may use until it returns to the loop.
@@ -78,9 +78,9 @@ class EventLoop final : public Executor {
 
   // The time at which the loop last woke up: good enough for idle clocks, and free.
   Instant woke_at() const { return woke_at_; }
-  // Those that are set, and cancelled ones that linger.
+  // The number of timers, including cancelled ones that are still in the heap.
   size_t timers_kept() const { return timers_.size(); }
-  // How often the kernel was told when to wake the loop.
+  // How often the timerfd was armed.
   uint64_t alarms_set() const { return alarms_set_; }
 
  private:
@@ -92,8 +92,8 @@ class EventLoop final : public Executor {
     return a.when != b.when ? a.when > b.when : a.id > b.id;
   }
 
-  // One turn: takes what was posted, sleeps for at most `limit` if there is nothing to do, then
-  // runs descriptors, timers that are due, and tasks.
+  // One iteration: takes the posted tasks, sleeps for at most `limit` if there is no work, and then
+  // handles descriptors, due timers and tasks.
   void turn(Instant limit);
   void sleep_and_dispatch(bool wait, Instant limit);
   void wake_no_later_than(Instant when);
@@ -105,7 +105,7 @@ class EventLoop final : public Executor {
   int epoll_ = -1;
   int wake_ = -1;                      // eventfd
   int alarm_ = -1;                     // timerfd
-  Instant alarm_at_ = Instant::max();  // max: not set, or it has rung
+  Instant alarm_at_ = Instant::max();  // max: not armed, or it has fired
   uint64_t alarms_set_ = 0;
   Instant woke_at_;
   Watcher* interrupted_ = nullptr;
@@ -120,7 +120,7 @@ class EventLoop final : public Executor {
   // Only touched on the loop's thread.
   std::vector<Task> local_;    // posted by the loop to itself
   std::vector<Task> running_;  // the batch being run
-  int batches_ = 0;            // since the last look at the descriptors
+  int batches_ = 0;            // since the descriptors were last polled
   std::vector<Timer> timers_;  // a heap, earliest first; cancelled ones linger until they surface
   absl::flat_hash_map<TimerId, Task> timer_tasks_;
   TimerId last_timer_ = 0;

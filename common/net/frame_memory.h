@@ -20,10 +20,10 @@ namespace barnabas {
 
 class FrameMemory {
  public:
-  // Twice what Kafka's producers send at most, unless they are told otherwise.
+  // Twice the default maximum request size of Kafka's producers.
   static constexpr size_t kOrdinaryBytes = size_t{2} << 20;
 
-  // What one frame holds. Only FrameMemory changes it.
+  // The memory charged for one frame. Only FrameMemory changes it.
   struct Charge {
     size_t bytes = 0;
     bool huge = false;

@@ -1,11 +1,10 @@
 // Cuts a byte stream into Kafka's frames: a 4-byte big-endian length, then that many bytes.
 //
-// Each frame comes out in one allocation of its own, of just its size, not zeroed. Bytes of a
-// frame that is not complete can be received straight into it (room()), so a large frame is not
-// copied. A declared length is believed only as far as the peer has shown that it delivers: memory
-// is taken for the largest frame that has arrived whole on this connection (64 KiB at first), and
-// doubles as bytes really come. A hundred thousand connections that each declare 100 MiB and send
-// nothing thus cost 64 KiB each.
+// Each frame comes out in one allocation of its own, of just its size, not zeroed. Bytes of a frame
+// that is not complete can be received straight into it (room()), so a large frame is not copied.
+// The declared length is not trusted. The first allocation is limited to the largest complete frame
+// of this connection (64 KiB at first), and doubles as bytes arrive. A hundred thousand connections
+// that each declare 100 MiB and send nothing thus cost 64 KiB each.
 //
 // Pure: no socket, no clock.
 
@@ -36,8 +35,8 @@ class FrameReader {
   // Takes from the front of `bytes` up to the end of the next frame.
   Result next(std::string_view& bytes, Buffer& frame);
 
-  // Where the next bytes of the incomplete frame belong; empty between frames. What is received
-  // here is announced by filled(), after which next() must be called.
+  // The buffer for the next bytes of the incomplete frame; empty between frames. After receiving
+  // into it, call filled() and then next().
   std::span<char> room();
   void filled(size_t count) { have_ += count; }
 

@@ -1,4 +1,4 @@
-// A TCP socket that listens, for every kind of server of ours.
+// A listening TCP socket, for all of the daemons' servers.
 
 #pragma once
 

@@ -1,5 +1,5 @@
-// Who holds a TCP port on this machine, as far as /proc tells: for the message of a daemon that
-// cannot listen.
+// Finds the process that uses a TCP port, from /proc, for the error message of a daemon that cannot
+// listen.
 
 #pragma once
 
@@ -8,8 +8,7 @@
 
 namespace barnabas {
 
-// "process 4711 (nginx)", or "" when /proc does not tell (a process of another user, a name
-// space of its own).
+// "process 4711 (nginx)", or "" if /proc does not show it, as for another user or namespace.
 std::string holder_of_port(uint16_t port);
 
 }  // namespace barnabas

@@ -1,7 +1,7 @@
-// Host names to addresses without blocking a loop: getaddrinfo runs on a few threads, each started
-// by the first name that needs it. A name whose servers are silent keeps one of them busy, however
-// often it is asked for; the others take what comes. While DNS is slow, a name that resolved
-// before yields its last addresses, so that a reconnect does not outlast the session timeout.
+// Resolves host names without blocking a loop. getaddrinfo runs on a few threads, which start on
+// demand. A name whose DNS servers do not respond occupies only one thread, however often it is
+// requested. While DNS is slow, a name that resolved before yields its last addresses, so that a
+// reconnect does not outlast the session timeout.
 
 #pragma once
 
@@ -53,7 +53,7 @@ class Resolver {
 
   const LookUp look_up_;
   Mutex mutex_;
-  // Who waits for a name that is being looked up.
+  // The requests that wait for a running lookup.
   std::map<Endpoint, std::vector<Waiter>> waiting_ GUARDED_BY(mutex_);
   std::map<Endpoint, std::vector<SocketAddress>> last_known_ GUARDED_BY(mutex_);
   uint64_t last_request_ GUARDED_BY(mutex_) = 0;

@@ -1,7 +1,7 @@
-// Frames on their way out of one socket, each behind its 4-byte length.
+// The outgoing frames of one socket, each preceded by its 4-byte length.
 //
 // The kernel gathers straight from the pieces of the queued chains; nothing is copied here, except
-// borrowed pieces (whose owner promises nothing beyond send()). Several frames leave in one call.
+// borrowed pieces, which are valid only during send(). Several frames leave in one call.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// Socket addresses of IPv4 and IPv6, and what they are called.
+// IPv4 and IPv6 socket addresses, and their text form.
 
 #pragma once
 
@@ -28,12 +28,12 @@ struct SocketAddress {
 SocketAddress local_address(int socket);
 SocketAddress peer_address(int socket);
 
-// For an address in numbers and for "localhost" (127.0.0.1): needs no look-up, never blocks.
+// For a numeric address or "localhost" (127.0.0.1). Needs no lookup, and never blocks.
 std::optional<SocketAddress> numeric_address(const Endpoint& endpoint);
 // All addresses of a host by getaddrinfo, in its order of preference. Blocks.
 absl::StatusOr<std::vector<SocketAddress>> look_up_addresses(const Endpoint& endpoint);
 
-// A descriptor that is closed with its holder.
+// Owns a file descriptor, and closes it when destroyed.
 class Fd {
  public:
   Fd() = default;

@@ -1,8 +1,8 @@
 // The Transport over TCP, for the channels that speak Kafka's frames: kKafka, kFetch, kReport.
 //
 // Every executor given to it must be an EventLoop. Bytes move once: frames are received into
-// buffers of their own and sent from the pieces that the caller queued. Every resource that a
-// stranger can take has a limit with a name (TcpOptions).
+// buffers of their own and sent from the pieces that the caller queued. TcpOptions limits every
+// resource that an unauthenticated client can use.
 
 #pragma once
 
@@ -22,10 +22,10 @@ class Context;
 struct TcpOptions {
   // For accepted links: a frame above this is refused when its length arrives, closed(kProtocol).
   size_t max_frame_bytes = 100 * 1024 * 1024;
-  // The same for dialled links. Within a cluster, what comes on them was asked for.
+  // The same for dialled links, which receive only responses to their own requests.
   size_t max_response_bytes = INT32_MAX;
-  // For accepted links: frames above 64 KiB that are on their way in, together (frame_memory.h). A
-  // link that finds no room is not read until there is.
+  // For accepted links: the total memory of partly received frames above 64 KiB (frame_memory.h). A
+  // link is not read while its frame does not fit.
   size_t max_unfinished_bytes = size_t{1} << 30;
   size_t max_unfinished_bytes_per_ip = SIZE_MAX;
   // For accepted links, closed(kTimeout); 0: never. The first limits how long the peer takes to
@@ -37,8 +37,8 @@ struct TcpOptions {
   Duration progress_interval = std::chrono::seconds(2);
   // send() returns false while more than this is queued on one link.
   size_t max_queued_bytes = 64 * 1024 * 1024;
-  // For dialled links: how long one address may take; closed(kTimeout) when none has answered. To
-  // look a name up takes its own time.
+  // For dialled links: the connect timeout for each address, not counting the DNS lookup. If all
+  // time out, the result is closed(kTimeout).
   Duration connect_timeout = std::chrono::seconds(2);
   // After close(): how long to wait for the peer to take what is queued.
   Duration close_timeout = std::chrono::seconds(5);
@@ -49,8 +49,8 @@ struct TcpOptions {
   size_t max_connections = 100000;
   size_t max_connections_per_ip = 100000;
   std::map<std::string, size_t> max_connections_by_ip;  // overrides, by numeric address
-  // So many more than max_connections on listeners that are meant for brokers: those whose first
-  // channel is not kKafka.
+  // Extra connections beyond max_connections for the inter-broker listeners, whose first channel is
+  // not kKafka.
   size_t reserved_connections = 0;
   // For accepted links: SO_SNDBUF and SO_RCVBUF. 0 or less: the kernel adapts them.
   int send_buffer_bytes = -1;
@@ -81,7 +81,7 @@ struct TcpStats {
 class TcpTransport final : public Transport {
  public:
   explicit TcpTransport(TcpOptions options = {});
-  ~TcpTransport() override;  // after all that it made
+  ~TcpTransport() override;  // destroy its links and listeners first
 
   absl::StatusOr<std::unique_ptr<Listening>> listen(const Endpoint& at,
                                                     std::vector<Channel> channels,

@@ -405,7 +405,7 @@ void TcpLink::flush() {
     bool* const destroyed = destroyed_;
     sink_->drained();
     if (*destroyed) return;
-    // What drained() has sent leaves now.
+    // Send the frames that drained() has queued.
     if (!queue_.empty()) flush();
   }
 }

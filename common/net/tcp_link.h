@@ -30,7 +30,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
  public:
   // An accepted connection; silent until start().
   TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket accepted);
-  // A link to be: connect_to() or fail() follows, on the loop.
+  // A dialled link that is not connected yet. Call connect_to() or fail() next, on the loop.
   TcpLink(EventLoop& loop, const TcpOptions& options, Endpoint to, LinkSink& sink);
   ~TcpLink() override;
 
@@ -68,7 +68,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   // False: the link is gone, closed, or does not want more now.
   bool deliver(std::string_view bytes);
   void read_later();
-  // For the incomplete frame. False: there is none now, and it is tried again in a moment.
+  // Reserves memory for the incomplete frame. False: none is free, and the link retries shortly.
   bool take_memory();
   void give_memory_back();
   // Deadlines of accepted links. The timer runs only while a frame is partly received or sent.
@@ -122,7 +122,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Timer progress_timer_{loop_};
 
   bool writable_ = false;
-  bool in_loop_call_ = false;  // answers wait for its end
+  bool in_loop_call_ = false;  // responses are sent when that call ends
   bool over_limit_ = false;
   SendQueue queue_;
 
@@ -131,9 +131,10 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Timer close_timer_{loop_};
 };
 
-// A non-blocking TCP socket on its way to `address`. Not ok(): errno says why.
+// A non-blocking TCP socket that is connecting to `address`. If it is not ok(), errno has the
+// cause.
 Fd start_connecting(const SocketAddress& address);
-// What a failed connect() means to a peer that only wants to know whether someone listens.
+// Classifies the error of a failed connect(), to tell whether a process listens there.
 Close meaning_of_connect_error(int error);
 // The errno of a finished connect(), or 0. A connection to a free port of the local range can meet
 // itself although no process listens; that counts as ECONNREFUSED.

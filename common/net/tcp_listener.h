@@ -1,7 +1,8 @@
 // A listening TCP socket: accepts on the first loop and spreads the links over all of them.
 //
-// When the process runs out of descriptors it gives up its reserve, accepts with that and closes
-// at once, so that the caller learns rather than hangs; then it pauses and tries again.
+// When the process runs out of descriptors, the listener closes a reserved one, accepts the
+// connection and closes it at once, so that the client fails instead of hanging. It then pauses and
+// retries.
 
 #pragma once
 

@@ -31,7 +31,7 @@ struct AcceptedSocket {
   std::unique_ptr<tls::Session> tls = nullptr;  // after its handshake
 };
 
-// What a TLS listener sends to a peer that does not speak TLS: a fatal unexpected_message alert.
+// The response to a peer that does not use TLS: a fatal unexpected_message alert.
 void refuse_plaintext(int socket, const tls::Context& context);
 
 class TlsAcceptor {

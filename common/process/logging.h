@@ -1,4 +1,4 @@
-// Where a daemon's log goes and how much disk it may take. On glog; one log per process.
+// The destination and the disk limits of a daemon's log. It uses glog, with one log per process.
 //
 // Files are named `<directory>/<program>.<date-time>.<pid>.log`, all severities in one; at
 // max_file_bytes a new one is begun, and files of this program beyond max_files or older than
@@ -29,12 +29,12 @@ struct LoggingOptions {
   bool disk_may_hang = false;
 };
 
-// Starts logging, or goes on where `options` say from now on. An error says why the directory
-// cannot be used; a log that was being written then goes on as it was.
+// Starts logging, or switches to `options`. If the directory cannot be used, it returns the cause,
+// and an existing log continues unchanged.
 absl::Status start_logging(const LoggingOptions& options);
 
-// Deletes what the limits no longer allow; start_logging() and every new file do so themselves.
-// Returns the number of files deleted.
+// Deletes the files beyond the limits, and returns their number. start_logging() and each rotation
+// call it.
 size_t delete_old_logs(const LoggingOptions& options);
 
 }  // namespace barnabas

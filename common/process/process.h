@@ -18,15 +18,13 @@ Duration cpu_time();        // user and system, all threads
 // "NAME=value", as this process got them.
 std::vector<std::string> environment();
 
-// Raises the number of files that this process may open from what a shell begins with, usually
-// 1,024, to the most that it is allowed. Gives what it may open now.
+// Raises the soft limit of open files, usually 1,024, to the hard limit. Returns the new limit.
 uint64_t raise_file_limit();
-// What it was when the process began: for programs that this one starts.
+// The limit at the start of this process, for its child processes.
 uint64_t inherited_file_limit();
 
-// Opens /dev/null for whichever of stdin, stdout and stderr the caller has closed: else the next
-// file or socket becomes what the program reads its input from, or writes its words into. Call it
-// first in main().
+// Opens /dev/null for each of stdin, stdout and stderr that is closed. Otherwise the next file or
+// socket would get that descriptor, and be used as input or output. Call it first in main().
 void occupy_standard_files();
 
 // One line on stderr: "program: what went wrong". Gives main()'s exit code, 1.

@@ -1,5 +1,4 @@
-// What the operating system counts of this process, under the names that every Prometheus client
-// library uses.
+// The operating system's counters for this process, under the standard Prometheus names.
 
 #pragma once
 

@@ -1,5 +1,5 @@
-// What a service manager (systemd) is told, over the datagram socket that NOTIFY_SOCKET names.
-// Without one, nothing happens.
+// Notifies a service manager (systemd) over the datagram socket in NOTIFY_SOCKET. Without that
+// variable, it does nothing.
 
 #pragma once
 
@@ -15,15 +15,14 @@ namespace barnabas {
 // "READY=1", "STOPPING=1", "STATUS=..."; several with a newline between them. Never blocks.
 void tell_service_manager(std::string_view state);
 
-// How often the manager expects to hear "WATCHDOG=1", at the least; nullopt: it does not.
+// The longest allowed interval between two "WATCHDOG=1" messages; nullopt: there is no watchdog.
 std::optional<Duration> watchdog_interval();
 
-// Says so twice per interval, as long as all of `loops` turn: each time, a task goes through one
-// after the other and back. One that hangs makes the manager kill the process, which is the way to
-// give its work to others.
+// Sends "WATCHDOG=1" twice per interval, each time after a task has passed through all of `loops`.
+// If a loop hangs, the manager kills the process, so that other nodes take over its work.
 class Watchdog {
  public:
-  // On the first of `loops`, or before it runs. Does nothing if nobody expects it.
+  // On the first of `loops`, or before it runs. Does nothing without a watchdog.
   explicit Watchdog(std::vector<Executor*> loops);
   // On the first loop, or after it has stopped.
   ~Watchdog();

@@ -1,5 +1,5 @@
-// The simulator's side of common/probe.h: which mistake is planted, and which branches were
-// reached.
+// The simulator's side of common/probe.h: the injected bug that is switched on, and the branches
+// that were reached.
 //
 // One per process: a process runs one simulation at a time, in one thread.
 
@@ -11,7 +11,7 @@
 
 namespace barnabas {
 
-// Plants a mistake for as long as it lives. The empty name plants nothing.
+// Switches a bug on for its own lifetime. The empty name switches none on.
 class Planted {
  public:
   explicit Planted(std::string mistake);
@@ -19,8 +19,8 @@ class Planted {
   Planted(const Planted&) = delete;
   Planted& operator=(const Planted&) = delete;
 
-  // How often the mistake was asked for since it was planted: one that never had its moment was not
-  // missed by the checks.
+  // How often the bug's hook has run since it was switched on. If never, the checks had no chance
+  // to catch it.
   static uint64_t moments();
 };
 

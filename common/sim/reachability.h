@@ -1,5 +1,5 @@
-// Which nodes' packets reach which: the partitions of a simulated network. Directed, so that one
-// way can be cut alone.
+// The partitions of a simulated network. Reachability is directed, so one direction can be cut
+// alone.
 
 #pragma once
 
@@ -25,15 +25,15 @@ class Reachability {
     cut_one_way(a, b);
     cut_one_way(b, a);
   }
-  // Nobody on one side reaches anybody on the other.
+  // Cuts every path between the two sides.
   void partition(const std::vector<std::string>& one, const std::vector<std::string>& other) {
     for (const std::string& a : one) {
       for (const std::string& b : other) cut(a, b);
     }
   }
-  // From everybody, those that start later included.
+  // Cuts the node off from all others, including those that start later.
   void isolate(const std::string& node) { isolated_.insert(node); }
-  // From everybody but `others`, those that start later included.
+  // Cuts the node off from all but `others`, including those that start later.
   void confine(const std::string& node, std::set<std::string> others) {
     confined_[node] = std::move(others);
   }
@@ -59,7 +59,7 @@ class Reachability {
     changed();
   }
 
-  // Called when something may get through that did not before.
+  // Called when a path may have been restored.
   void on_mended(std::function<void()> heard) { heard_.push_back(std::move(heard)); }
 
  private:

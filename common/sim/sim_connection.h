@@ -15,7 +15,7 @@ class SimNetwork;
 class SimLink;
 
 struct SimConnection {
-  // What one side has put on the wire.
+  // Data that one side has sent.
   struct Item {
     std::string bytes;
     bool end = false;  // nothing comes after this
@@ -28,8 +28,8 @@ struct SimConnection {
     LinkSink* sink = nullptr;
     Endpoint address;
     bool muted = false;
-    bool open = false;  // may send, and hears frames
-    bool gone = false;  // hears nothing more: closed, destroyed or dead
+    bool open = false;  // may send and receive frames
+    bool gone = false;  // gets no more events: closed, destroyed or dead
     bool sent_end = false;
     bool over_limit = false;
     bool delivery_posted = false;

@@ -1,5 +1,5 @@
-// The weakest network there is: messages between named nodes are delayed, lost, doubled and
-// overtake each other. For consensus tests, which must hold on it although links keep order.
+// An unreliable network: messages between named nodes are delayed, lost, duplicated and reordered.
+// Consensus must be safe on it, although real links keep their order.
 
 #pragma once
 
@@ -19,7 +19,7 @@ struct DatagramOptions {
   Duration max_delay = std::chrono::microseconds(500);
   uint32_t loss_percent = 0;
   uint32_t duplicate_percent = 0;
-  // So many of a hundred take up to `slow_delay`.
+  // The percentage of messages that take up to `slow_delay`.
   uint32_t slow_percent = 0;
   Duration slow_delay = std::chrono::milliseconds(50);
 };
@@ -34,13 +34,13 @@ class SimDatagrams {
   void attach(SimExecutor& node, Receive receive);
   void send(const std::string& from, const std::string& to, std::string message);
 
-  // Takes effect for what is sent, and for what arrives, from now on.
+  // Applies to the messages that are sent or arrive from now on.
   Reachability& reachability() { return reachability_; }
   DatagramOptions& options() { return options_; }
   uint64_t delivered() const { return delivered_; }
   uint64_t lost() const { return lost_; }
   uint64_t doubled() const { return doubled_; }
-  uint64_t cut_off() const { return cut_off_; }  // sent to where nothing reached
+  uint64_t cut_off() const { return cut_off_; }  // sent to an unreachable node
 
  private:
   struct Node {

@@ -119,7 +119,7 @@ void SimExecutor::set_paused(bool paused) {
 
 void SimExecutor::kill() {
   alive_ = false;
-  // What dies with the tasks may post, set and cancel; none of it is heard any more.
+  // The tasks' destructors may post, set and cancel. None of that runs.
   while (!posted_.empty() || !timers_.empty()) {
     const std::deque<Task> posted = std::exchange(posted_, {});
     std::map<TimerId, Timer> timers = std::exchange(timers_, {});

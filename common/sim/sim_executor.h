@@ -35,7 +35,7 @@ class SimExecutor final : public Executor {
   void cancel(TimerId timer) override;
   const Clock& clock() const override { return clock_; }
   bool here() const override;
-  // Somebody sets the machine's clock: the wall clock jumps, the other one goes on as it did.
+  // Sets the machine's clock: the wall clock jumps, and the monotonic clock does not.
   void step_wall(Duration by) { clock_.step_wall(by); }
 
  private:

@@ -84,7 +84,7 @@ void SimNetwork::node_killed(const std::string& name, Simulation::Death death) {
 
 void SimNetwork::node_started(const std::string& name) {
   if (without_power_.erase(name) == 0) return;
-  // The new kernel knows nothing of the old connections and says so to whoever still talks.
+  // The new kernel does not know the old connections, and resets them.
   for (const ConnectionPtr& connection : connections_of(name)) {
     for (int side : {0, 1}) {
       if (connection->sides[side].node == name) transmit_end(connection, side);

@@ -31,7 +31,7 @@ namespace barnabas {
 struct NetworkOptions {
   Duration min_latency = std::chrono::microseconds(30);
   Duration max_latency = std::chrono::microseconds(300);
-  // So many frames of a hundred take up to `slow_latency` (a packet lost and sent again).
+  // The percentage of frames that take up to `slow_latency`, as after a retransmission.
   uint32_t slow_percent = 0;
   Duration slow_latency = std::chrono::milliseconds(20);
   uint32_t breaks_per_million_frames = 0;
@@ -54,10 +54,10 @@ class SimNetwork final : private Simulation::NodeObserver {
   NetworkOptions& options() { return options_; }
   Reachability& reachability() { return reachability_; }
 
-  // Says that `endpoint` belongs to `node` also while nobody listens there. Listening says so too.
+  // Assigns `endpoint` to `node`, even while it does not listen. Listening also assigns it.
   void assign(const Endpoint& endpoint, const std::string& node) { owners_[endpoint] = node; }
-  // Closes all links between the two, as a middle box may: both sides hear kPeer, and what is
-  // under way is lost.
+  // Closes all links between the two nodes, as a middlebox may. Both sides get kPeer, and frames in
+  // flight are lost.
   void break_links(const std::string& a, const std::string& b);
   // Open links and those under way.
   size_t connections() const { return connections_.size(); }
@@ -97,7 +97,7 @@ class SimNetwork final : private Simulation::NodeObserver {
   void turn_away(const ConnectionPtr& connection, Close why);
   void open(const ConnectionPtr& connection);
 
-  // When what side `from` sends now gets to the other side.
+  // The arrival time of data that side `from` sends now.
   Instant arrival(const SimConnection& connection, int from);
   void transmit(const ConnectionPtr& connection, int from, std::string bytes);
   void transmit_end(const ConnectionPtr& connection, int from);
@@ -105,7 +105,7 @@ class SimNetwork final : private Simulation::NodeObserver {
   void pump(const ConnectionPtr& connection, int from);
   void deliver(const ConnectionPtr& connection, int side);
   void deliver_later(const ConnectionPtr& connection, int side);
-  // Side `side` hears closed(why), once, after what was delivered to it before.
+  // Delivers closed(why) to `side` once, after its earlier frames.
   void close_side(const ConnectionPtr& connection, int side, Close why);
   // Side `side` has met a frame above the limit (transport.h).
   void refuse_frame(const ConnectionPtr& connection, int side);

@@ -9,7 +9,8 @@
 namespace barnabas {
 namespace {
 
-// Far above what any cluster does in one microsecond: whoever gets here posts to itself for ever.
+// Far above what any cluster does in one microsecond: reaching it means that a task posts itself
+// endlessly.
 constexpr uint64_t kMaxEventsPerInstant = 10'000'000;
 // Not zero, so that clocks can be set back.
 constexpr Instant kStart{Duration(1'000'000'000)};

@@ -4,9 +4,8 @@
 // order in which they were posted. Nothing depends on addresses, hash orders or real time, so that
 // a seed always gives the same run: fingerprint() is the proof, down to each byte that nodes send.
 //
-// Nodes have names. A node's process is a SimExecutor; killing it and starting it again gives a
-// new one, and whatever the old one had in mind is dropped. Code that is tested sees only the
-// Executor and the Clock of its node.
+// Nodes have names. A node's process is a SimExecutor. A restart creates a new one, and drops the
+// old one's tasks and timers. The code under test sees only the Executor and the Clock of its node.
 
 #pragma once
 
@@ -36,7 +35,7 @@ class Simulation {
   // The stream that orders events; draw faults from a fork of it, or they shift each other.
   Random& random() { return *random_; }
 
-  // An event of the world: not bound to a node, and not stopped by anything but cancel().
+  // An event that belongs to no node. Only cancel() stops it.
   using EventId = std::tuple<Instant, uint64_t, uint64_t>;  // time, drawn order, number
   EventId at(Instant when, Task task);
   EventId after(Duration delay, Task task) { return at(now_ + delay, std::move(task)); }
@@ -57,7 +56,7 @@ class Simulation {
   void pause(const std::string& name);
   void resume(const std::string& name);
 
-  // What else has to know of it (the network).
+  // Observers of processes, such as the network.
   class NodeObserver {
    public:
     virtual void node_started(const std::string& name) = 0;
@@ -74,11 +73,11 @@ class Simulation {
   // Runs everything up to and at `when`; the clock then shows `when`.
   void run_until(Instant when);
   void run_for(Duration time) { run_until(now_ + time); }
-  // Runs until `done` holds, looking after each event; false when `deadline` comes first.
+  // Runs until `done` holds, checking after each event; false when `deadline` comes first.
   bool run_until(absl::AnyInvocable<bool()> done, Instant deadline);
 
   uint64_t events_run() const { return events_run_; }
-  // The process that the last event belonged to, for those who look after each one; null: none.
+  // The process of the last event, for checks that run after each event; null: none.
   const SimExecutor* ran() const { return ran_; }
   // A hash over the times and numbers of all events run so far, and over what was said().
   uint64_t fingerprint() const { return fingerprint_; }
@@ -99,7 +98,8 @@ class Simulation {
   uint64_t events_at_this_instant_ = 0;
   uint64_t fingerprint_ = 0xcbf29ce484222325ULL;
   std::vector<NodeObserver*> observers_;
-  // All processes that ever were: others may still hold references. The last one of a name counts.
+  // All processes, including dead ones, to which references may remain. The last one of a name is
+  // the current one.
   std::map<std::string, std::vector<std::unique_ptr<SimExecutor>>> nodes_;
   const SimExecutor* running_ = nullptr;
   const SimExecutor* ran_ = nullptr;

@@ -1,5 +1,5 @@
 // The users who are logged in. A session holds its user's password in memory, because the cluster
-// authenticates every request anew. Thread-safe.
+// authenticates each request. Thread-safe.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// What the files of POST /api/command share. commands.cc describes the call.
+// The shared parts of POST /api/command. commands.cc describes the call.
 
 #pragma once
 

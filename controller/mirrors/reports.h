@@ -1,4 +1,4 @@
-// What the brokers last reported of each mirror. Only the active controller has it, in memory.
+// The brokers' latest reports on each mirror. Only the active controller has them, in memory.
 #pragma once
 
 #include <map>

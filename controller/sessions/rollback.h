@@ -19,7 +19,7 @@
 
 namespace barnabas::controller {
 
-// What a broker knows of the metadata. Before metadata.version 10, `seen` is none.
+// A broker's position in the metadata log. Before metadata.version 10, `seen` is none.
 struct BrokerHistory {
   BrokerId broker;
   std::string incarnation;
@@ -43,7 +43,7 @@ class RollbackWitnesses {
   // `stops_all`: the metadata counts on this broker. The others must then not follow the quorum
   // either, or it would elect one of them in this one's place.
   void add(const BrokerHistory& history, bool stops_all);
-  // Whether add() has named this incarnation. It is then remembered anew.
+  // Whether add() has named this incarnation. It is then remembered again.
   bool recognizes(const BrokerHistory& history);
   bool stop_all() const;
   std::string describe() const;

@@ -1,5 +1,5 @@
-// Why a group rebalanced last, and what else our own tools show of it, carried by DescribeGroups
-// (15) to whoever asks for it.
+// The cause of a group's last rebalance, and other details for our tools. DescribeGroups (15)
+// carries them on request.
 //
 // Kafka's protocol has no place for it. So the request carries a tagged field that Kafka does not
 // know, and only then does each described group carry one, too. The protocol has unknown tagged

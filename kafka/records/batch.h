@@ -73,7 +73,7 @@ class BatchView {
   // The whole batch, header included.
   std::string_view bytes() const { return bytes_; }
   size_t size() const { return bytes_.size(); }
-  // What lies behind the header: records, or one compressed block of them.
+  // The bytes after the header: the records, or one compressed block of them.
   std::string_view payload() const { return bytes_.substr(kBatchHeaderSize); }
 
   Offset base_offset() const { return Offset(load<int64_t>(0)); }

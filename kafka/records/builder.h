@@ -29,9 +29,9 @@ struct BatchOptions {
   ProducerId producer_id = kNoProducerId;
   ProducerEpoch producer_epoch{-1};
   int32_t base_sequence = -1;
-  // For whoever rewrites a batch and keeps the outline of what it was (compaction, above all): a
-  // last offset whose record is gone, timestamps that do not follow from the records left, a
-  // delete horizon in place of the base timestamp.
+  // For rewriting a batch, as compaction does, while keeping its header fields: a last offset whose
+  // record is gone, timestamps that do not follow from the records left, a delete horizon in place
+  // of the base timestamp.
   std::optional<int32_t> last_offset_delta = std::nullopt;
   std::optional<int64_t> base_timestamp_ms = std::nullopt;
   std::optional<int64_t> max_timestamp_ms = std::nullopt;
@@ -52,7 +52,7 @@ class BatchBuilder {
                  std::span<const RecordHeaderView> headers = {});
 
   int32_t record_count() const { return count_; }
-  // What the batch takes so far, before compression.
+  // The batch's size so far, before compression.
   size_t size() const { return out_.size(); }
 
   // The batch, with its checksum; the builder is empty then and cannot be used again. A batch

@@ -57,7 +57,7 @@ absl::StatusOr<std::string> lz4_decompress(std::string_view input, size_t bound,
 
 absl::StatusOr<std::string> lz4_compress(std::string_view input, int level) {
   LZ4F_preferences_t preferences{};
-  // What the Java client can read.
+  // The Java client reads only this mode.
   preferences.frameInfo.blockMode = LZ4F_blockIndependent;
   preferences.frameInfo.blockSizeID = LZ4F_max64KB;
   preferences.compressionLevel = level == kFastLevel ? 0 : level;

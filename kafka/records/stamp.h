@@ -1,4 +1,4 @@
-// What a leader writes into a batch that it appends.
+// The header fields that a leader sets in a batch when it appends it.
 //
 // Base offset and leader epoch lie outside the checksum, so the common case touches 16 bytes and
 // nothing else. To leave the received bytes as they are (they may be shared), make a stamp and
@@ -25,8 +25,8 @@ inline std::string_view view(const BatchStamp& stamp) { return {stamp.data(), st
 // The same in place. `batch` points at a whole header.
 void stamp(char* batch, Offset base_offset, LeaderEpoch leader_epoch);
 
-// Sets timestamp type and max timestamp in place, clears attributes that nobody knows, and renews
-// the checksum of the `size` bytes at `batch`, a whole batch.
+// Sets timestamp type and max timestamp in place, clears unknown attributes, and renews the
+// checksum of the `size` bytes at `batch`, a whole batch.
 void stamp_timestamps(char* batch, size_t size, TimestampType type, int64_t max_timestamp_ms);
 
 // A copy of `batch` that is not transactional, with its new checksum.

@@ -75,7 +75,7 @@ bool Validator::take_batch(std::string_view records) {
   const std::optional<BatchView> first = batches.next();
   if (!first.has_value()) {
     const bool corrupt = batches.status().code() == absl::StatusCode::kDataLoss;
-    // Older formats are well formed, but nobody may produce them any more.
+    // Older formats are well formed, but may no longer be produced.
     const bool old_format = records.size() > kBatchStampSize &&
                             (records[kBatchStampSize] == 0 || records[kBatchStampSize] == 1);
     if (batches.status().ok()) return stop(ErrorCode::kInvalidRecord, "there is no record batch");
@@ -119,7 +119,7 @@ bool Validator::check_header() {
                 absl::StrCat("the batch counts ", batch().record_count(),
                              " records and ends at offset delta ", batch().last_offset_delta()));
   }
-  // Also where nobody looks inside: the log's offsets move by this number.
+  // Check this even without decompressing: the log's offsets advance by this number.
   if (batch().compressed() && static_cast<size_t>(batch().record_count()) >
                                   rules_.decompression.max_output / kSmallestRecord) {
     return stop(ErrorCode::kInvalidRecord, absl::StrCat("the batch counts ", batch().record_count(),

@@ -1,4 +1,4 @@
-// What a leader checks before it appends what a client sent.
+// A leader's validation of a client's batch before the append.
 //
 // Strict validation checks the header and every record, as Apache Kafka does, and derives the max
 // timestamp from the records. Relaxed validation trusts the header of a compressed batch, unless
@@ -43,7 +43,7 @@ struct AppendRules {
   Validation validation = Validation::kStrict;
   TimestampType timestamp_type = TimestampType::kCreateTime;
   bool compacted = false;
-  // What compression.type demands, unless that is "producer".
+  // The codec of compression.type, unless that is "producer".
   std::optional<Codec> codec;
   // Not before Produce version 7.
   bool zstd_allowed = true;

@@ -117,7 +117,7 @@ std::string rebuild(const Decoded& decoded) {
   options.base_sequence = batch.base_sequence();
   options.last_offset_delta = batch.last_offset_delta();
   if (batch.has_delete_horizon()) options.delete_horizon_ms = batch.base_timestamp();
-  // What cannot follow from the records.
+  // The fields that cannot be derived from the records.
   if (batch.record_count() == 0) options.base_timestamp_ms = batch.base_timestamp();
   if (batch.record_count() == 0 || batch.has_delete_horizon() ||
       batch.timestamp_type() == TimestampType::kLogAppendTime) {

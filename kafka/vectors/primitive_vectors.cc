@@ -158,7 +158,7 @@ absl::Status check_assignment(const Json& line) {
   return check_rewriting(message, version, bytes);
 }
 
-// What the sticky assignors tell themselves from one generation to the next. Opaque to a broker;
+// The user data that the sticky assignors pass from one generation to the next. Opaque to a broker;
 // tools that show group members read it.
 absl::Status check_user_data(const Json& line) {
   const std::string bytes = hex_of(line, "hex");

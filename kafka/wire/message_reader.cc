@@ -9,8 +9,8 @@
 namespace barnabas::kafka {
 namespace {
 
-// What a length field says; anything negative is null. The reference computes compact lengths in 32
-// bits with a sign, so that they can be below -1, too.
+// Reads a length; a negative one means null. Apache Kafka computes compact lengths as signed 32-bit
+// numbers, so they can be below -1 too.
 int32_t read_length(ByteReader& in, bool flexible, bool short_form) {
   if (flexible) return static_cast<int32_t>(in.read_uvarint() - 1);
   return short_form ? in.read_int16() : in.read_int32();

@@ -2,8 +2,8 @@
 //
 // Everything read borrows from the frame. Failures stick to the ByteReader, so these functions
 // return values and the message's read() asks once at the end. `flexible` selects the compact
-// encoding (uvarint of length + 1, 0 = null) instead of the old one (int16 or int32 length,
-// -1 = null). Other negative lengths are written by nobody and read as null, as the reference does.
+// encoding (uvarint of length + 1, 0 = null) instead of the old one (int16 or int32 length, -1 =
+// null). Other negative lengths are never written, and are read as null, as in Apache Kafka.
 //
 // Bounds: a count is accepted only if that many elements, each at its smallest, fit into what
 // remains, and if the memory that they take stays in proportion to the bytes that really arrived

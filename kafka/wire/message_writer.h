@@ -98,7 +98,7 @@ class MessageWriter : private ByteWriter {
   // Bytes written so far, referenced ones included.
   size_t size() const { return ByteWriter::size() + referenced_; }
 
-  // What was written, in order; the writer is empty then.
+  // Returns the written bytes, and leaves the writer empty.
   BufferChain finish();
   // The same with its total size in front (int32), as a frame goes onto a connection.
   BufferChain finish_frame();

@@ -38,7 +38,7 @@ class LogStore final : public EntrySource {
                                                         int64_t segment_bytes);
   ~LogStore();
 
-  // What open() found, all of it durable.
+  // The log that open() found. All of it is durable.
   const LogShape& shape() const { return shape_; }
   // The configuration entries that open() found.
   const std::vector<ConfigurationAt>& configurations() const { return configurations_; }

@@ -81,7 +81,7 @@ class Authorizer {
   std::atomic<uint64_t> cluster_action_denials_{0};
 };
 
-// What the caller of one request may do, by the ACLs at the time of construction. It borrows the
+// The permissions of one request's caller, by the ACLs at the time of construction. It borrows the
 // principal and the other texts.
 class Access {
  public:

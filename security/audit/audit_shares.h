@@ -1,4 +1,4 @@
-// Decides whether a line of an ordinary user goes into the main audit log, so that nobody but an
+// Decides whether a line of an ordinary user goes into the main audit log, so that only an
 // administrator can rotate its history away. Not thread-safe.
 
 #pragma once

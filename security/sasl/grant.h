@@ -1,4 +1,4 @@
-// What a login rests on: a stored user, or the key that signed its token.
+// The basis of a login: a stored user, or the key that signed its token.
 
 #pragma once
 

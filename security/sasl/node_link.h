@@ -1,4 +1,4 @@
-// What both ends of a link with a node's login share (node_login.h).
+// The parts that both ends of a link with a node login share (node_login.h).
 
 #pragma once
 

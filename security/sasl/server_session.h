@@ -41,7 +41,7 @@ using SlowCheck = std::function<Verdict()>;
 // Takes the client's messages of one login, in turn. It is as slow.
 using SlowExchange = std::function<Verdict(std::string_view message)>;
 
-// What a client has sent to prove that it has a delegation token.
+// A client's proof that it has a delegation token.
 struct TokenProof {
   ScramHash hash = ScramHash::kSha256;
   std::string token_id;
@@ -49,7 +49,7 @@ struct TokenProof {
   std::string proof;
 };
 
-// What the caller must do next.
+// The caller's next action.
 struct Step {
   enum class Kind {
     kReply,     // send `reply`
@@ -73,7 +73,7 @@ class ServerSession {
     // A decoy_credential() if the user has none.
     std::function<ScramCredential(ScramHash, const std::string& user)> find_credential;
     std::function<std::string()> make_nonce;
-    // Those that are empty refuse their kind of login.
+    // An empty function refuses its kind of login.
     std::function<SlowExchange(const KerberosSettings&)> begin_kerberos = {};
     std::function<std::string(const std::string& token_id)> token_salt = {};
     std::function<Verdict(const TokenProof&)> check_token = {};  // slow

@@ -329,6 +329,8 @@ class Recovery {
     return false;
   }
 
+  // Only an unsynced tail may be cut. A clean stop leaves none, so a bad batch is then damage: a
+  // replica that has peers reports it and is copied again.
   bool may_cut() const { return log_.end >= synced_end_ && (!hints_.clean || sole_); }
 
   // `batch`, at `position` in its segment, continues the log.
@@ -349,6 +351,21 @@ class Recovery {
     bool at_batch = false;  // of the same segment
   };
 
+  // Decides whether the scan continues after the bad batch at `begin`. nullopt: it ends there, and
+  // scan() cuts the rest or reports data loss.
+  //
+  // Suppose a segment has the batches A (offsets 0-9), B (10-19) and C (20-29), and B fails its
+  // checksum after an unclean stop:
+  //
+  //   recovery point   B has            conclusion                      result
+  //   30               any fault        B was synced, and is damaged    resume at C
+  //   10               a flipped bit    B may have been acknowledged    resume at C
+  //   10               a zeroed sector  the write of B never finished   cut at 10
+  //
+  // Resuming leaves 10-19 as a gap. In the last row, a sole replica resumes too.
+  //
+  // If no intact batch follows in this segment, the scan may resume at the next segment, or after
+  // the bad batch if its length and offsets can be confirmed.
   absl::StatusOr<std::optional<Resumption>> find_resumption(
       ReadAt read, Boundary begin, const std::optional<UncheckedHeader>& header,
       const Segment& segment, const Segment* next) const {
@@ -374,8 +391,8 @@ class Recovery {
                          ? find_intact_batch(read, begin, segment.size(), fits)
                          : find_batch_after(read, begin, segment.size(), fits));
     if (intact.has_value()) return Resumption{*intact, epoch, /*at_batch=*/true};
-    const bool goes_on = end <= synced_end_ || (keeps_all && has_batches_from(end));
-    if (next != nullptr && goes_on) {
+    const bool continues = end <= synced_end_ || (keeps_all && has_batches_from(end));
+    if (next != nullptr && continues) {
       ASSIGN_OR_RETURN(epoch, first_epoch(*next));
       if (next->size() == 0 && header.has_value()) epoch = header->epoch;
       return Resumption{{segment.size(), end}, epoch};
@@ -419,7 +436,12 @@ class Recovery {
   using OnBatch = absl::FunctionRef<void(const kafka::BatchView&, uint64_t position)>;
 
   // Restores the batches at `begin` from the journal, or makes a gap of them. Returns the position
-  // at which the scan goes on; nullopt: the damage cannot be passed.
+  // at which the scan continues; nullopt: the damage cannot be passed.
+  //
+  // A gap needs a leader epoch, because replicas compare their logs by epoch (KIP-101). Suppose A
+  // has epoch 3, C has epoch 5, and the epoch checkpoint ends at 3. B may belong to 3, 4 or 5. If
+  // its damaged header also says 5, epoch 5 begins at B. Otherwise a guess could make this replica
+  // agree with a leader whose records differ, so only a sole replica guesses.
   absl::StatusOr<std::optional<uint64_t>> pass_damage(ReadAt read, Boundary begin, Segment& segment,
                                                       const Segment* next, OnBatch on_batch) {
     ASSIGN_OR_RETURN(const auto header, read_unchecked_header(read, begin, segment.size()));
@@ -478,6 +500,10 @@ class Recovery {
 
   // A power cut leaves holes in a segment whose batches were durable only in the journal. Returns
   // the position after the restored batches.
+  //
+  // For example, A, B and C were acknowledged from the journal, and the kernel had written back the
+  // pages of A and C, but not of B. The journal's copy of B is written over the hole, if it follows
+  // A and ends where C begins, both in offsets and in bytes.
   absl::StatusOr<uint64_t> restore_from_journal(Boundary begin, const Resumption& resumed,
                                                 Segment& segment, OnBatch on_batch) {
     uint64_t position = begin.position;
@@ -509,6 +535,11 @@ class Recovery {
 
   // S23: each batch acknowledged from the journal is in the segments already or continues them.
   // Other batches at the same offsets belong to a truncated history and have another predecessor.
+  //
+  // For example, a follower journaled X (offsets 10-19) and Y (20-29), truncated to 10, and then
+  // appended the new leader's X' (10-19). After a crash the log ends at 20, and the journal may
+  // still hold Y, whose base offset fits. But Y's link names the epoch and checksum of X, not of
+  // X', so Y is skipped.
   absl::Status continue_from_journal() {
     if (planted("journal: a start leaves it unread")) return absl::OkStatus();
     return visit_journal([&](const kafka::BatchView& batch, bool linked) {

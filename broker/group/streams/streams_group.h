@@ -84,7 +84,7 @@ class StreamsGroup final : public ModernGroup {
   int32_t assignment_epoch = 1;
   int64_t assignment_ms = 0;  // wall time of the target assignment, or of the last member's leave
   Topology topology;          // changes only while the group is empty
-  // What `epoch` stands for, besides the members.
+  // The inputs of `epoch`, besides the members.
   int64_t metadata_hash = 0;
   bool is_ready = false;
   int32_t standbys = 0;

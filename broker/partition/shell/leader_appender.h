@@ -1,6 +1,26 @@
 // The leader's side of Produce: checks sequence numbers, appends, and parks acks=all requests until
 // their records are committed or their deadline passes.
 //
+// Suppose the log end and the high watermark are 100, and a producer sends 10 records with
+// acks=all. They get the offsets 100-109, and the request is parked until the high watermark
+// reaches 110. If the deadline or the end of the leadership comes first, the producer gets a
+// retriable error, although the records stay in the log and may still commit. Its retry is
+// recognized as a duplicate and appends nothing. But the retry is parked on 110 too: a record in
+// the leader's log is not yet a committed record.
+//
+// A gap in the sequence numbers is fatal to many producers, so the leader reports it only if no
+// retry can close it. Suppose the log has the producer's sequences 0-9, lacks 10-19, and a batch
+// with 20-29 arrives. The first row that applies decides:
+//
+//   the missing batch                                 response
+//   may be in damaged bytes that await repair         KAFKA_STORAGE_ERROR (awaits_repair())
+//   was refused here with a retriable error           that error again (refused_sequences.h)
+//   may have gone to the previous leader just now     NOT_LEADER_OR_FOLLOWER (may_have_overtaken())
+//   was lost by the partition's only replica          appended (skips_only_lost_batches())
+//   has no such explanation                           OUT_OF_ORDER_SEQUENCE_NUMBER
+//
+// After each of the first three, the producer sends 10-19 again, and then 20-29.
+//
 // Not thread-safe: the caller holds the partition lock.
 
 #pragma once
@@ -56,6 +76,8 @@ class LeaderAppender {
   bool has_takeover() const { return takeover_ != nullptr; }
   void set_takeover(std::unique_ptr<Takeover> takeover) { takeover_ = std::move(takeover); }
   bool must_take_over() const { return takeover_ != nullptr && takeover_->is_pending(); }
+  // A mirrored log holds the producer ids and open transactions of the source cluster. After the
+  // promotion, they must be taken over before a producer of this cluster is checked against them.
   // As Takeover::complete().
   std::optional<ProduceAnswer> take_over(bool for_write, Outcome& outcome) {
     return must_take_over() ? takeover_->complete(for_write, outcome) : std::nullopt;

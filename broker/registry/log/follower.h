@@ -27,7 +27,7 @@
 
 namespace barnabas::registry {
 
-// Who vouches that a broker has every acknowledged record.
+// The evidence that a broker has every acknowledged record.
 enum class Proof {
   kLeader,      // it may have been replaced without knowing
   kController,  // also confirms the leader (S51)

@@ -1,4 +1,4 @@
-// What the registry's side of _schemas gets from its broker. All of it outlives the registry.
+// The broker's services that the registry needs for _schemas. They all outlive the registry.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// What the metadata says about the topic _schemas.
+// The state of the topic _schemas in the metadata.
 
 #pragma once
 

@@ -22,7 +22,7 @@
 
 namespace barnabas::registry {
 
-// What all checks of a broker share.
+// The state that all checks of a broker share.
 struct Schemas {
   SharedStore store;
   ParsedSchemas parsed;

@@ -15,7 +15,7 @@
 
 namespace barnabas::tier {
 
-// What a tiered replica needs from the object store and the controller.
+// A tiered replica's pending work for the object store and the controller.
 struct TierWork {
   // In any role: the replica waits for the producer state below this offset (S42).
   Offset lacks_producers_below = kNoOffset;
@@ -29,7 +29,7 @@ struct TierWork {
   Duration delete_delay{};        // file.delete.delay.ms
 };
 
-// What an object holds besides its batches.
+// The contents of an object besides its batches.
 struct TierFacts {
   std::vector<storage::AbortedTransaction> aborted;
   std::string producers;  // a snapshot; empty: there are none

@@ -47,7 +47,7 @@ constexpr ExitMeaning kExits[] = {
     {64, "status: the command line was not understood", "barnabas status --help"},
 };
 
-// What libraries and older versions call an error, bare of everything but letters, and without
+// An error's name in client libraries or older versions, reduced to its letters and without
 // "Exception" and "Error".
 struct Alias {
   const char* name;

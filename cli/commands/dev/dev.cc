@@ -208,7 +208,7 @@ class DevRun {
   void heard(int signal, bool by_terminal) {
     ++signals_;
     if (command_ != nullptr && !stopping_) {
-      // The command's end is the end; whoever asks twice does not get to wait for it.
+      // The cluster stops when the command exits. A second signal kills the command.
       if (signals_ > 1) command_->kill_now();
       if (signals_ == 1 && !by_terminal) command_->send(signal);
       return;

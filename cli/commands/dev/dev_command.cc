@@ -85,7 +85,7 @@ DevCommand::DevCommand(EventLoop& loop, const std::string& command,
   const std::string limit = absl::StrCat("ulimit -Sn ", inherited_file_limit(), "\n");
   std::vector<std::string> words = {"sh", "-c", limit + command};
   std::vector<std::string> environment = environment_with(variables);
-  // What this process blocks and ignores is its own business.
+  // The child must not inherit this process's blocked and ignored signals.
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   sigset_t none;

@@ -106,7 +106,7 @@ bool is_ours(const std::string& name, bool secure, bool tiered) {
          (numbered && (kind == "controller" || kind == "broker"));
 }
 
-// What an earlier run left there, and nothing else.
+// Deletes only the files of an earlier run.
 std::error_code empty(const std::string& directory) {
   std::error_code error;
   std::vector<fs::path> found;
@@ -153,15 +153,15 @@ std::string store_directory(const DevPlan& plan) {
   return (fs::path(plan.directory) / kStoreFolder).string();
 }
 
-// The files that nobody has to write.
+// Generates the nodes' settings.
 absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
   std::vector<std::string> voters;
   for (int i = 0; i < plan.nodes; ++i) {
     voters.push_back(absl::StrCat(i + 1, "@127.0.0.1:", plan.controller_port + i));
   }
   const std::string copies = std::to_string(std::min(plan.nodes, 3));
-  // On a free port each; which one stands in metrics.address in the node's directory. Nobody looks
-  // at the cluster of one command.
+  // Each node serves metrics on a free port, recorded in metrics.address in its directory. A
+  // cluster for --exec needs no metrics.
   const bool metrics = !options.command.has_value();
   for (int i = 0; i < plan.nodes; ++i) {
     const std::string number = std::to_string(i + 1);
@@ -171,7 +171,7 @@ absl::Status make_configs(const DevOptions& options, DevPlan& plan) {
     controller.set("log.dirs", absl::StrCat(plan.directory, "/controller-", number));
     if (metrics) controller.set("metrics.address", "127.0.0.1:0");
     controller.set("default.replication.factor", copies);
-    // Kafka's own bargain: nobody on a laptop waits for a disk that nobody would miss.
+    // As in Kafka, do not wait for the disk: development data needs no durability.
     controller.set("acks.durability", "replicated");
     if (plan.secure) add_dev_security(plan, "controller-" + number, controller);
     ASSIGN_OR_RETURN(auto controller_config, controller::parse_config(controller));
@@ -233,7 +233,7 @@ std::optional<Problem> choose_directory(const DevOptions& options, DevPlan& plan
 }
 
 std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
-  // What has no such file was made by somebody else, who may have a folder "logs", too.
+  // Without this file, the directory is not ours, and its "logs" folder must not be deleted.
   if (options.fresh && fs::exists(absl::StrCat(plan.directory, "/", kAbout))) {
     if (const std::error_code error = empty(plan.directory); error) {
       return problem(

@@ -1,6 +1,5 @@
-// What `barnabas dev` is going to start: how many nodes, where their data lies, which ports they
-// take, and the settings of each. Nothing has been started when this is made; the directory is
-// locked.
+// The plan of `barnabas dev`: the nodes, and their directories, ports and settings. Making it locks
+// the directory, and starts nothing.
 
 #pragma once
 

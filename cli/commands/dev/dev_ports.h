@@ -1,4 +1,4 @@
-// Ports of `barnabas dev`: those that were asked for, if they are free; else some that nobody has.
+// The ports of `barnabas dev`: the requested ones if they are free, or else other free ones.
 
 #pragma once
 
@@ -13,8 +13,8 @@ uint16_t first_busy_port(uint16_t from, int count);
 // The first of `count` ports in a row that are free, from `from` on; 0: there are none.
 uint16_t free_ports_from(uint16_t from, int count);
 
-// Twenty ports in a row that are free, and that no other `barnabas dev` of this user takes while
-// `lock` lives, though nobody listens there yet. Below those that the kernel gives away.
+// Twenty consecutive free ports, below the kernel's ephemeral range. While `lock` lives, no other
+// `barnabas dev` of this user takes them, even before they are bound.
 struct PortBlock {
   uint16_t first = 0;  // 0: there is none
   Fd lock;

@@ -3,9 +3,9 @@
 //
 //   name -> address -> TCP -> ApiVersions -> Metadata -> each advertised address -> leaders, quorum
 //
-// Exit codes: 0 all is well; 6 nobody answers at the given address; 7 what answers does not in
-// time; 1 what answers is no Kafka broker; 9 some nodes cannot be reached where they say they are;
-// 8 the nodes are reachable, but the cluster cannot do its work; 2 the address is none.
+// Exit codes: 0 no problems; 6 the address is unreachable; 7 the server does not respond in time; 1
+// it is not a Kafka broker; 9 some nodes are unreachable at their advertised addresses; 8 the nodes
+// are reachable, but the cluster cannot work; 2 the address is invalid.
 
 #pragma once
 

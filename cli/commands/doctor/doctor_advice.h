@@ -16,7 +16,7 @@ namespace barnabas::cli {
 using client::Advice;
 using client::Reach;
 
-// What was tried: the address that the person gave, or the one that node `id` advertises.
+// A connection attempt, to the user's address or to the one that node `id` advertises.
 struct Attempt {
   Endpoint at;
   std::optional<int32_t> node;
@@ -35,8 +35,8 @@ Advice advise_unanswered(const Attempt& attempt, Reach how, const std::string& s
 // An advertised address that is wrong whatever this machine meets there; nothing: it may be right.
 std::optional<Advice> advise_senseless(const Attempt& attempt);
 
-// What speaks instead of a broker, from the first bytes that it sent: "an HTTP server", "a TLS
-// listener", ...; "" where they tell nothing.
+// Identifies a server that is not a broker by its first bytes: "an HTTP server", "a TLS listener",
+// ...; "" if they are not recognized.
 std::string speaker_of(std::string_view first_bytes);
 
 }  // namespace barnabas::cli

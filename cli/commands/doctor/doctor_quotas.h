@@ -14,7 +14,7 @@ namespace barnabas::cli {
 inline constexpr double kSuspectByteRate = 1024;
 inline constexpr size_t kMaxQuotaAdvice = 10;
 
-// `anonymous`: the broker's listener authenticates nobody. Empty if the quotas cannot be read.
+// `anonymous`: the broker's listener has no authentication. Empty if the quotas cannot be read.
 std::vector<Advice> advise_quotas(client::Connection& broker, bool anonymous,
                                   client::Deadline deadline);
 

@@ -1,4 +1,4 @@
-// What the doctor found, line by line as it finds it, or as one JSON object at the end.
+// Prints the doctor's findings, line by line or as one JSON object at the end.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// What `barnabas doctor` says about TLS: why a connection failed, and which certificates expire.
+// The TLS checks of `barnabas doctor`: why a connection failed, and which certificates expire.
 
 #pragma once
 

@@ -21,7 +21,7 @@ constexpr Milliseconds kStill{500};  // without progress: see what does not move
 constexpr Milliseconds kWord{2000};
 constexpr Milliseconds kLateHeartbeat{3000};  // the controller counts a late broker as missing
 
-// What keeps a node from being stopped.
+// A reason why a node cannot be stopped yet.
 struct Stuck {
   std::string partition;  // "board:3"
   std::string reason;

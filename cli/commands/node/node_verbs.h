@@ -13,9 +13,9 @@ struct NodeOptions {
 };
 
 int node_list(AdminClient& client, const Output& output);
-// Exits with 0 once the broker leads nothing, with 8 where it leads what nobody else can, with 7
-// after `timeout`; the broker is drained in each case, and stays so until node_undrain. May be
-// repeated at any time.
+// Exits with 0 once the broker leads nothing, with 8 if no other broker can lead one of its
+// partitions, with 7 after `timeout`; the broker is drained in each case, and stays so until
+// node_undrain. May be repeated at any time.
 int node_drain(AdminClient& client, const Output& output, const NodeOptions& options,
                const Patience& patience, Milliseconds timeout);
 int node_undrain(AdminClient& client, const Output& output, const NodeOptions& options);

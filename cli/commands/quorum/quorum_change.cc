@@ -40,7 +40,8 @@ Problem QuorumClient::too_late(const QuorumStep& step,
 }
 
 Result<proto::DescribeQuorumAnswer> QuorumClient::look(const std::string& tried) {
-  // A node that lags behind may name a leader that is gone: somebody leads soon, or nobody can.
+  // A node that lags behind may name a leader that is gone: either a new one is elected soon, or
+  // there is no majority.
   const Milliseconds until = std::min(deadline_, patience_.now() + kCall);
   while (true) {
     auto seen = client::describe_quorum(client_);

@@ -41,7 +41,7 @@ bool shares_ids(const proto::DescribeQuorumAnswer& quorum) {
   return false;
 }
 
-// What is to be known or done about it.
+// A note on the member's state, or the next step for it.
 std::string note_on(const proto::VoterView& member, const proto::DescribeQuorumAnswer& quorum) {
   if (quorum.has_transfer_to() && quorum.transfer_to() == member.id()) return "is to lead";
   if (member.kind() == "observer") {

@@ -47,7 +47,7 @@ Problem refused(Problem problem, int32_t id) {
   return problem;
 }
 
-// Who is to lead where nobody was named: the voter in contact that lacks the least.
+// The default successor: the reachable voter with the smallest lag.
 const proto::VoterView* best_successor(const proto::DescribeQuorumAnswer& quorum) {
   const proto::VoterView* best = nullptr;
   for (const proto::VoterView& voter : quorum.voters()) {

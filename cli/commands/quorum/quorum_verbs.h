@@ -1,6 +1,6 @@
-// The verbs that change the controllers' quorum. Each asks the active controller for one step and
-// waits until it is done; whoever interrupts one can run it again: it joins what is under way, or
-// finds it done.
+// The subcommands that change the controller quorum. Each requests one step from the active
+// controller, and waits for it. An interrupted one can be repeated: it waits for the change in
+// progress, or finds it done.
 
 #pragma once
 

@@ -107,7 +107,7 @@ class Reader {
   // Where the topic ended at the start; only asked for with exit_at_end.
   int64_t end(int32_t partition) const { return ends_.at(partition); }
 
-  // What `consume` says instead of printing nothing.
+  // The explanation that `consume` prints when there are no records.
   std::string why_nothing(size_t at_end, std::chrono::milliseconds timeout) {
     Offsets starts;
     Offsets ends;
@@ -253,7 +253,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
     return static_cast<size_t>(std::count_if(at_end.begin(), at_end.end(),
                                              [](const auto& entry) { return entry.second; }));
   };
-  // Whoever reads our output may be gone, or its disk full.
+  // The reader of stdout may have exited, or its disk may be full.
   while (!interrupted() && output.out.good() && (options.count < 0 || printed < options.count)) {
     // After --for, nothing is printed, but every partition must have responded.
     const auto overtime =
@@ -271,7 +271,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
       if (ended() == partitions) break;
       if (silence > timeout) return unread_problem(options, partitions - ended(), tried);
     }
-    // Who waits for the end must hear of it at some time.
+    // With -e, fail if the end is not reached in time.
     if (options.exit_at_end ? SteadyClock::now() - heard > timeout
                             : options.times_out && silence > timeout) {
       if (message != nullptr) rd_kafka_message_destroy(message);

@@ -1,5 +1,4 @@
-// What Kafka's formatters for __consumer_offsets print of its records: JSON, one object behind the
-// other, without a line between them.
+// The output of Kafka's formatters for __consumer_offsets: JSON objects with no separator.
 
 #pragma once
 

@@ -30,7 +30,7 @@ absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
 absl::StatusOr<std::vector<TopicPartition>> partitions_of(WireCluster& cluster,
                                                           const std::string& topic);
 
-// The ids of the brokers that lead, by partition: -1 where nobody does; absent: it does not exist.
+// The leader of each partition, or -1 if it has none. A partition that does not exist is left out.
 absl::StatusOr<std::map<TopicPartition, int32_t>> leaders_of(
     WireCluster& cluster, const std::vector<TopicPartition>& partitions);
 

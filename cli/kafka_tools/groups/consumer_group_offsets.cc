@@ -33,7 +33,7 @@ void print_out_of_range(const TopicPartition& id, const client::NewOffset& next,
       << ". Value will be set to " << next.offset << '\n';
 }
 
-// What all groups of one --reset-offsets share, so that it is read once.
+// The inputs that all groups of one --reset-offsets share, so that they are read once.
 struct ResetInputs {
   std::optional<ResetPlan> file;
   std::optional<int64_t> time;

@@ -12,7 +12,7 @@
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-// No protocol at all: somebody has committed offsets, and nobody has joined.
+// The protocol type is empty if the group has committed offsets but never had a member.
 bool is_of_consumers(std::string_view protocol_type) {
   return protocol_type.empty() || protocol_type == "consumer";
 }

@@ -1,4 +1,4 @@
-// What the cluster knows of consumer groups, put together from all brokers.
+// Collects the consumer groups from all brokers.
 
 #pragma once
 

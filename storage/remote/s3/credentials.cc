@@ -22,7 +22,7 @@ bool CredentialCache::is_usable() const {
          (!held_->expires.has_value() || clock_.wall() < *held_->expires);
 }
 
-// What the source has just returned is used even if it looks expired: the store's clock decides.
+// Fresh credentials are used even if they look expired: the store's clock decides.
 absl::StatusOr<Credentials> CredentialCache::current() const {
   if (last_renewal_.ok() || is_usable()) return *held_;
   return last_renewal_;
