@@ -338,7 +338,7 @@ class Applier {
     if (partition.tier) CHECK_LE(partition.tier->start, partition.tier->end) << "entry " << index_;
     for (BrokerId member : partition.in_sync) {
       CHECK(partition.has_replica(member))
-          << "entry " << index_ << ": broker " << member << " is in sync but no replica";
+          << "entry " << index_ << ": broker " << member << " is in sync but not a replica";
     }
     CHECK(partition.leader == kNoBroker || partition.is_in_sync(partition.leader))
         << "entry " << index_ << ": leader " << partition.leader << " is not in sync";

@@ -104,7 +104,7 @@ void KafkaClient::frame(Buffer bytes) {
   INJECTED_BUG("broker: takes an answer to an earlier request",
                if (!sent_.empty()) correlation = sent_.front().correlation);
   if (sent_.empty() || correlation != sent_.front().correlation) {
-    LOG(WARNING) << "broker " << to_ << " answered a request that was not asked";
+    LOG(WARNING) << "broker " << to_ << " sent an unexpected response";
     return end(Close::kProtocol);
   }
   Call call = std::move(sent_.front());

@@ -42,7 +42,7 @@ absl::StatusOr<sasl::ClientSecurity> read_source_security(const metadata::Mirror
   const absl::StatusOr<Properties> file = load_client_settings(link.source_config);
   if (!file.ok()) {
     return absl::InvalidArgumentError(
-        "this broker may not read it, or it is no valid properties file");
+        "this broker may not read it, or it is not a valid properties file");
   }
   RETURN_IF_ERROR(check_destination(*file, link));
   std::vector<std::pair<std::string, std::string>> properties;

@@ -1,4 +1,4 @@
-// A node's problems that would otherwise appear only in its log:: a setting that is not in force, a
+// A node's problems that would otherwise appear only in its log: a setting that is not in force, a
 // part that does not work, a weakened guarantee. A condition reaches `status`, `doctor`, the metric
 // barnabas_condition and its alerts. To add one, add a row below and raise it.
 
@@ -246,7 +246,7 @@ class Conditions : public std::enable_shared_from_this<Conditions> {
   // Raises the condition for `subject`, such as a partition. An empty `detail` clears it.
   void set(Condition condition, const std::string& subject, std::string detail);
 
-  // Likewise, for a failed attempt that may never be repeated:: it clears itself after kShownFor.
+  // Likewise, for a failed attempt that may never be repeated: it clears itself after kShownFor.
   // On `loop`, and a shared_ptr must own this object. Returns whether it was clear before.
   static constexpr std::chrono::seconds kShownFor{15};
   bool set_for_a_while(Condition condition, const std::string& subject, std::string detail,

@@ -78,7 +78,7 @@ Sessions::~Sessions() = default;
 void Sessions::accept(LinkPtr link) {
   if (sessions_.size() >= kMaxSessions) {
     LOG_EVERY_N(WARNING, 100) << "more than " << kMaxSessions << " broker sessions; "
-                              << link->peer() << " is turned away";
+                              << link->peer() << " is refused";
     return;  // destroying the link closes it
   }
   const SessionId id = ++last_;
@@ -211,7 +211,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
   if (!ledger_.is_active()) return redirect(session);
   BrokerMessage message;
   if (!message.ParseFromArray(frame.data(), static_cast<int>(frame.size()))) {
-    LOG(WARNING) << session.link->peer() << " sent what is no message of a broker";
+    LOG(WARNING) << session.link->peer() << " sent a malformed message";
     return session.close();
   }
   const bool opening = message.has_register_() || message.has_attach();
@@ -321,7 +321,7 @@ void Sessions::attach(Session& session, const proto::Attach& command) {
     return refuse(session,
                   {ErrorCode::kStaleBrokerEpoch,
                    absl::StrCat("Epoch ", command.epoch(), " of broker ", command.broker(),
-                                " is over; another process is registered with epoch ",
+                                " is stale; another process is registered with epoch ",
                                 broker->epoch.value(), ".")},
                   /*final=*/broker->epoch.value() > command.epoch());
   }

@@ -20,12 +20,13 @@ bool may_commit_by_counting(std::optional<Term> of_entry, Term own) {
 
 void Core::on(Propose event) {
   if (!ready()) {
-    out_->proposed = absl::UnavailableError("not the leader, or not yet sure of its log");
+    out_->proposed =
+        absl::UnavailableError("not the leader, or its term has no committed entry yet");
     return;
   }
   if (handover_.has_value() || !configuration().contains(options_.self)) {
     reached("raft: a leader that is going refused a proposal");
-    out_->proposed = absl::UnavailableError("leadership is being handed over");
+    out_->proposed = absl::UnavailableError("a leadership transfer is in progress");
     return;
   }
   const size_t size = event.payload.size();

@@ -72,9 +72,10 @@ bool Core::works(const VoterId& voter) const {
 absl::Status Core::may_change() const {
   bool sure = ready();
   INJECTED_BUG("raft: change before an own-term commit", sure |= role_ == Role::kLeader);
-  if (!sure) return absl::UnavailableError("not the leader, or not yet sure of its log");
+  if (!sure)
+    return absl::UnavailableError("not the leader, or its term has no committed entry yet");
   if (handover_.has_value()) {
-    return absl::FailedPreconditionError("leadership is being handed over");
+    return absl::FailedPreconditionError("a leadership transfer is in progress");
   }
   INJECTED_BUG("raft: two changes at once", return absl::OkStatus());
   if (learner_.has_value()) {
@@ -83,7 +84,7 @@ absl::Status Core::may_change() const {
   }
   if (change_pending()) {
     reached("raft: a change was refused because of the one before");
-    return absl::FailedPreconditionError("the change of the voters before is not committed yet");
+    return absl::FailedPreconditionError("the previous voter change is not committed yet");
   }
   return absl::OkStatus();
 }
@@ -162,7 +163,7 @@ void Core::on(VoterAdded event) {
   absl::Status may = may_change();
   if (may.ok() && configuration().contains(event.voter)) {
     may = absl::AlreadyExistsError(
-        absl::StrCat("controller ", event.voter.id.value(), " votes already"));
+        absl::StrCat("controller ", event.voter.id.value(), " is already a voter"));
   }
   if (may.ok()) may = can_be_remembered(configuration().with(event.voter, event.endpoint));
   if (!may.ok()) {
@@ -185,7 +186,7 @@ void Core::consider_learner() {
   if (now_ - progress.contact() > options_.learner_patience) {
     reached("raft: a learner was given up");
     out_->changed = absl::DeadlineExceededError(
-        absl::StrCat("controller ", learner_->voter.id.value(), " did not get on for ",
+        absl::StrCat("controller ", learner_->voter.id.value(), " made no progress for ",
                      options_.learner_patience.count() / 1000000, " s: it has ",
                      progress.match().value(), " of ", log_.last_index().value(), " entries"));
     progress_.erase(learner_->voter);
@@ -217,7 +218,7 @@ void Core::on(VoterRemoved event) {
   const Configuration next = configuration().without(event.voter);
   if (may.ok() && !configuration().contains(event.voter)) {
     may = absl::NotFoundError(
-        absl::StrCat("controller ", event.voter.id.value(), " of this directory is no voter"));
+        absl::StrCat("controller ", event.voter.id.value(), " with this directory is not a voter"));
   } else if (may.ok() && next.voters.empty()) {
     may = absl::FailedPreconditionError("the last voter cannot be removed");
   } else if (may.ok()) {
@@ -225,8 +226,8 @@ void Core::on(VoterRemoved event) {
                                        [this](const auto& voter) { return works(voter.first); });
     if (static_cast<size_t>(working) < next.majority()) {
       may = absl::FailedPreconditionError(absl::StrCat("of the ", next.voters.size(),
-                                                       " voters that would be left only ", working,
-                                                       " can be reached, which is no majority"));
+                                                       " voters that would remain, only ", working,
+                                                       " can be reached, which is not a majority"));
     }
   }
   if (may.ok()) may = can_be_remembered(configuration());
@@ -275,17 +276,18 @@ std::optional<VoterId> Core::most_complete() const {
 void Core::on(TransferAsked event) {
   const std::optional<VoterId> to = event.to.has_value() ? event.to : most_complete();
   if (!ready()) {
-    out_->transfer_refused = absl::UnavailableError("not the leader, or not yet sure of its log");
+    out_->transfer_refused =
+        absl::UnavailableError("not the leader, or its term has no committed entry yet");
   } else if (handover_.has_value() || learner_.has_value() || change_pending()) {
     out_->transfer_refused = absl::FailedPreconditionError(
-        "the voters are being changed, or leadership is being handed over already");
+        "a voter change or a leadership transfer is already in progress");
   } else if (!to.has_value()) {
     out_->transfer_refused = absl::FailedPreconditionError("no other voter can be reached");
   } else if (*to == options_.self) {
     out_->transfer_refused = absl::AlreadyExistsError("it leads already");
   } else if (!configuration().contains(*to)) {
     out_->transfer_refused =
-        absl::NotFoundError(absl::StrCat("controller ", to->id.value(), " is no voter"));
+        absl::NotFoundError(absl::StrCat("controller ", to->id.value(), " is not a voter"));
   } else {
     handover_ = Handover{*to, now_ + options_.election_timeout_max};
     consider_handover();

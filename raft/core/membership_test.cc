@@ -63,7 +63,7 @@ TEST(Membership, ALearnerThatDoesNotGetOnWithItsSnapshotIsGivenUp) {
   bool given_up = false;
   for (int second = 1; second <= 12 && !given_up; ++second) {
     stage.node(1).step(SnapshotRead{stage.id(4), snapshot, 20}, stage.now());  // once more
-    given_up = says(a_second_passes(), "4 did not get on for 10 s");
+    given_up = says(a_second_passes(), "4 made no progress for 10 s");
   }
   EXPECT_TRUE(given_up);
   EXPECT_TRUE(stage.leads(1));

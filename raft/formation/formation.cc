@@ -145,12 +145,11 @@ bool Formation::join_existing(FormationEffects& out) {
     if (state_ == FormationState::kPrepared && known.founding == founding_) {
       persist(FormationState::kFormed, founding_, out);
     } else if (state_ == FormationState::kBlank && named) {
-      trouble_ = absl::StrCat(
-          "this directory is a voter of cluster ", known.founding.cluster_id,
-          " but has lost its vote file; it may have promised what it does not remember. Usual "
-          "cause: files that were removed by hand. Give the node an empty directory and add it as "
-          "a new voter (barnabas quorum replace ",
-          self_.id.value(), ")");
+      trouble_ = absl::StrCat("this directory is a voter of cluster ", known.founding.cluster_id,
+                              " but has lost its vote file; its past votes are unknown. Usual "
+                              "cause: files that were removed by hand. Give the node an empty "
+                              "directory and add it as a new voter (barnabas quorum replace ",
+                              self_.id.value(), ")");
     } else if (state_ == FormationState::kBlank) {
       if (!accepts(peer, known.founding)) return true;
       barnabas::reached("raft: a blank node became an observer");
@@ -188,10 +187,8 @@ std::optional<FoundingConfiguration> Formation::agree() {
   }
   if (!one_attempt || (adopted.has_value() && adopted->voters != present.voters)) {
     trouble_ =
-        "an earlier attempt to form a cluster was interrupted, and the nodes or directories of "
-        "then "
-        "are not those of now; if no cluster was ever used, empty the directories of all "
-        "controllers";
+        "an earlier attempt to form a cluster was interrupted, and the nodes or directories have "
+        "changed since; if no cluster was ever used, empty the directories of all controllers";
     return std::nullopt;
   }
   if (adopted.has_value()) return adopted;

@@ -31,7 +31,8 @@ void MembershipChanges::add_voter(ControllerId id, Changed done) {
     const auto& voters = driver_.core().configuration().voters;
     const bool votes = std::any_of(voters.begin(), voters.end(),
                                    [id](const auto& voter) { return voter.first.id == id; });
-    done(votes ? absl::AlreadyExistsError(absl::StrCat("controller ", id.value(), " votes already"))
+    done(votes ? absl::AlreadyExistsError(
+                     absl::StrCat("controller ", id.value(), " is already a voter"))
                : absl::NotFoundError(
                      absl::StrCat("no controller ", id.value(),
                                   " has contacted the leader recently: is it running, and does its "

@@ -72,7 +72,7 @@ class Recovery {
       LOG(WARNING) << "one of the two slots of the vote file " << path("vote")
                    << " is damaged: it may have held the last vote. Usual cause: a power cut while "
                    << "it was written, or a failing device. This node votes only together with all "
-                   << "others until a leader has completed its log: start those that do not run";
+                   << "others until a leader has completed its log: start the stopped ones";
       out_.record.hard.abstaining = true;
     }
     ++out_.record.boot;
@@ -85,7 +85,7 @@ class Recovery {
     ASSIGN_OR_RETURN(LogScan scan, scan_log(disk_, path("log"), claimed));
     if (scan.bytes_behind_end) {
       LOG(WARNING) << "the Raft log in " << path("log") << " ends in a torn tail, at entry "
-                   << scan.end << ". It may have been promised: this node votes only with all "
+                   << scan.end << ". It may have been acknowledged: this node votes only with all "
                    << "others until a leader has completed its log";
       RETURN_IF_ERROR(abstain());
     }
@@ -116,9 +116,9 @@ class Recovery {
     if (others) out_.wanted = at_least;
     return {why.code(),
             absl::StrCat(why.message(),
-                         others ? ". It asks the others for theirs, and takes no part before: "
-                                  "start those that do not run"
-                                : ". No other voter has one to give: put back what was removed")};
+                         others ? ". It requests a snapshot from the other voters, and stays out "
+                                  "of the quorum until then: start the stopped ones"
+                                : ". No other voter has one: restore the removed files")};
   }
 
   bool others_vote() const {
@@ -157,7 +157,7 @@ class Recovery {
     if (!snapshot.has_value() || snapshot->last.index < shape_.base.index) {
       return missing(shape_.base.index,
                      absl::DataLossError(absl::StrCat(
-                         "the Raft log in ", path("log"), " goes on behind entry ",
+                         "the Raft log in ", path("log"), " starts after entry ",
                          shape_.base.index.value(), ", but no snapshot of it is in ",
                          path("snapshots"), ". Usual cause: files that were removed by hand")));
     }
@@ -237,14 +237,14 @@ class Recovery {
       LOG_IF(WARNING, applied.value() == 0 && shape_.last.value() > 0)
           << "the applied state is empty, and the Raft log in " << path("log") << " holds entries "
           << "1 to " << shape_.last << ". Usual cause: a store that was damaged or removed. It is "
-          << "made anew from the log";
+          << "rebuilt from the log";
       return absl::OkStatus();
     }
     LOG(WARNING) << "the applied state ends at entry " << applied << " of term "
                  << machine_.applied_term() << ", which is not in the Raft log (entries "
                  << shape_.base.index.next() << " to " << shape_.last
                  << "). Usual cause: a store that was damaged or removed, or a log that lost its "
-                 << "tail. It is made anew from snapshot and log";
+                 << "tail. It is rebuilt from the snapshot and the log";
     for (auto snapshot = out_.snapshots->latest();
          snapshot.has_value() && snapshot->last.index >= shape_.base.index;
          snapshot = out_.snapshots->latest()) {
@@ -253,15 +253,14 @@ class Recovery {
         return machine_.restore(snapshot->last.index, snapshot->last.term, *content);
       }
       if (!absl::IsDataLoss(content.status())) return content.status();
-      LOG(ERROR) << content.status() << ". An older one may do";
+      LOG(ERROR) << content.status() << ". Trying an older one";
     }
     if (shape_.base.index.value() == 0) return machine_.restore(LogIndex{0}, Term{0}, "");
-    return missing(shape_.base.index,
-                   absl::DataLossError(absl::StrCat(
-                       "the applied state ends at ", applied.value(),
-                       ", the Raft log begins behind ", shape_.base.index.value(),
-                       ", and no sound snapshot leads from one to the other. Usual cause: files "
-                       "that were removed by hand, or a failing device")));
+    return missing(shape_.base.index, absl::DataLossError(absl::StrCat(
+                                          "the applied state ends at ", applied.value(),
+                                          ", the Raft log starts after ", shape_.base.index.value(),
+                                          ", and no intact snapshot covers the gap. Usual cause: "
+                                          "files that were removed by hand, or a failing device")));
   }
 
   const Options& options_;

@@ -336,7 +336,7 @@ TEST_F(NodeSnapshotTest, F41_WithoutAppliedStateAndSnapshotANodeTakesThoseOfTheO
   ASSERT_TRUE(member(one_).start_status.ok()) << member(one_).start_status;
   EXPECT_EQ(member(one_).node->status().role, "recovering");
   EXPECT_TRUE(
-      absl::StrContains(member(one_).node->status().trouble, "no sound snapshot leads from one"));
+      absl::StrContains(member(one_).node->status().trouble, "no intact snapshot covers the gap"));
   ASSERT_TRUE(await_same(one_, seconds(5))) << cluster_.standing();
   EXPECT_EQ(member(one_).machine->restores, 1);
   // It takes part again: its word is needed now.
@@ -398,8 +398,8 @@ TEST(NodeSnapshotAlone, F41_TheOnlyVoterWithoutAppliedStateAndSnapshotSaysWhatIs
   }
   cluster.start(0);
   EXPECT_TRUE(absl::IsDataLoss(member.start_status)) << member.start_status;
-  EXPECT_TRUE(absl::StrContains(member.start_status.message(), "no sound snapshot"));
-  EXPECT_TRUE(absl::StrContains(member.start_status.message(), "put back what was removed"));
+  EXPECT_TRUE(absl::StrContains(member.start_status.message(), "no intact snapshot"));
+  EXPECT_TRUE(absl::StrContains(member.start_status.message(), "restore the removed files"));
 }
 
 // The power goes off at every change that the follower makes while a snapshot arrives and is

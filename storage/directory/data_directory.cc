@@ -297,11 +297,11 @@ class RealDataDirectory final : public DataDirectory {
     if (!known) {
       ASSIGN_OR_RETURN(const std::vector<PartitionDirectory> strangers, partitions());
       if (!strangers.empty()) {
-        return absl::FailedPreconditionError(absl::StrCat(
-            "the directory ", path_, " holds partitions (", strangers.front().name, ") but no ",
-            kIdentityName,
-            ", so that nobody knows whose they are; usual cause: the "
-            "file was removed, or the path is wrong. Restore it, or use an empty directory"));
+        return absl::FailedPreconditionError(
+            absl::StrCat("the directory ", path_, " holds partitions (", strangers.front().name,
+                         ") but no ", kIdentityName,
+                         ", so their owner is unknown; usual cause: the file was removed, or the "
+                         "path is wrong. Restore it, or use an empty directory"));
       }
       identity_ = {.cluster_id = {}, .node_id = node_id, .directory_id = Uuid::make(random)};
       return write_identity(identity_);

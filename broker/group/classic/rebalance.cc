@@ -139,7 +139,7 @@ void Membership::sync_phase_due(Group& group, Now now, Effects& effects) {
   prepare(group, RebalanceKind::kSyncTimedOut,
           "member " + missing.front() +
               (missing.size() == 1 ? "" : " and " + std::to_string(missing.size() - 1) + " more") +
-              " did not ask for the assignment in time",
+              " did not send SyncGroup in time",
           now, effects);
 }
 

@@ -249,7 +249,7 @@ class Damaged(ControllerDisk):
                          came_back="is damaged: it may have held the last vote",
                          cause="a power cut while it was written, or a failing device",
                          to_do="votes only together with all others until a leader has completed "
-                         "its log: start those that do not run")
+                         "its log: start the stopped ones")
         # The third one, which runs, and this one are no quorum now.
         told = self.trouble(node, "it votes only together with all others")
         self.assertIn("a damaged vote slot", told["trouble"])
@@ -360,7 +360,7 @@ class BehindItsSnapshots(ControllerDisk):
         self.assert_told(said, tried="the applied state ends at entry 0",
                          came_back="which is not in the Raft log",
                          cause="a store that was damaged or removed",
-                         to_do="It is made anew from snapshot and log")
+                         to_do="It is rebuilt from the snapshot and the log")
         self.assert_whole(node)
 
     @harness.plaintext_only("a controller without metadata knows no user")
@@ -371,12 +371,12 @@ class BehindItsSnapshots(ControllerDisk):
         self.assertFalse(self.reaches_back(node))
         for lost in ("store", "snapshots"):
             shutil.rmtree(self.path(node, lost))
-        said = self.restarted(node, "no sound snapshot leads from one to the other")
-        parts = {"tried": "the applied state ends at 0, the Raft log begins behind ",
-                 "came_back": "no sound snapshot leads from one to the other",
+        said = self.restarted(node, "no intact snapshot covers the gap")
+        parts = {"tried": "the applied state ends at 0, the Raft log starts after ",
+                 "came_back": "no intact snapshot covers the gap",
                  "cause": "files that were removed by hand, or a failing device",
-                 "to_do": "It asks the others for theirs, and takes no part before: start those "
-                          "that do not run"}
+                 "to_do": "It requests a snapshot from the other voters, and stays out of the quorum "
+                          "until then: start the stopped ones"}
         self.assert_told(said, **parts)
         self.assertIn("barnabas quorum status --controllers", steps_of_the_operator())
         shown = subprocess.run(self.cluster.tool("barnabas", "quorum", "status", "--controllers",
