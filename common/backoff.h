@@ -21,6 +21,7 @@ class Backoff {
   }
   // The delay that next() will return.
   constexpr Duration peek() const { return delay_; }
+  constexpr Duration max() const { return max_; }
   constexpr bool at_max() const { return delay_ >= max_; }
 
   // After a success.

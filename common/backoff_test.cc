@@ -7,6 +7,7 @@ namespace {
 
 TEST(Backoff, DoublesUpToTheMaximum) {
   Backoff backoff(Duration(10), Duration(50));
+  EXPECT_EQ(backoff.max(), Duration(50));
   for (const int expected : {10, 20, 40, 50, 50}) {
     EXPECT_EQ(backoff.at_max(), expected == 50);
     EXPECT_EQ(backoff.peek(), Duration(expected));

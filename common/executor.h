@@ -25,7 +25,7 @@ class Executor {
 
   // Runs `task` once at or after `when`. To be called on this loop's own thread only (or before
   // the loop runs); so is cancel(). A cancelled task never runs; cancelling one that has run, or
-  // 0, does nothing.
+  // 0, does nothing. Prefer a Timer (common/timer.h) to keeping the id.
   virtual TimerId at(Instant when, Task task) = 0;
   virtual void cancel(TimerId timer) = 0;
 

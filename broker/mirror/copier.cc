@@ -13,8 +13,6 @@ namespace barnabas::mirror {
 
 using metadata::TopicPartition;
 
-Copier::~Copier() { context_.loop.cancel(describe_timer_); }
-
 std::optional<Copier::Led> Copier::led(const TopicPartition& id) {
   const auto found = copies_.find(id);
   if (found == copies_.end()) return std::nullopt;
@@ -68,7 +66,7 @@ void Copier::update(const metadata::Image& image, const TopicPartition& id) {
     copied.missing_since.reset();
     unroute(copied);
   } else if (copied.broker == -1) {
-    describe_backoff_ = Duration::zero();
+    describe_backoff_ = std::nullopt;
     find_leaders();
   } else {
     fetchers_.at(copied.broker)->touch(copied.target);
@@ -85,7 +83,7 @@ void Copier::drop_source() {
   need_start_.clear();
   need_settings_.clear();
   listing_ends_.clear();
-  context_.loop.cancel(std::exchange(describe_timer_, 0));
+  describe_timer_.cancel();
   is_describing_ = false;
 }
 

@@ -10,6 +10,8 @@
 #include "broker/mirror/context.h"
 #include "broker/mirror/replica/mirror_target.h"
 #include "broker/mirror/source/fetcher.h"
+#include "common/backoff.h"
+#include "common/timer.h"
 
 namespace barnabas::mirror {
 
@@ -31,7 +33,6 @@ class Copier final : private Fetcher::Sink {
   static constexpr int kMaxReportedPartitions = 5000;
 
   explicit Copier(Context& context) : context_(context) {}
-  ~Copier();
 
   // The committed state of these partitions may have changed.
   void update(const std::vector<metadata::TopicPartition>& ids);
@@ -93,8 +94,8 @@ class Copier final : private Fetcher::Sink {
   bool is_describing_ = false;
   bool wants_leaders_ = false;
   Instant described_at_{};
-  Duration describe_backoff_{0};
-  TimerId describe_timer_ = 0;
+  std::optional<Backoff> describe_backoff_;  // nullopt: the next request does not wait
+  Timer describe_timer_{context_.loop};
 };
 
 }  // namespace barnabas::mirror

@@ -41,16 +41,17 @@ void Copier::find_leaders() {
   constexpr Duration kFirstDescribeBackoff = std::chrono::milliseconds(20);
   constexpr Duration kLongestDescribeBackoff = std::chrono::seconds(1);
   wants_leaders_ = true;
-  if (!context_.can_reach_source() || is_describing_ || describe_timer_ != 0) return;
+  if (!context_.can_reach_source() || is_describing_ || describe_timer_.pending()) return;
   if (context_.loop.now() - described_at_ > 2 * kLongestDescribeBackoff) {
-    describe_backoff_ = Duration::zero();
+    describe_backoff_ = std::nullopt;
   }
-  describe_timer_ = context_.loop.at(described_at_ + describe_backoff_, [this] {
-    describe_timer_ = 0;
-    describe_source();
-  });
-  describe_backoff_ =
-      std::clamp(describe_backoff_ * 2, kFirstDescribeBackoff, kLongestDescribeBackoff);
+  Instant when = described_at_;
+  if (describe_backoff_.has_value()) {
+    when += describe_backoff_->next();
+  } else {
+    describe_backoff_.emplace(kFirstDescribeBackoff, kLongestDescribeBackoff);
+  }
+  describe_timer_.at(when, [this] { describe_source(); });
 }
 
 void Copier::describe_source() {

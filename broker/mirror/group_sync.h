@@ -7,13 +7,13 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 
 #include "broker/group/state/commands.h"
 #include "broker/mirror/context.h"
 #include "broker/mirror/rounds.h"
+#include "common/task_scope.h"
 
 namespace barnabas::mirror {
 
@@ -54,11 +54,10 @@ class GroupSync {
   template <class Done>
   auto awaited(Done done) {
     ++open_calls_;
-    return [this, alive = std::weak_ptr(alive_), done = std::move(done)](auto&&... result) mutable {
-      if (alive.expired()) return;
+    return tasks_.guard([this, done = std::move(done)](auto&&... result) mutable {
       done(std::forward<decltype(result)>(result)...);
       call_ended();
-    };
+    });
   }
   void fail(const std::string& problem);
 
@@ -97,7 +96,7 @@ class GroupSync {
   std::set<Uuid> capped_;
   size_t open_calls_ = 0;
   size_t stage_ = 0;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{context_.loop};
 };
 
 }  // namespace barnabas::mirror

@@ -6,6 +6,7 @@
 
 #include "broker/mirror/runner.h"
 #include "common/mutex.h"
+#include "common/timer.h"
 
 namespace barnabas::mirror {
 
@@ -22,7 +23,6 @@ class Service::Runners {
  public:
   Runners(const BrokerParts& broker, Executor& loop, Conditions& conditions, Shown& shown)
       : broker_(broker), loop_(loop), conditions_(conditions), shown_(shown) {}
-  ~Runners() { loop_.cancel(timer_); }
 
   void update_all() {
     std::vector<metadata::MirrorLink> links;
@@ -38,7 +38,7 @@ class Service::Runners {
       runner.set_link(link);
       runner.copier().update_all();
     }
-    if (timer_ == 0) tick();
+    if (!timer_.pending()) tick();
   }
 
   void update(const std::vector<metadata::TopicPartition>& ids) {
@@ -46,7 +46,7 @@ class Service::Runners {
   }
 
   void stop() {
-    loop_.cancel(std::exchange(timer_, 0));
+    timer_.cancel();
     runners_.clear();
   }
 
@@ -57,7 +57,7 @@ class Service::Runners {
       const bool is_paused = runner.link().state == metadata::MirrorLink::State::kPaused;
       mirrors.emplace(runner.link().name, Shown::OfMirror{runner.tick(), is_paused});
     }
-    timer_ = runners_.empty() ? 0 : loop_.after(std::chrono::seconds(1), [this] { tick(); });
+    if (!runners_.empty()) timer_.after(std::chrono::seconds(1), [this] { tick(); });
     const MutexLock lock(shown_.mutex);
     shown_.mirrors = std::move(mirrors);
   }
@@ -67,7 +67,7 @@ class Service::Runners {
   Conditions& conditions_;
   Shown& shown_;
   std::map<Uuid, Runner> runners_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 Service::Service(BrokerParts broker, std::shared_ptr<Conditions> conditions,

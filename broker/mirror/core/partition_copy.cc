@@ -16,8 +16,6 @@ using kafka::ErrorCode;
 using metadata::MirrorState;
 using std::chrono::milliseconds;
 
-constexpr Duration kFirstCopyBackoff = milliseconds(10);
-constexpr Duration kLongestCopyBackoff = milliseconds(1000);
 constexpr Duration kSettingsStayFresh = std::chrono::seconds(5);
 constexpr milliseconds kLeastBetweenSyncCommits{10'000};
 
@@ -120,10 +118,7 @@ std::optional<Ask> PartitionCopy::ask(const CopyPosition& local, Instant now) {
   return position(local);
 }
 
-void PartitionCopy::back_off(Instant now) {
-  backoff_ = std::clamp(backoff_ * 2, kFirstCopyBackoff, kLongestCopyBackoff);
-  not_before_ = now + backoff_;
-}
+void PartitionCopy::back_off(Instant now) { not_before_ = now + backoff_.next(); }
 
 void PartitionCopy::append_failed(std::string why, Instant now) {
   if (!uncommitted_.empty()) {
@@ -132,7 +127,7 @@ void PartitionCopy::append_failed(std::string why, Instant now) {
   }
   is_verified_ = false;
   trouble_ = std::move(why);
-  not_before_ = now + kLongestCopyBackoff;
+  not_before_ = now + backoff_.max();
 }
 
 PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask& asked,
@@ -225,7 +220,7 @@ PartitionCopy::Step PartitionCopy::take(const CopyPosition& local, const Continu
     return {};
   }
   trouble_.clear();
-  backoff_ = Duration::zero();
+  backoff_.reset();
   is_verified_ = next.batches.empty();
   if (next.batches.empty()) return {};
   if (skips_compacted_records(local, next)) {
@@ -251,7 +246,7 @@ std::optional<PartitionCopy::Step> PartitionCopy::check_gap(const CopyPosition& 
         (now.time - tombstones_->read_at > kSettingsStayFresh && tombstones_->end != local.end)) {
       trouble_ = tombstones_asked_ ? "the source does not describe the topic's settings" : "";
       tombstones_asked_ = true;
-      not_before_ = now.time + kLongestCopyBackoff;
+      not_before_ = now.time + backoff_.max();
       return Step{.needs_settings = true};
     }
     kept_ms = std::min(kept_ms, tombstones_->kept_ms);

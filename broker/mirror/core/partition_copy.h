@@ -15,6 +15,7 @@
 #include "broker/mirror/core/continuation.h"
 #include "broker/mirror/core/copy_progress.h"
 #include "broker/mirror/replica/copy_position.h"
+#include "common/backoff.h"
 #include "kafka/errors.h"
 
 namespace barnabas::mirror {
@@ -143,7 +144,7 @@ class PartitionCopy {
   bool is_verified_ = false;  // by the last response
   std::string trouble_;
   Instant not_before_{};
-  Duration backoff_{0};
+  Backoff backoff_{std::chrono::milliseconds(10), std::chrono::seconds(1)};
 };
 
 }  // namespace barnabas::mirror

@@ -35,8 +35,6 @@ Connection::Connection(peer::Dialer dialer, std::shared_ptr<void> keeps, Executo
   client_.connect(to_);
 }
 
-Connection::~Connection() { loop_.cancel(timer_); }
-
 // S52: an address can come to name another cluster.
 void Connection::connected() {
   if (cluster_id_.empty()) return open();
@@ -79,7 +77,7 @@ void Connection::ended(Close why) {
 void Connection::add(Call call) {
   if (!failure_.ok()) return call.fail(absl::Status(failure_));
   if (calls_.empty()) heard_at_ = loop_.now();
-  if (timer_ == 0) watch();
+  if (!timer_.pending()) watch();
   calls_.emplace(++last_call_, std::move(call));
   if (is_open_) send(last_call_);
 }
@@ -108,8 +106,7 @@ bool Connection::answered(uint64_t id, const absl::Status& status) {
 }
 
 void Connection::watch() {
-  timer_ = loop_.at(heard_at_ + kPatience, [this] {
-    timer_ = 0;
+  timer_.at(heard_at_ + kPatience, [this] {
     if (calls_.empty()) return;
     if (loop_.now() < heard_at_ + kPatience) return watch();
     fail(absl::StatusCode::kDeadlineExceeded, "it does not respond");

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "broker/peer/kafka_client.h"
+#include "common/timer.h"
 #include "kafka/errors.h"
 
 namespace barnabas::mirror {
@@ -36,7 +37,6 @@ class Connection final : private peer::KafkaClient::Events {
   // do.
   Connection(peer::Dialer dialer, std::shared_ptr<void> keeps, Executor& loop, Endpoint to,
              std::string cluster_id);
-  ~Connection();
 
   const Endpoint& endpoint() const { return to_; }
   const absl::Status& failure() const { return failure_; }
@@ -87,7 +87,7 @@ class Connection final : private peer::KafkaClient::Events {
   std::map<uint64_t, Call> calls_;
   uint64_t last_call_ = 0;
   Instant heard_at_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
 };
 
 // At most one working connection for each address.

@@ -11,9 +11,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration kFetchWait = milliseconds(500);
-constexpr Duration kShortestWait = milliseconds(2);
-constexpr Duration kLongestFetchBackoff = milliseconds(1000);
 constexpr size_t kLeastResponseBytes = size_t{16} << 10;
 constexpr int16_t kFirstWithLogStart = 5;
 constexpr int16_t kFirstWithLastEpoch = 12;
@@ -44,7 +41,7 @@ void Fetcher::unassign(const Target& target) {
 void Fetcher::touch(const Target& target) {
   if (!slots_.contains(key_of(target))) return;
   to_examine_.insert(key_of(target));
-  held_wait_ = Duration::zero();
+  held_wait_.reset();
   poll_at(loop_.now());
 }
 
@@ -55,13 +52,9 @@ std::optional<WallTime> Fetcher::heard_of(const Target& target) const {
 }
 
 void Fetcher::poll_at(Instant when) {
-  if (is_waiting_ || (timer_ != 0 && timer_at_ <= when)) return;
-  loop_.cancel(timer_);
+  if (is_waiting_ || (timer_.pending() && timer_at_ <= when)) return;
   timer_at_ = when;
-  timer_ = loop_.at(when, [this] {
-    timer_ = 0;
-    poll();
-  });
+  timer_.at(when, [this] { poll(); });
 }
 
 // Leaves the partitions that cannot fetch now in `to_examine_`.
@@ -103,8 +96,8 @@ void Fetcher::poll() {
   if (std::exchange(needs_full_, false) || session_id_ == 0) session_epoch_ = 0;
   std::vector<Line> lines = changed_lines(/*is_full=*/session_epoch_ == 0);
   // A partition that is held back must not wait for a parked request.
-  held_wait_ = std::clamp(held_wait_ * 2, kShortestWait, kFetchWait);
-  const Duration wait = to_examine_.empty() ? kFetchWait : held_wait_;
+  const Duration held_wait = held_wait_.next();
+  const Duration wait = to_examine_.empty() ? kFetchWait : held_wait;
   if (to_examine_.size() == slots_.size() && (lines.empty() || session_epoch_ == 0)) {
     needs_full_ = session_epoch_ == 0;
     if (!slots_.empty()) poll_at(now + wait);
@@ -171,15 +164,14 @@ void Fetcher::answered(const absl::Status& status, const kafka::FetchResponse& r
     problem_ = status.ok() ? responds(response.error_code) : std::string(status.message());
     session_id_ = 0;
     for (auto& [key, slot] : slots_) slot.is_answered = false;
-    backoff_ = std::clamp(backoff_ * 2, kShortestWait * 5, kLongestFetchBackoff);
-    not_before_ = now + backoff_;
+    not_before_ = now + backoff_.next();
     sink_.round_ended(/*failed=*/true);
     return poll_at(not_before_);
   }
   problem_.clear();
-  backoff_ = Duration::zero();
+  backoff_.reset();
   const size_t bytes = deliver(response);
-  if (bytes > 0) held_wait_ = Duration::zero();
+  if (bytes > 0) held_wait_.reset();
   if (response.throttle_time_ms > 0) {
     // Kafka responds with no partitions then, whether or not they have news.
     not_before_ =

@@ -11,6 +11,8 @@
 
 #include "broker/mirror/core/partition_copy.h"
 #include "broker/mirror/source/source.h"
+#include "common/backoff.h"
+#include "common/timer.h"
 
 namespace barnabas::kafka {
 struct FetchRequest;
@@ -55,7 +57,6 @@ class Fetcher {
 
   Fetcher(Source& source, Endpoint at, Executor& loop, Pace& pace, Sink& sink)
       : source_(source), at_(std::move(at)), loop_(loop), pace_(pace), sink_(sink) {}
-  ~Fetcher() { loop_.cancel(timer_); }
 
   void assign(const Target& target);
   void unassign(const Target& target);
@@ -70,6 +71,9 @@ class Fetcher {
   int16_t version() const { return version_; }  // of Fetch; 0: not known yet
 
  private:
+  static constexpr Duration kFetchWait = std::chrono::milliseconds(500);
+  static constexpr Duration kShortestWait = std::chrono::milliseconds(2);
+
   using Key = std::pair<std::string, int32_t>;
   struct Slot {
     Target target;
@@ -110,13 +114,13 @@ class Fetcher {
   bool is_waiting_ = false;
   int16_t version_ = 0;
   size_t window_bytes_ = size_t{1} << 20;  // follows the speed of the link
-  Duration held_wait_{0};
-  Duration backoff_{0};
+  Backoff held_wait_{kShortestWait, kFetchWait};
+  Backoff backoff_{std::chrono::milliseconds(10), std::chrono::seconds(1)};
   Instant not_before_{};
   Instant sent_at_{};
   WallTime asked_at_{}, heard_at_{};
   std::string problem_;
-  TimerId timer_ = 0;
+  Timer timer_{loop_};
   Instant timer_at_{};
 };
 

@@ -61,11 +61,8 @@ std::string Source::problem() const {
 
 void Source::reopen() {
   if (std::exchange(is_opening_, true)) return;
-  open_(link_, [this, &loop = loop_, alive = std::weak_ptr(alive_)](absl::StatusOr<Access> access) {
-    loop.post([this, alive, access = std::move(access)]() mutable {
-      if (!alive.expired()) opened(std::move(access));
-    });
-  });
+  open_(link_,
+        tasks_.on_loop([this](absl::StatusOr<Access> access) { opened(std::move(access)); }));
 }
 
 // After an error the earlier access stays in use.

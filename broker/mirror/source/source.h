@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "broker/mirror/source/connection.h"
+#include "common/task_scope.h"
 #include "metadata/mirrors.h"
 #include "security/sasl/settings.h"
 
@@ -99,7 +100,7 @@ class Source {
   size_t turn_ = 0;
   Endpoint described_by_;
   Connections shared_{[this](const Endpoint& to) { return connect(to); }};
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{loop_};
 };
 
 }  // namespace barnabas::mirror
