@@ -20,7 +20,7 @@ asan_core_omits=(
   '*Planted*' '*InjectedBugs*' # as in .bazelrc
   Compaction.TheLastRecordOfEachKeyStaysWhateverHappens
   Formats.TheStepsOfOneJsonRecordHaveALimitWhateverItsSize
-  JournalProperty.S23_WhatWasDurableIsThereAfterEveryStart
+  JournalProperty.S23_DurableRecordsSurviveEveryRestart
   JsonComparison.LargeSchemasFitTheBudget
   JsonSchemaLaws.AReaderWithoutBreaksAcceptsTheValuesOfTheWriter
 )

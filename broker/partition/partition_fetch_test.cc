@@ -221,7 +221,7 @@ TEST_F(PartitionWithoutTail, AReadThatWaitsForTheDiskLetsProducersGoOn) {
   }
 }
 
-TEST_F(PartitionWithoutTail, WhatChangesWhileAReadWaitsForTheDiskCounts) {
+TEST_F(PartitionWithoutTail, ChangesDuringADiskReadTakeEffect) {
   a.disk.make_cold(".log", [&] { lead(kOther); });
   const FetchResult answer = a.fetch(0);
   EXPECT_EQ(answer.error, ErrorCode::kNotLeaderOrFollower);

@@ -105,7 +105,7 @@ TEST_F(PartitionStart, ALogThatHasLostAllItsRecordsTakesNewOnesAndItsOldFilesGo)
   EXPECT_EQ(a.partition->view().high_watermark, Offset{4});
 }
 
-TEST_F(PartitionStart, WhatIsNotCommittedIsNeverTooOld) {
+TEST_F(PartitionStart, UncommittedRecordsNeverExpire) {
   lead(kSelf);
   fill(2);
   a.produce({.value = std::string(200, 'x')}, 1);  // the follower does not get it
@@ -216,7 +216,7 @@ TEST_F(PartitionStart, MinusOneDeletesUpToTheHighWatermark) {
   EXPECT_EQ(removed[0].low_watermark, Offset{2});
 }
 
-TEST_F(PartitionStart, WhatIsDeletedAlreadyIsAnsweredWithoutMovingBack) {
+TEST_F(PartitionStart, DeletingDeletedRecordsDoesNotLowerTheLogStart) {
   lead_alone();
   a.produce({.count = 5});
   run();
@@ -228,7 +228,7 @@ TEST_F(PartitionStart, WhatIsDeletedAlreadyIsAnsweredWithoutMovingBack) {
   EXPECT_EQ(removed[1].low_watermark, Offset{4});
 }
 
-TEST_F(PartitionStart, NobodyDeletesAboveTheHighWatermark) {
+TEST_F(PartitionStart, NoRecordAboveTheHighWatermarkIsDeleted) {
   lead(kSelf);
   fill(2);
   a.produce({}, 1);

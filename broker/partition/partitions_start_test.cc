@@ -35,7 +35,7 @@ class PartitionsStart : public OneBroker {
   Offset start_of(const TopicPartition& id) { return partitions->find(id)->view().log_start; }
 };
 
-TEST_F(PartitionsStart, WhatWasDeletedStaysDeletedAfterAPowerCut) {
+TEST_F(PartitionsStart, DeletedDataStaysDeletedAfterAPowerCut) {
   const TopicPartition id = with_records("board", 5);
   ASSERT_EQ(delete_records(id, 3), ErrorCode::kNone);
   restart(true);

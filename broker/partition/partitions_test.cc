@@ -25,7 +25,7 @@ TEST_F(PartitionsTest, ACreatedPartitionTakesRecordsAtOnce) {
   EXPECT_TRUE(disk.exists("/data/board-0/partition.metadata"));
 }
 
-TEST_F(PartitionsTest, WhatWasAcknowledgedIsThereAfterAPowerCut) {
+TEST_F(PartitionsTest, AcknowledgedRecordsSurviveAPowerCut) {
   const TopicPartition id = create("board");
   for (int i = 0; i < 5; ++i) ASSERT_EQ(produce(id), ErrorCode::kNone);
   restart(/*power_cut=*/true);
@@ -169,7 +169,7 @@ TEST_F(PartitionsTest, S8_NothingIsJudgedAStrayBeforeTheImageHasReachedTheRegist
 }
 
 // The replica is gone from the disk: no log could tell that the epoch is an earlier process's.
-TEST_F(PartitionsTest, S9_NobodyLeadsByAnImageFromBeforeTheRegistration) {
+TEST_F(PartitionsTest, S9_NoReplicaLeadsByAnImageFromBeforeTheRegistration) {
   const TopicPartition id = create("board");
   down();
   disk.kill();
@@ -418,7 +418,7 @@ TEST_F(DamagedReplica, S25_ThatIsKeptKeepsWhatTheJournalHasOfIt) {
   EXPECT_FALSE(has_name(".journal"));
 }
 
-TEST_F(DamagedReplica, S10_WhoseDirectoryIsGoneIsNotReplacedByAnEmptyOneWhileItIsCountedOn) {
+TEST_F(DamagedReplica, S10_AReplicaThatIsCountedOnIsNotRecreatedEmptyIfItsDirectoryIsGone) {
   down();
   disk.kill();
   ASSERT_TRUE(disk.remove_directory("/data/board-0").ok());
@@ -441,7 +441,7 @@ TEST_F(DamagedReplica, S10_WhoseDirectoryIsGoneIsNotReplacedByAnEmptyOneWhileItI
   EXPECT_EQ(proposer.back, std::vector<TopicPartition>{id_});
 }
 
-TEST_F(DamagedReplica, S10_WhoseDirectoryNoLongerSaysWhoseItIsIsNotReplacedByAnEmptyOneEither) {
+TEST_F(DamagedReplica, S10_AReplicaThatLostItsTopicIdIsNotRecreatedEmpty) {
   down();
   disk.kill();
   ASSERT_TRUE(storage::replace_file(disk, "/data/board-0/partition.metadata", "").ok());

@@ -35,7 +35,7 @@ class RefusedSequencesTest : public testing::Test {
   RefusedSequences refused;
 };
 
-TEST_F(RefusedSequencesTest, WhatStandsBehindARefusedBatchWaitsForIt) {
+TEST_F(RefusedSequencesTest, BatchesAfterARefusedOneWaitForItsRetry) {
   note(batch(10), 10);
   EXPECT_EQ(before(batch(15), 10), kRefused);
   EXPECT_EQ(before(batch(10), 10), ErrorCode::kNone);
@@ -57,7 +57,7 @@ TEST_F(RefusedSequencesTest, TheFirstOfSeveralRefusedOnesCounts) {
   EXPECT_EQ(before(batch(10), 5), kRefused);
 }
 
-TEST_F(RefusedSequencesTest, WhatHasReachedTheLogThroughAnotherLeaderIsForgotten) {
+TEST_F(RefusedSequencesTest, ABatchAppendedByAnotherLeaderIsForgotten) {
   note(batch(10), 10);
   EXPECT_EQ(before(batch(40), 30), ErrorCode::kNone);  // a gap, for somebody else to say
   note(batch(40), 30);

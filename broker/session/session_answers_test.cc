@@ -93,7 +93,7 @@ TEST_F(SessionAnswers, TheIdOfAnotherClusterIsFinal) {
       << events_.log[0];
 }
 
-TEST_F(SessionAnswers, S12_WhoIsAttachedAsAnotherIncarnationEnds) {
+TEST_F(SessionAnswers, S12_ABrokerAttachedAsAnotherIncarnationStops) {
   start_and_catch_up(1);
   kill(1);
   quorum_.epoch += 5;
@@ -102,7 +102,7 @@ TEST_F(SessionAnswers, S12_WhoIsAttachedAsAnotherIncarnationEnds) {
   EXPECT_NE(events_.log.back().find("this incarnation was replaced"), std::string::npos);
 }
 
-TEST_F(SessionAnswers, S12_WhoseIncarnationIsForgottenEnds) {
+TEST_F(SessionAnswers, S12_ABrokerWithAnUnknownIncarnationStops) {
   start_and_catch_up(1);
   active().answers_heartbeats = false;
   active().say(heartbeat_answer(ErrorCode::kStaleBrokerEpoch));
@@ -278,7 +278,7 @@ TEST_F(SessionAnswers, AHeartbeatSaysWhichIncarnationHasAppliedWhat) {
   EXPECT_FALSE(beat.ready());
 }
 
-TEST_F(SessionAnswers, S8_NobodyIsReadyBeforeItHasCaughtUp) {
+TEST_F(SessionAnswers, S8_NoBrokerIsReadyBeforeItHasCaughtUp) {
   for (int i = 0; i < 3; ++i) quorum_.commit_nothing();
   start(1);
   session_->set_ready();

@@ -77,7 +77,7 @@ TEST_F(AdminTest, S3_AnErrorWaitsForWhatItWasDecidedOnAndAReadIndexRound) {
   EXPECT_EQ(code(1), 36);
 }
 
-TEST_F(AdminTest, S3_WhatWasDecidedOnUncommittedStateIsNotAnsweredByADeposedController) {
+TEST_F(AdminTest, S3_ADeposedControllerDoesNotRespondFromUncommittedState) {
   lead_with_brokers();
   node_->commits_by_itself = false;
   call(create("foo"));

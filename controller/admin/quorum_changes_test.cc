@@ -106,7 +106,7 @@ TEST_F(QuorumChangesTest, OneChangeAtATime) {
   EXPECT_EQ(answers_[0].error().message(), "One change at a time: controller 4 is being added.");
 }
 
-TEST_F(QuorumChangesTest, WhatRaftRefusesHasAKafkaCode) {
+TEST_F(QuorumChangesTest, EachRaftRefusalHasAKafkaErrorCode) {
   const std::pair<absl::Status, int32_t> refusals[] = {
       {absl::NotFoundError("nobody"), 116},
       {absl::AlreadyExistsError("it votes"), 126},

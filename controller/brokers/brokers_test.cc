@@ -77,7 +77,7 @@ TEST_F(BrokersTest, ADeadProcessIsFencedWithinMilliseconds) {
 }
 
 // One that was to take over does not, and this controller stays the active one.
-TEST_F(BrokersTest, S12_WhoDiesWhileLeadershipIsHandedOverInVainIsFencedAfterwards) {
+TEST_F(BrokersTest, S12_ABrokerThatDiesDuringAFailedLeadershipTransferIsFencedAfterwards) {
   lead_with_brokers();
   call(create("foo", 3, 3));
   run(seconds(1));
@@ -96,7 +96,7 @@ TEST_F(BrokersTest, S12_WhoDiesWhileLeadershipIsHandedOverInVainIsFencedAfterwar
   }
 }
 
-TEST_F(BrokersTest, WhoIsHeardAgainWhileLeadershipIsHandedOverInVainIsNotFenced) {
+TEST_F(BrokersTest, ABrokerThatReturnsDuringAFailedLeadershipTransferIsNotFenced) {
   lead_with_brokers();
   call(create("foo", 3, 3));
   run(seconds(1));

@@ -85,7 +85,7 @@ TEST_F(LivenessTest, S12_SeveralBrokersRefusedTogetherWaitForTheirDeadlines) {
 }
 
 // Its disk may be gone, or it may hold all that is left: who can tell, while nobody has missed it?
-TEST_F(LivenessTest, S10_NobodyIsFencedWhileAnotherIsOverdueUntilThatOneIsHeard) {
+TEST_F(LivenessTest, S10_NoBrokerIsFencedWhileAnotherIsOverdue) {
   liveness_.heard(kSecondBroker, at(1200));
   liveness_.heard(kThirdBroker, at(1900));
   EXPECT_TRUE(fenced(2000).empty());
@@ -128,7 +128,7 @@ TEST_F(LivenessTest, ADeadBrokerWaitsForOthersNotLongerThanAnotherSessionTimeout
   EXPECT_EQ(fenced(4000), std::vector<Incarnation>{kFirstBroker});
 }
 
-TEST_F(LivenessTest, S10_WhoHasRegisteredAndNeverAttachesIsFenced) {
+TEST_F(LivenessTest, S10_ARegisteredBrokerThatNeverAttachesIsFenced) {
   const Incarnation next{kFirstBroker.broker, BrokerEpoch{11}};
   liveness_.registered(next, at(100));
   liveness_.heard(kSecondBroker, at(2000));
@@ -261,7 +261,7 @@ TEST_F(LivenessTest, ANewActiveControllerKnowsNothingOfEarlierRefusals) {
   EXPECT_TRUE(liveness_.probed(kSecondBroker, Probe::kRefused, at(121)));
 }
 
-TEST_F(LivenessTest, WhoIsFencedAndGoneIsNeitherProbedNorFencedAgain) {
+TEST_F(LivenessTest, AFencedAndClosedBrokerIsNeitherProbedNorFencedAgain) {
   liveness_.closed(kFirstBroker, at(100));
   EXPECT_TRUE(liveness_.probed(kFirstBroker, Probe::kRefused, at(101)));
   liveness_.fenced(kFirstBroker);
@@ -273,7 +273,7 @@ TEST_F(LivenessTest, WhoIsFencedAndGoneIsNeitherProbedNorFencedAgain) {
   EXPECT_TRUE(fenced(2200).empty());
 }
 
-TEST_F(LivenessTest, WhoIsFencedButStillAttachedIsNotFencedForItsSilenceOrItsEnd) {
+TEST_F(LivenessTest, AFencedButAttachedBrokerIsNotFencedAgainForATimeoutOrAClose) {
   liveness_.fenced(kFirstBroker);  // it asked for it
   liveness_.heard(kSecondBroker, at(2000));
   liveness_.heard(kThirdBroker, at(2000));

@@ -310,7 +310,7 @@ TEST_F(ConfigsTest, ValidateOnlyChangesNothing) {
   EXPECT_EQ(records_, 0);
 }
 
-TEST_F(ConfigsTest, WhatIsAlreadySoIsNoRecord) {
+TEST_F(ConfigsTest, AnUnchangedValueWritesNoRecord) {
   change(resource(2, "board"), "min.insync.replicas", "2");
   EXPECT_EQ(code(), 0);
   EXPECT_EQ(records_, 0);

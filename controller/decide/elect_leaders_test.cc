@@ -111,7 +111,7 @@ TEST_F(ElectLeadersTest, S13_AnUncleanElectionIsForLeaderlessPartitionsAndCounts
   EXPECT_EQ(cluster_.partition("board").lineage, Lineage{1});
 }
 
-TEST_F(ElectLeadersTest, WhatDoesNotFitOneDecisionIsRefusedWithTheLimit) {
+TEST_F(ElectLeadersTest, ARequestTooLargeForOneDecisionIsRefusedWithTheLimit) {
   cluster_.create("other", {{1, 2, 3}, {1, 3, 2}});
   move_away_from_1();
   cluster_.limits.max_changes = 1;

@@ -32,7 +32,7 @@ TEST_F(FencingTest, S1_FencingAndTheElectionsThatFollowAreOneDecision) {
   EXPECT_EQ(cluster_.partition("board", 1).in_sync, brokers({2, 3}));
 }
 
-TEST_F(FencingTest, S1_WhatDoesNotFitIsFencedFirstAndCompletedByWhoeverIsActiveLater) {
+TEST_F(FencingTest, S1_AnOversizedFenceCommitsFirstAndALaterControllerCompletesIt) {
   cluster_.limits.max_changes = 1;
   const proto::Decision first =
       decide_fence(cluster_.image(), {BrokerId{2}, cluster_.epoch(2)}, cluster_.limits);

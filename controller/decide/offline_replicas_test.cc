@@ -58,7 +58,7 @@ TEST_F(OfflineReplicasTest, S13_TheLastOfASetIsFollowedByNobodyUncleanly) {
   EXPECT_EQ(cluster_.partition("board", 0).last_known_eligible, brokers({1}));
 }
 
-TEST_F(OfflineReplicasTest, S13_WhoWasChosenUncleanlyAndIsDamagedIsFollowedByTheNextOne) {
+TEST_F(OfflineReplicasTest, S13_ADamagedUncleanLeaderIsReplacedByTheNextReplica) {
   damage_the_last_in_sync();
   cluster_.set_config(2, "board", "unclean.leader.election.enable", "true");
   ASSERT_EQ(cluster_.partition("board", 0).leader, BrokerId{1}) << "its log is the longest";

@@ -125,7 +125,7 @@ TEST_F(PartitionChangeTest, S10_OneThatComesBackKeepsItsPlaceAndLeadsOnlyOnceItI
   EXPECT_EQ(back.lineage, Lineage{0});
 }
 
-TEST_F(PartitionChangeTest, S13_NobodyIsElectedUncleanlyWhileAnInSyncReplicaComesBack) {
+TEST_F(PartitionChangeTest, S13_NoUncleanElectionWhileAnInSyncReplicaReturns) {
   min_in_sync_ = 1;
   unclean_ = true;
   PartitionImage thin = three_replicas();
@@ -422,7 +422,7 @@ TEST_F(PartitionChangeTest, AgreesWithThePlainDefinitionInEveryStateOfThreeRepli
 
 // The short look against the rules themselves, which any wish brings to bear that is not empty:
 // here, the report of a leader that has nothing to report.
-TEST_F(PartitionChangeTest, WhatTheShortLookFindsSettledTheRulesWouldNotChange) {
+TEST_F(PartitionChangeTest, TheFastCheckAgreesWithTheRules) {
   const auto random = seeded_random(11);
   const auto flip = [&](uint64_t one_in) { return random->below(one_in) == 0; };
   int settled = 0, not_seen = 0;

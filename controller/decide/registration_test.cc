@@ -177,7 +177,7 @@ TEST_F(RegistrationTest, S1_WithTooManyPartitionsForOneDecisionTheRegistrationCo
   EXPECT_NE(cluster_.partition("board").leader, BrokerId{1});
 }
 
-TEST_F(RegistrationTest, S10_WhoComesBackToManyPartitionsKeepsItsPlacesWhileAnotherStaysAway) {
+TEST_F(RegistrationTest, S10_ABrokerThatReturnsToManyPartitionsKeepsItsPlacesWhileAnotherIsDown) {
   cluster_.create("many", {{1, 2, 3}, {1, 2, 3}, {2, 1, 3}, {2, 1, 3}},
                   {{"min.insync.replicas", "1"}});
   const size_t max_changes = cluster_.limits.max_changes;
@@ -203,7 +203,7 @@ TEST_F(RegistrationTest, TheSameIncarnationIsRegisteredOnce) {
   EXPECT_EQ(again.known, cluster_.epoch(1));
 }
 
-TEST_F(RegistrationTest, WhatIsWrongWithARegistrationIsSaid) {
+TEST_F(RegistrationTest, AnInvalidRegistrationGetsItsReason) {
   const auto code = [&](const proto::Register& command) { return decide(command).failure.code; };
   proto::Register foreign = cluster_.command(1, {});
   foreign.set_cluster_id("other");

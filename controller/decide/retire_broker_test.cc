@@ -99,7 +99,7 @@ TEST_F(RetireBrokerTest, OnlyAFencedBrokerIsUnregistered) {
   EXPECT_EQ(cluster_.image().configs(metadata::ResourceType::kBroker, "1"), nullptr);
 }
 
-TEST_F(RetireBrokerTest, WhoeverIsNotThereCanNeitherBeDrainedNorUnregistered) {
+TEST_F(RetireBrokerTest, AnUnknownBrokerCanNeitherBeDrainedNorUnregistered) {
   EXPECT_EQ(drain(9).failure.code, ErrorCode::kBrokerIdNotRegistered);
   EXPECT_EQ(unregister(9).failure.code, ErrorCode::kBrokerIdNotRegistered);
 }

@@ -67,7 +67,7 @@ TEST_F(ControllerTest, S1_AFenceTooLargeForOneDecisionIsCompletedByALaterActiveC
 }
 
 // It was refused when it was its turn, and nothing else is decided that would give it another one.
-TEST_F(ControllerTest, S1_WhatIsLeftOfAFenceIsDoneAlsoWhenLeadershipWasHandedOverInVain) {
+TEST_F(ControllerTest, S1_AFenceIsCompletedAfterAFailedLeadershipTransfer) {
   limits_.max_changes = 4;
   restart();
   lead_with_brokers();
@@ -95,7 +95,7 @@ TEST_F(ControllerTest, S1_WhatIsLeftOfAFenceIsDoneAlsoWhenLeadershipWasHandedOve
   EXPECT_TRUE(run_until(settled, seconds(5)));
 }
 
-TEST_F(ControllerTest, I28_WhatIsNotCommittedIsNeitherShownNorKept) {
+TEST_F(ControllerTest, I28_UncommittedStateIsNeitherShownNorKept) {
   lead_with_brokers();
   node_->commits_by_itself = false;
   call(create("foo"));

@@ -92,7 +92,7 @@ TEST(Quorum, S10_AllSixKilledAtOnceComeBackWithEveryPartitionLed) {
   EXPECT_EQ(quorum.lost(), "");
 }
 
-TEST(Quorum, WhatWasAcknowledgedSurvivesRandomFaults) {
+TEST(Quorum, AcknowledgedRecordsSurviveRandomFaults) {
   size_t acknowledged = 0;
   for (uint64_t seed = 10; seed < 210; ++seed) {
     Quorum quorum(seed);

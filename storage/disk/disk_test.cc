@@ -58,7 +58,7 @@ TEST_P(DiskContract, AWriteGathersItsPiecesAndReadsBack) {
   EXPECT_EQ(*file->read(100, absl::MakeSpan(bytes)), 0u);
 }
 
-TEST_P(DiskContract, WhatWasJustWrittenIsReadWithoutWaiting) {
+TEST_P(DiskContract, RecentWritesAreReadWithoutWaiting) {
   const FilePtr file = *disk_->open(root_ + "/f", OpenMode::kCreate);
   ASSERT_TRUE(write(*file, 0, "four").ok());
   std::string bytes(4, 'x');

@@ -9,7 +9,7 @@ namespace barnabas::storage {
 namespace {
 
 // A clean stop syncs what a flush round is syncing at the same time.
-TEST(FileSync, P13_WhoAsksWhileASyncIsFailingIsToldSoToo) {
+TEST(FileSync, P13_ASyncRequestedDuringAFailingSyncFailsToo) {
   FileSync file;
   std::promise<void> asking;
   std::promise<void> ran;

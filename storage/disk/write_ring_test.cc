@@ -100,7 +100,7 @@ class Appends final : public FlushClient {
 };
 
 // Rounds go from thread to thread: two that serve, one that syncs, one that makes files.
-TEST(FlushSchedulerWithRings, WhatSeveralThreadsAppendBecomesDurable) {
+TEST(FlushSchedulerWithRings, AppendsFromSeveralThreadsBecomeDurable) {
   constexpr int kAppends = 2000;
   const char* base = std::getenv("TEST_TMPDIR");
   const std::string root = std::string(base != nullptr ? base : "/tmp") + "/rings";

@@ -227,7 +227,7 @@ uint64_t seeds() {
   return text == nullptr ? 300 : std::stoull(text);
 }
 
-TEST(JournalProperty, S23_WhatWasDurableIsThereAfterEveryStart) {
+TEST(JournalProperty, S23_DurableRecordsSurviveEveryRestart) {
   for (uint64_t seed = 1; seed <= seeds() && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     World(seed).run(300);

@@ -92,7 +92,7 @@ class Journals : public testing::Test {
   Instant now{std::chrono::seconds(100)};
 };
 
-TEST_F(Journals, WhatWasSyncedIsFoundAfterAPowerCut) {
+TEST_F(Journals, SyncedDataSurvivesAPowerCut) {
   write({entry(kBoard, 5, "a"), entry(kOther, 9, "b")});
   write({entry(kBoard, 6, "c")});
   write({entry(kBoard, 7, "d")}, /*sync=*/false);
@@ -125,7 +125,7 @@ TEST_F(Journals, ACutMayGoThroughAnEntry) {
   EXPECT_EQ(tails->at(kBoard).pieces().size(), 2u);
 }
 
-TEST_F(Journals, S22_WhatIsLeftOfAnEarlierUseOfAFileIsNoContinuation) {
+TEST_F(Journals, S22_RoundsFromAnEarlierUseOfAFileAreNotAContinuation) {
   for (int i = 0; i < 500; ++i) {
     write({entry(kBoard, i, std::string(300, 'v'))});
     while (!journal->is_done()) journal->log_synced(log.get());

@@ -501,7 +501,7 @@ TEST_F(CompactedLogs, S25_DamageIsFoundAndNotGivenANewChecksum) {
   EXPECT_TRUE(absl::IsDataLoss(compact_all(*plan).status()));
 }
 
-TEST_F(CompactedLogs, WhatNobodyCanReadAndWhatHasNoKeyStays) {
+TEST_F(CompactedLogs, UnreadableAndKeylessRecordsAreKept) {
   const std::string keyless = client_batch(1, "no key");
   kafka::BatchBuilder packed({.codec = kafka::Codec::kGzip});
   packed.append(1000, "k", "v");

@@ -235,7 +235,7 @@ TEST_F(LogRecovery, S25_ALogThatStartsInTheMiddleOfABatchIsNotDamaged) {
   EXPECT_FALSE(read(5).empty());
 }
 
-TEST_F(LogRecovery, S18_WhatRecoveryFoundIsSyncedBeforeItCounts) {
+TEST_F(LogRecovery, S18_RecoveredRecordsAreSyncedBeforeTheyCount) {
   append(2);
   append(2);
   disk_.kill();  // never flushed: all of it is in the page cache only
@@ -260,7 +260,7 @@ TEST_F(LogRecovery, S18_PagesThatAFailedSyncMarkedCleanAreNotBelieved) {
 }
 
 // Else what is acknowledged afterwards would be in a log of which a power cut leaves nobody's.
-TEST_F(LogRecovery, S18_WhoseLogItIsIsWrittenAgainIfAFailedSyncKeptItFromTheDisk) {
+TEST_F(LogRecovery, S18_PartitionMetadataIsRewrittenAfterAFailedSync) {
   const std::string path = std::string(kDirectory) + "/partition.metadata";
   const std::string text = "whose it is";
   for (const bool with_records : {true, false}) {
@@ -373,7 +373,7 @@ TEST_F(LogRecovery, S22_TheJournalGoesOnOnlyWhereItFollowsWhatIsThere) {
 
 // Two batches of a leader that is over fitted, the third did not. What another leader wrote in
 // their place is acknowledged once the journal has it.
-TEST_F(LogRecovery, F33_WhatAFullDiskRefusedIsNotBackAfterACrash) {
+TEST_F(LogRecovery, F33_AWriteRefusedByAFullDiskDoesNotReturnAfterACrash) {
   const std::string batch = stored(client_batch(1, std::string(100, 'a')), 0, 1);
   std::string refused;
   for (int64_t offset = 2; offset < 5; ++offset) {

@@ -24,7 +24,7 @@ TEST_F(Logs, ALeaderStampsOffsetsAndEpochAndStoresTheRestAsItCame) {
   EXPECT_EQ(log_->last_epoch(), LeaderEpoch{7});
 }
 
-TEST_F(Logs, WhatIsNoWholeBatchIsRefusedAndChangesNothing) {
+TEST_F(Logs, APartialBatchIsRefusedAndChangesNothing) {
   const std::string batch = client_batch(1, "x");
   for (const std::string& bad :
        {std::string(), batch.substr(0, batch.size() - 1), batch + "tail", std::string(100, '\0')}) {
@@ -146,7 +146,7 @@ TEST_F(Logs, OnlyAFollowersPagesThatNobodyReadsAreGivenBack) {
 
 // What the journal has of a namesake is void from its first offset on; once it has something of
 // this log, to say so would take that back.
-TEST_F(Logs, S22_WhatTheJournalHasIsNotDeclaredVoidAfterwards) {
+TEST_F(Logs, S22_JournaledBatchesAreNotVoidedAfterwards) {
   append(1);
   ASSERT_TRUE(flush());  // without a journal
   append(1);
@@ -170,7 +170,7 @@ TEST_F(Logs, S17_ARoundOfTheLogThatWasHereBeforeCountsForNothing) {
   EXPECT_EQ(log_->durable_end(), Offset{0});
 }
 
-TEST_F(Logs, S17_WhatReplacesADroppedTailIsWrittenOnlyAfterTheTailIsGoneForGood) {
+TEST_F(Logs, S17_AnAppendWaitsUntilTheTruncationIsDurable) {
   append(2, 50, 1);
   append(2, 50, 1);
   ASSERT_TRUE(flush());

@@ -78,7 +78,7 @@ TEST(Retention, OneYoungSegmentKeepsAllBehindIt) {
   EXPECT_EQ(decided(given), 0u);
 }
 
-TEST(Retention, WhatHasNoAgeIsNeverTooOld) {
+TEST(Retention, DataWithoutATimestampNeverExpires) {
   Case given = segments({-1, 1});
   given.rules.keep_ms = 0;
   EXPECT_EQ(decided(given), 0u);
@@ -103,7 +103,7 @@ TEST(Retention, NothingGoesThatReachesAboveTheLimit) {
   EXPECT_EQ(decided(given), 2u);
 }
 
-TEST(Retention, WhatLiesBelowTheLogStartGoesWithoutAnyRule) {
+TEST(Retention, DataBelowTheLogStartIsDeletedWithoutARetentionRule) {
   Case given = segments({kNow, kNow, kNow});
   given.log_start = Offset{20};
   EXPECT_EQ(decided(given), 2u);

@@ -25,7 +25,7 @@ FilePtr prepared(MemoryDisk& disk) {
   return file;
 }
 
-TEST(MemoryDisk, F28_WhatASyncCoveredSurvivesAndWhatCameAfterMayNot) {
+TEST(MemoryDisk, F28_SyncedWritesSurviveAndLaterOnesMayNot) {
   std::set<std::string> seen;
   for (uint64_t seed = 0; seed < 200; ++seed) {
     MemoryDisk disk;

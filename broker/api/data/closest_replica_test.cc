@@ -69,7 +69,7 @@ TEST_F(ClosestReplica, AConsumerIsSentToTheReplicaInItsRack) {
   }
 }
 
-TEST_F(ClosestReplica, NobodyIsSentAwayFromTheLeadersOwnRackOrFromAnUnknownOne) {
+TEST_F(ClosestReplica, AConsumerInTheLeadersRackOrAnUnknownOneIsNotRedirected) {
   copied(3);
   EXPECT_EQ(preferred("east"), -1);
   EXPECT_EQ(preferred("north"), -1);

@@ -162,7 +162,7 @@ TEST_F(Fetch, AWaitForManyBytesDoesNotReadThemAnewWithEachAppend) {
   EXPECT_LE(replica->view().traffic.bytes_read, 2 * all);
 }
 
-TEST_F(Fetch, WhatAPartitionLimitCutsOffCountsForMinBytes) {
+TEST_F(Fetch, BytesBeyondThePartitionLimitCountForMinBytes) {
   const Uuid id = port.add_topic("board");
   const int32_t one = static_cast<int32_t>(batch_of(1).size());
   const int32_t limit = 2 * one + one / 2;
@@ -183,7 +183,7 @@ TEST_F(Fetch, WhatAPartitionLimitCutsOffCountsForMinBytes) {
   EXPECT_EQ(bytes(at_once.body.responses[0].partitions[0]), static_cast<size_t>(2 * one));
 }
 
-TEST_F(Fetch, WhatLiesBeyondOneReadOfTheLogCountsForMinBytes) {
+TEST_F(Fetch, BytesBeyondOneReadOfTheLogCountForMinBytes) {
   const Uuid id = port.add_topic("board");
   // Together more than a chunk of the tail cache; a read ends with the chunk.
   for (int i = 0; i < 2; ++i) append(id, 0, batch_of(1, std::string(300'000, 'x')));
@@ -267,7 +267,7 @@ TEST_F(Fetch, ErrorsAreToldAtOnce) {
       3);
 }
 
-TEST_F(Fetch, WhoIsNotTheLeaderSaysWhoIs) {
+TEST_F(Fetch, ANonLeaderNamesTheLeader) {
   port.register_broker(2, 6, "10.0.0.2", 9094);
   const Uuid id = port.add_topic("elsewhere", 1, {2}, 2);
   const auto answer = call(request("", id, {{}}), 16);
@@ -518,7 +518,7 @@ TEST_F(Fetch, AFollowerThatLeftTheIsrOfAQuietPartitionIsProposedAgain) {
   EXPECT_EQ(port.session.proposals[0].in_sync.size(), 2u);
 }
 
-TEST_F(Fetch, WhoWaitsForMoreIsToldThatTheTopicIsGone) {
+TEST_F(Fetch, AParkedFetchLearnsThatTheTopicIsDeleted) {
   const Uuid id = port.add_topic("board", 2);
   append(id, 0, batch_of(1));
   FetchRequest full = request("", id, {{0}, {1}});

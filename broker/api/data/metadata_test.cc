@@ -212,7 +212,7 @@ TEST_F(Metadata, AnUnknownTopicIsCreatedOnceWhereThatIsAllowed) {
   EXPECT_EQ(port.session.admin_requests.size(), 2u);
 }
 
-TEST_F(Metadata, WhoAsksForATopicThatIsBeingCreatedIsToldOfItAtOnce) {
+TEST_F(Metadata, ARequestForATopicBeingCreatedGetsItAtOnce) {
   client->send(request_frame(named({"new"}), 9, 1));
   auto other = port.connect();
   other->send(request_frame(named({"new"}), 9, 1));

@@ -155,7 +155,7 @@ TEST_F(Produce, UnknownTopicsAndPartitionsAre3) {
   EXPECT_EQ(error(request("nowhere", batch_of(1))), ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_F(Produce, WhoIsNotTheLeaderSaysWhoIs) {
+TEST_F(Produce, ANonLeaderNamesTheLeader) {
   port.register_broker(2, 6, "10.0.0.2", 9094);
   port.add_topic("elsewhere", 1, {2}, 2);
   const auto answer = call(request("elsewhere", batch_of(1)), 10);
