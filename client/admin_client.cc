@@ -7,11 +7,13 @@
 #include <set>
 #include <utility>
 
+#include "kafka/errors.h"
+
 namespace barnabas::client {
 namespace {
 
-constexpr int kNotControllerCode = 41;
-constexpr int kTimedOut = 7;
+constexpr int kNotControllerCode = static_cast<int>(kafka::ErrorCode::kNotController);
+constexpr int kTimedOut = static_cast<int>(kafka::ErrorCode::kRequestTimedOut);
 constexpr Milliseconds kRoundPause{20};  // after a round in which nobody was active
 constexpr Milliseconds kAttempt{1500};   // for one controller, while there are others to ask
 constexpr Milliseconds kQuickLook{700};  // for call_any

@@ -11,6 +11,7 @@
 
 #include "cli/framework/run_verb.h"
 #include "cli/kafka_tools/framework/setting.h"
+#include "common/topic_names.h"
 #include "common/uuid.h"
 #include "kafka/messages/describe_quorum.h"
 
@@ -28,7 +29,7 @@ constexpr char kMetadataQuorumPurpose[] =
 absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluster) {
   kafka::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
+  topic.topic_name = kMetadataTopic;
   topic.partitions.emplace_back().partition_index = 0;
   ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<DescribeQuorumResponse>(request));
   const DescribeQuorumResponse& body = answer.body;

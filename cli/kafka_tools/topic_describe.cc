@@ -8,6 +8,7 @@
 #include <set>
 
 #include "cli/kafka_tools/reassignments.h"
+#include "common/topic_names.h"
 #include "common/uuid.h"
 #include "kafka/errors.h"
 #include "kafka/messages/describe_configs.h"

@@ -23,9 +23,11 @@ using std::chrono::steady_clock;
 constexpr milliseconds kPause{30};
 constexpr int16_t kNamesTopics = 12;  // the newest Metadata that takes names alone
 
-constexpr int kUnknownTopicOrPartitionCode = 3;
-constexpr int kLeaderNotAvailableCode = 5;
-constexpr int kCoordinatorNotAvailableCode = 15;
+constexpr int kUnknownTopicOrPartitionCode =
+    static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition);
+constexpr int kLeaderNotAvailableCode = static_cast<int>(kafka::ErrorCode::kLeaderNotAvailable);
+constexpr int kCoordinatorNotAvailableCode =
+    static_cast<int>(kafka::ErrorCode::kCoordinatorNotAvailable);
 constexpr int16_t kManyKeys = 4;  // the first FindCoordinator with several keys
 
 // A broker that is gone, or that is not among those which run: another one takes its place.

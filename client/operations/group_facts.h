@@ -9,10 +9,11 @@
 #include <vector>
 
 #include "client/kafka_admin/cluster_port.h"
+#include "kafka/errors.h"
 
 namespace barnabas::client {
 
-inline constexpr int kGroupIdNotFound = 69;
+inline constexpr int kGroupIdNotFound = static_cast<int>(kafka::ErrorCode::kGroupIdNotFound);
 
 inline constexpr int64_t kUnknown = -1;
 

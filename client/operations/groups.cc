@@ -6,11 +6,12 @@
 #include "client/operations/group_facts.h"
 #include "client/text/words.h"
 #include "common/escape.h"
+#include "kafka/errors.h"
 
 namespace barnabas::client {
 namespace {
 
-constexpr int kNonEmptyGroup = 68;
+constexpr int kNonEmptyGroup = static_cast<int>(kafka::ErrorCode::kNonEmptyGroup);
 
 // Why a group cannot be set, if it has members.
 std::optional<Problem> has_members(const GroupView& group, const std::string& tried) {

@@ -4,13 +4,16 @@
 
 #include <algorithm>
 
+#include "kafka/errors.h"
+
 namespace barnabas::client {
 namespace {
 
-constexpr int kUnsupportedVersionCode = 35;
-constexpr int kInvalidAssignmentCode = 39;
-constexpr int kNoReassignmentCode = 85;
-constexpr int kBusyCode = 89;
+constexpr int kUnsupportedVersionCode = static_cast<int>(kafka::ErrorCode::kUnsupportedVersion);
+constexpr int kInvalidAssignmentCode =
+    static_cast<int>(kafka::ErrorCode::kInvalidReplicaAssignment);
+constexpr int kNoReassignmentCode = static_cast<int>(kafka::ErrorCode::kNoReassignmentInProgress);
+constexpr int kBusyCode = static_cast<int>(kafka::ErrorCode::kThrottlingQuotaExceeded);
 constexpr size_t kMovesPerRequest = 2000;
 constexpr size_t kRefusalsShown = 10;
 constexpr Milliseconds kLongestCall{30'000};

@@ -5,14 +5,15 @@
 #include "client/operations/arguments.h"
 #include "client/user_changes.h"
 #include "common/escape.h"
+#include "kafka/errors.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
 
 namespace barnabas::client {
 namespace {
 
-constexpr int kNoSuchUserCode = 91;
-constexpr int kUserExistsCode = 92;
+constexpr int kNoSuchUserCode = static_cast<int>(kafka::ErrorCode::kResourceNotFound);
+constexpr int kUserExistsCode = static_cast<int>(kafka::ErrorCode::kDuplicateResource);
 
 Problem user_problem(const proto::Error& error, const std::string& tried, const std::string& name) {
   Problem problem = problem_of(error.code(), error.message(), tried, "");

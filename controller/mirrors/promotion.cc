@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/probe.h"
+#include "common/topic_names.h"
 
 namespace barnabas::controller {
 namespace {
@@ -34,8 +35,8 @@ Failure choose_topics(const metadata::Image& image, const Request& request, Chos
   }
   if (named.empty()) return {};
   return {ErrorCode::kUnknownTopicOrPartition,
-          absl::StrCat("Mirror '", link->name, "' has no topic '", named.begin()->substr(0, 249),
-                       "'.")};
+          absl::StrCat("Mirror '", link->name, "' has no topic '",
+                       named.begin()->substr(0, kMaxTopicNameLength), "'.")};
 }
 
 // Promotes as many topics as fit, and leaves those in `chosen`. Returns whether that was all.

@@ -39,6 +39,7 @@
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/transport.h"
 #include "kafka/api_table.h"
+#include "kafka/errors.h"
 #include "metadata/feature_levels.h"
 #include "security/sasl/mechanism.h"
 
@@ -58,7 +59,8 @@ constexpr std::string_view kHttpHello = "HEAD / HTTP/1.0\r\n\r\n";
 constexpr std::chrono::milliseconds kHelloLimit{1'000};
 constexpr std::chrono::milliseconds kAclsLimit{1'000};
 
-constexpr int kClusterAuthorizationFailedCode = 31;
+constexpr int kClusterAuthorizationFailedCode =
+    static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed);
 
 // Low enough that the first bytes of a TLS record do not pass for a frame length.
 constexpr size_t kMaxResponse = 100 << 20;

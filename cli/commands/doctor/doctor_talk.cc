@@ -9,6 +9,7 @@
 #include "cli/commands/doctor/doctor_tls.h"
 #include "cli/output/problem_text.h"
 #include "client/connection/tls_client.h"
+#include "common/topic_names.h"
 #include "kafka/messages/describe_quorum.h"
 #include "kafka/messages/metadata.h"
 
@@ -85,7 +86,7 @@ Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_
   if (!offered) return {};
   kafka::DescribeQuorumRequest request;
   auto& topic = request.topics.emplace_back();
-  topic.topic_name = "__cluster_metadata";
+  topic.topic_name = kMetadataTopic;
   topic.partitions.emplace_back();
   const auto received = broker.call_as<kafka::DescribeQuorumResponse>(request, *version, deadline);
   if (!received.ok()) return failure_of(broker);

@@ -13,13 +13,14 @@
 #include "client/kafka_admin/broker_pool.h"
 #include "client/kafka_admin/fetch_partition.h"
 #include "common/probe.h"
+#include "kafka/errors.h"
 #include "kafka/records/marker.h"
 
 namespace barnabas::cli {
 namespace {
 
-constexpr int kOffsetOutOfRangeCode = 1;
-constexpr int kStorageErrorCode = 56;
+constexpr int kOffsetOutOfRangeCode = static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange);
+constexpr int kStorageErrorCode = static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
 
 // Named limit: further missing records are not followed up.
 constexpr size_t kMaxMissing = 250'000;

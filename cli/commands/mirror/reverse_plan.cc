@@ -11,6 +11,7 @@
 #include "client/operations/settings.h"
 #include "client/operations/topics.h"
 #include "client/text/words.h"
+#include "kafka/errors.h"
 
 namespace barnabas::cli {
 namespace {
@@ -132,7 +133,7 @@ class ReversePlanner {
       for (const TopicPartition& one : partitions) {
         const OffsetAnswer& found = (*out)[one];
         if (found.code == 0 && found.offset >= 0) continue;
-        constexpr int kNoLeader = 5;
+        constexpr int kNoLeader = static_cast<int>(kafka::ErrorCode::kLeaderNotAvailable);
         return problem_of(found.code == 0 ? kNoLeader : found.code,
                           absl::StrCat(one.topic, "-", one.partition, " reports no offsets"),
                           tried_, one.topic);

@@ -13,12 +13,13 @@
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/tally.h"
 #include "client/text/message_json.h"
+#include "kafka/errors.h"
 
 namespace barnabas::cli {
 namespace {
 
-constexpr int kUnknownTopic = 3;
-constexpr int kAlreadyExists = 36;
+constexpr int kUnknownTopic = static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition);
+constexpr int kAlreadyExists = static_cast<int>(kafka::ErrorCode::kTopicAlreadyExists);
 
 // "0=1,2" "1=2,3": the brokers of each partition, which are to be named once each, from 0.
 std::optional<std::vector<std::vector<int32_t>>> assignment_of(

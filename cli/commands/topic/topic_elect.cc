@@ -6,11 +6,12 @@
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/json_text.h"
 #include "cli/output/tally.h"
+#include "kafka/errors.h"
 
 namespace barnabas::cli {
 namespace {
 
-constexpr int32_t kElectionNotNeededCode = 84;
+constexpr int32_t kElectionNotNeededCode = static_cast<int>(kafka::ErrorCode::kElectionNotNeeded);
 
 struct ElectOptions {
   TopicChoice topic;

@@ -7,13 +7,14 @@
 #include "client/text/message_json.h"
 #include "common/escape.h"
 #include "common/metrics/conditions.h"
+#include "kafka/errors.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::cli {
 namespace {
 
-constexpr int kUnknownRequestCode = 42;
-constexpr int kFeatureUpdateFailedCode = 96;
+constexpr int kUnknownRequestCode = static_cast<int>(kafka::ErrorCode::kInvalidRequest);
+constexpr int kFeatureUpdateFailedCode = static_cast<int>(kafka::ErrorCode::kFeatureUpdateFailed);
 
 int fail_upgrade(const Output& output, Problem problem) {
   if (problem.error_code == kUnknownRequestCode) {

@@ -10,6 +10,7 @@
 #include "cli/output/json_text.h"
 #include "common/bytes.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 #include "console/records/internal_records.h"
 #include "kafka/messages/records_group.h"
 #include "kafka/messages/records_share.h"
@@ -124,8 +125,8 @@ absl::StatusOr<std::string> share_record(std::optional<std::string_view> key,
   kafka::RecordView record;
   record.key = key;
   record.value = value;
-  const console::DecodedRecord decoded = console::decode_internal_record(
-      kState ? "__share_group_state" : "__consumer_offsets", record);
+  const console::DecodedRecord decoded =
+      console::decode_internal_record(kState ? kShareStateTopic : kOffsetsTopic, record);
   const auto& name = decoded.key;
   const auto& content = decoded.value;
   if (!name.has_value() || content.has_value() != value.has_value())

@@ -19,7 +19,6 @@
 #include "cli/kafka_tools/framework/tools.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/status.h"
-#include "common/topic_names.h"
 
 namespace barnabas::cli::kafka_tools {
 

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/probe.h"
+#include "common/topic_names.h"
 #include "controller/decide/topics/create_topics.h"
 #include "metadata/config_keys.h"
 #include "metadata/records.h"
@@ -18,7 +19,8 @@ Failure check_restored_topic(const metadata::Image& image,
                              const proto::RestoreTopicsRequest::Topic& asked) {
   const auto refuse = [&](const char* why) -> Failure {
     return {ErrorCode::kInvalidRequest,
-            absl::StrCat("Topic '", asked.topic().name().substr(0, 249), "' ", why, ".")};
+            absl::StrCat("Topic '", asked.topic().name().substr(0, kMaxTopicNameLength), "' ", why,
+                         ".")};
   };
   if (!metadata::is_topic_tier_folder(asked.folder())) {
     return refuse("needs a folder of the form OWNER/TOPIC_ID-GENERATION/");
