@@ -113,6 +113,11 @@ AdminAnswer Admin::without(Fate fate) const {
                    "cause: very many topics or long settings in one request. Send fewer at a time; "
                    "topics of this request may have been created already."});
   }
+  if (fate == Fate::kInvalid) {
+    return failed({ErrorCode::kUnknownServerError,
+                   "The controller refused this change, because it would break an invariant of the "
+                   "metadata. This is a bug; the controller's log has the details."});
+  }
   if (fate == Fate::kUnknown) {
     return failed({ErrorCode::kRequestTimedOut,
                    "The active controller has changed, and the outcome is unknown. Retry with the "

@@ -367,7 +367,7 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
   // Also retry on kNotActive: Raft appends nothing during a leadership transfer, and this
   // controller stays active if the transfer is abandoned.
   ledger_.commit(decision, tasks_.guard([this, gone, why, since = now()](Fate fate) mutable {
-    if (fate != Fate::kBusy && fate != Fate::kNotActive) return;
+    if (fate != Fate::kBusy && fate != Fate::kNotActive && fate != Fate::kInvalid) return;
     tasks_.after(
         std::chrono::milliseconds(100), [this, gone = std::move(gone), why, since]() mutable {
           if (!ledger_.is_active()) return;

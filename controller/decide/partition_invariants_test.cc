@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <tuple>
+
 #include "common/random.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/placement.h"
@@ -23,8 +25,8 @@ class PartitionInvariantsDeathTest : public ::testing::Test {
     const auto standing = [this](BrokerId id) {
       return BrokerEligibility{id != fenced_, id != fenced_, false};
     };
-    const PartitionRules rules{2, false, metadata::Durability::kDurable, standing};
-    check_partition_change({}, before_, after_, rules, intent_);
+    const PartitionRules rules{2, false, metadata::Durability::kDurable, standing, 2};
+    EXPECT_TRUE(check_partition_change({}, before_, after_, rules, intent_));
   }
 
   metadata::PartitionImage before_;
@@ -58,6 +60,38 @@ TEST_F(PartitionInvariantsDeathTest, AnElectionRaisesTheLeaderEpoch) {
   check();
 }
 
+TEST_F(PartitionInvariantsDeathTest, ACleanElectionPicksAnIsrOrElrMember) {
+  before_.in_sync = brokers({1});
+  after_.in_sync = brokers({2});
+  after_.leader = BrokerId{2};
+  after_.leader_epoch = LeaderEpoch{6};
+  EXPECT_DEATH(check(), "a clean election picks a replica outside the ISR and ELR");
+  before_.eligible = brokers({2});
+  check();
+}
+
+TEST_F(PartitionInvariantsDeathTest, AnUncleanElectionMustBeAllowed) {
+  after_.in_sync = brokers({2});
+  after_.leader = BrokerId{2};
+  after_.leader_epoch = LeaderEpoch{6};
+  after_.lineage = before_.lineage.next();
+  after_.recovering = true;
+  EXPECT_DEATH(check(), "an unclean election where none is allowed");
+  intent_.unclean = true;
+  check();
+}
+
+TEST_F(PartitionInvariantsDeathTest, AReplicaIsRemovedOnlyWhileEnoughOthersAreInSync) {
+  after_.replicas = brokers({1, 2});
+  after_.directories.resize(2);
+  after_.in_sync = brokers({1});
+  EXPECT_DEATH(check(), "removed within a leader epoch");
+  after_.leader_epoch = LeaderEpoch{6};
+  EXPECT_DEATH(check(), "too few others are in sync");
+  after_.in_sync = brokers({1, 2});
+  check();
+}
+
 TEST_F(PartitionInvariantsDeathTest, ADistrustedReplicaLeavesTheIsr) {
   intent_.distrusted = BrokerId{3};
   EXPECT_DEATH(check(), "a distrusted replica stays");
@@ -79,7 +113,7 @@ TEST_F(PartitionInvariantsDeathTest, APartitionThatWasAlreadyInconsistentMayChan
 
 TEST_F(PartitionInvariantsDeathTest, ANewPartitionHasOneReplicaPerBroker) {
   after_.replicas = brokers({1, 2, 1});
-  EXPECT_DEATH(check_new_partition({}, after_), "a broker has two replicas");
+  EXPECT_DEATH(std::ignore = check_new_partition({}, after_), "a broker has two replicas");
 }
 
 TEST(PlacementDeathTest, NeedsABrokerForEachReplica) {

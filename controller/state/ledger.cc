@@ -8,6 +8,7 @@
 
 #include "common/probe.h"
 #include "common/status.h"
+#include "controller/decide/rules/partition_invariants.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
 #include "storage/disk/error_policy.h"
@@ -69,6 +70,10 @@ void Ledger::commit(const proto::Decision& decision, Done done) {
     });
     waiting_.push_back({node_->last_index(), std::move(done)});
     release_waiting();
+    return;
+  }
+  if (!check_decision(*working_, decision)) {
+    loop_.post([done = std::move(done)]() mutable { done(Fate::kInvalid); });
     return;
   }
   const LogIndex index = next_index();

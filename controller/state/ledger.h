@@ -36,6 +36,7 @@ enum class Fate {
   kNotActive,  // nothing was appended
   kBusy,       // nothing was appended: the limit of uncommitted bytes is reached
   kTooLarge,   // nothing was appended, and a retry cannot help: the entry is too large for Raft
+  kInvalid,    // nothing was appended: the decision breaks an invariant
   kUnknown,    // it may or may not have been committed
 };
 

@@ -1,10 +1,13 @@
 #include "storage/journal/flush_scheduler.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <deque>
 #include <utility>
 #include <vector>
 
+#include "common/invariant.h"
 #include "common/mutex.h"
 #include "common/probe.h"
 #include "storage/journal/journal.h"
@@ -38,6 +41,8 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
   void collect(const std::shared_ptr<FlushClient>& client, Round& round);
   void collect_within_limit(const std::vector<std::shared_ptr<FlushClient>>& clients, Round& round);
   void sync_old_journal_logs(Round& round);
+  // Not OK if an invariant is broken. That fails the log directory, as a failed sync does.
+  absl::Status check_invariants();
   void advise(Round round, const Executor& here);
   void end_round(std::vector<Participant> round, const absl::Status& status) EXCLUDES(mutex);
   void prepare_journal_files();
@@ -49,6 +54,7 @@ struct FlushScheduler::State : std::enable_shared_from_this<FlushScheduler::Stat
 
   // Owned by the current round, without a lock: only one round runs at a time, on any of the loops.
   std::unique_ptr<Journal> journal;
+  Invariants invariants;
   Executor* maker = nullptr;
   std::deque<std::shared_ptr<FlushClient>> backlog;  // dirty, and left out of a full round
 
@@ -117,6 +123,9 @@ void FlushScheduler::State::begin_round(Executor& here) {
   if (round.participants.empty()) return end_round({}, absl::OkStatus());
   SyncSet set = std::exchange(round.set, {});
   if (!round.entries.empty()) set.write = journal->write(round.entries, round.journaled);
+  if (const absl::Status broken = check_invariants(); !broken.ok()) {
+    return end_round(std::move(round.participants), broken);
+  }
   if (journal != nullptr) journal->add_names(set);
   std::sort(set.directories.begin(), set.directories.end());
   set.directories.erase(std::unique(set.directories.begin(), set.directories.end()),
@@ -135,6 +144,13 @@ void FlushScheduler::State::begin_round(Executor& here) {
               self->end_round(std::move(participants), status);
             });
   advise(std::move(round), here);
+}
+
+absl::Status FlushScheduler::State::check_invariants() {
+  const char* broken = invariants.broken();
+  if (broken == nullptr && journal != nullptr) broken = journal->check_invariants();
+  if (broken == nullptr) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat("broken invariant: ", broken));
 }
 
 // Starts writeback early, so that a journaled log's later sync is short and delays no round. Also
@@ -161,6 +177,8 @@ void FlushScheduler::State::collect(const std::shared_ptr<FlushClient>& client, 
   round.bytes += work->bytes;
   if (work->write_back != nullptr) round.write_back.push_back(std::move(work->write_back));
   if (work->unread.file != nullptr) round.unread.push_back(std::move(work->unread));
+  invariants.require(!work->ticket.journaled || (work->journal.has_value() && round.room > 0),
+                     "a log counts as journaled without an entry in the round (S22)");
   if (work->journal.has_value() && round.room > 0) {
     round.room -= std::min(round.room, kEntryHeaderBytes + work->journal->batches.size());
     round.entries.push_back(*std::move(work->journal));
@@ -225,10 +243,12 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
     }
     journal->reuse();
   }
+  // The round itself was sound, so a failure here applies from the next one on.
+  const absl::Status next = status.ok() ? check_invariants() : status;
   {
     MutexLock lock(mutex);
     if (stopped) return;
-    if (!status.ok() && failure.ok()) failure = status;
+    if (!next.ok() && failure.ok()) failure = next;
     if (backlog.empty()) syncing_since.reset();
   }
   // Notify the clients before the next round can begin, possibly on another thread.

@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "common/invariant.h"
 #include "common/mutex.h"
 #include "common/net/event_loop.h"
 #include "common/random.h"
@@ -115,6 +116,32 @@ TEST_F(FlushScheduling, ARoundTakesAllDirtyClientsInOneSync) {
     EXPECT_EQ(each->completions(), 1);
   }
   EXPECT_EQ(disk_.syncs_completed(), 1u);
+}
+
+TEST_F(FlushScheduling, ABrokenInvariantFailsTheRoundAndTheDirectory) {
+  // Claims that the journal has its records, although it was given no room there.
+  struct NotJournaled : FlushClient {
+    std::optional<FlushWork> begin_flush(size_t) override {
+      FlushWork work;
+      work.ticket.journaled = true;
+      return work;
+    }
+    void flushed(const FlushTicket&, const absl::Status& result) override { status = result; }
+    absl::Status status;
+  };
+  const ContainBrokenInvariants contain;
+  const auto broken = std::make_shared<NotJournaled>();
+  scheduler_.dirty(broken);
+  simulation_.run_for(milliseconds(20));
+  EXPECT_TRUE(absl::IsInternal(broken->status)) << broken->status;
+  EXPECT_EQ(scheduler_.failed(), broken->status);
+
+  const auto other = client("other");
+  other->append("bytes");
+  scheduler_.dirty(other);
+  simulation_.run_for(milliseconds(20));
+  EXPECT_EQ(other->durable(), 0);
+  EXPECT_EQ(other->status(), broken->status);
 }
 
 TEST_F(FlushScheduling, ABurstOverManyLogsDoesNotKeepABusyLogWaiting) {

@@ -120,8 +120,8 @@ void Journal::begin_file(Instant now) {
 
 BlockWrite Journal::write(absl::Span<const JournalEntry> entries,
                           const std::vector<std::shared_ptr<FlushClient>>& logs) {
+  if (!invariants_.require(current_.has_value(), "a journal round has no file")) return {};
   std::string bytes = round_bytes({current_->use, current_->rounds}, current_->before, entries);
-  CHECK(current_->position + bytes.size() <= options_.file_bytes);
   const uint64_t at = current_->position;
   current_->position += bytes.size();
   ++current_->rounds;
@@ -129,6 +129,31 @@ BlockWrite Journal::write(absl::Span<const JournalEntry> entries,
     if (in_current_.insert(log.get()).second) current_->logs.push_back(log);
   }
   return {current_->file, at, std::move(bytes)};
+}
+
+const char* Journal::check_invariants() {
+  const size_t files = spares_.size() + (current_ ? 1 : 0) + (old_ ? 1 : 0) + (making_ ? 1 : 0);
+  invariants_.require(files <= 2, "the journal has more than two files");
+  invariants_.require(!given_up_ || (!current_ && spares_.empty()),
+                      "a disabled journal has a file to write to");
+  if (!current_.has_value()) return invariants_.broken();
+  invariants_.require(current_->position <= options_.file_bytes,
+                      "a journal round passes the end of its file");
+  invariants_.require(current_->position % kBlockBytes == 0,
+                      "a journal round does not end with a block");
+  invariants_.require((current_->rounds == 0) == (current_->position == 0),
+                      "the journal's position does not match its rounds");
+  invariants_.require(in_current_.size() == current_->logs.size(),
+                      "the journal has lost track of a log that it must sync");
+  // Replay orders the files by their numbers.
+  const uint64_t number = current_->use.number;
+  invariants_.require(current_->before.number < number && (!old_ || old_->use.number < number),
+                      "the journal's file is numbered below an earlier one (S22)");
+  for (const Spare& spare : spares_) {
+    invariants_.require(spare.use.number > number,
+                        "the journal's next file is numbered below the current one (S22)");
+  }
+  return invariants_.broken();
 }
 
 void Journal::add_names(SyncSet& set) {
@@ -177,6 +202,9 @@ void Journal::reuse() {
 }
 
 void Journal::recycle() {
+  if (!invariants_.require(old_->logs.empty(),
+                           "a journal file is reused before its logs are synced (S22)"))
+    return;
   File free = *std::exchange(old_, std::nullopt);
   reached("journal: a file is used again");
   add_spare(path(free.use), std::move(free.file));

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/invariant.h"
 #include "common/random.h"
 #include "storage/disk/disk.h"
 #include "storage/journal/entry.h"
@@ -87,6 +88,10 @@ class Journal {
   // Whether recovery would find any round to replay.
   bool holds_rounds() const { return old_.has_value() || (current_ && current_->rounds > 0); }
 
+  // Call after each step. Returns the first invariant that did not hold, or nullptr. The round must
+  // then fail: a record that the journal acknowledged might not be found again (S22).
+  const char* check_invariants();
+
  private:
   struct File {
     JournalUse use;
@@ -124,6 +129,7 @@ class Journal {
     enum { kNamed, kInFlight, kReady } name = kNamed;
   };
   std::vector<Spare> spares_;
+  Invariants invariants_;
   bool making_ = false;
   Instant not_before_;  // when to retry creating a file after the disk was full
   bool given_up_ = false;

@@ -91,11 +91,12 @@ absl::Status Log::recover(const RecoveryHints& hints) {
   return absl::IsResourceExhausted(dropped) ? absl::OkStatus() : dropped;
 }
 
-// FlushState::complete() checks durable_end <= end, where a flush could break it.
-void Log::check_offsets() const {
-  CHECK_GT(segments_.size(), 0U) << directory();
-  CHECK_LE(start_, end_) << directory();
-  CHECK_LE(file_synced_end(), durable_end()) << directory();
+void Log::check_offsets() {
+  invariants_.require(segments_.size() > 0, "a log has no segment");
+  invariants_.require(start_ <= end_, "a log starts above its end");
+  invariants_.require(durable_end() <= end_, "a log is durable beyond its end (S17)");
+  invariants_.require(file_synced_end() <= durable_end(),
+                      "a log's files are synced beyond its durable end");
 }
 
 absl::StatusOr<Appended> Log::append_as_leader(std::string_view bytes, LeaderEpoch epoch,
@@ -213,7 +214,9 @@ absl::Status Log::append(const Batches& batches, absl::Span<const std::string_vi
   active_since_ = active().size() == 0 ? now : active_since(now);
   appended_ = true;
   Segment& segment = active();
-  CHECK(segment.active()) << "appending to a segment without an index";
+  if (!invariants_.require(segment.active(), "the active segment has no index")) {
+    return absl::FailedPreconditionError(invariants_.broken());
+  }
   const bool first_write = segment.size() == 0;
   uint64_t position = segment.size();
   absl::StatusOr<FilePtr> file = segment.file();
@@ -235,8 +238,9 @@ absl::Status Log::append(const Batches& batches, absl::Span<const std::string_vi
     end_ = advance(end_, int64_t{batch.last_offset_delta()} + 1);
     flush_.appended({of_batch, batch.stored_crc()});
   }
-  CHECK_EQ(position, segment.size()) << "the index and the file differ";
+  invariants_.require(position == segment.size(), "a segment's index and its file differ");
   check_offsets();
+  if (invariants_.broken() != nullptr) return absl::FailedPreconditionError(invariants_.broken());
   return absl::OkStatus();
 }
 

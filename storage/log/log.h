@@ -40,6 +40,7 @@
 #include "common/buffer.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/invariant.h"
 #include "storage/disk/disk.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
@@ -266,6 +267,9 @@ class Log {
   // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
   absl::Status close();
 
+  // The first invariant of this log that did not hold, or nullptr. The log must not be used then.
+  const char* broken_invariant() const { return invariants_.broken(); }
+
  private:
   friend class LogCompaction;
   friend class LogDamage;
@@ -273,7 +277,7 @@ class Log {
 
   Log(Disk& disk, std::string directory, LogOptions options);
   absl::Status recover(const RecoveryHints& hints);
-  void check_offsets() const;
+  void check_offsets();
   Segment& active() const { return segments_.active(); }
 
   absl::Status append(const Batches& batches, absl::Span<const std::string_view> pieces,
@@ -296,6 +300,7 @@ class Log {
   // Position, within its segment, of the batch that holds `offset`.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
 
+  Invariants invariants_;
   LogOptions options_;
   std::shared_ptr<LogResources> resources_;
   SegmentHome home_;

@@ -72,7 +72,7 @@ std::vector<Offset> LogDamage::take_suspects() {
 
 void LogDamage::set_gaps(Offset base, std::vector<Gap> gaps) {
   Segment& segment = log_.segments_.holding(base);
-  CHECK_EQ(segment.base(), base);
+  if (!log_.invariants_.require(segment.base() == base, "damage is noted for no segment")) return;
   // A repair may bring back records that compaction had removed here.
   if (!gaps.empty()) log_.compaction_.redo_from(base);
   segment.set_gaps(std::move(gaps));

@@ -60,9 +60,9 @@ bool Log::complete_flush(const FlushTicket& ticket, const absl::Status& status) 
     return false;
   }
   if (!ticket.journaled) files_.end_round(ticket.generation == flush_.generation());
-  const bool moved = flush_.complete(ticket, end_);
+  const bool moved = flush_.complete(ticket);
   check_offsets();
-  return moved;
+  return moved && invariants_.broken() == nullptr;
 }
 
 absl::Status Log::close() {

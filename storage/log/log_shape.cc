@@ -228,7 +228,10 @@ absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
   const size_t at = segments_.index_of(old.base);
   if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
   const size_t behind = segments_.index_of(old.end);
-  CHECK_EQ(segments_[behind].base(), old.end);
+  if (!invariants_.require(segments_[behind].base() == old.end,
+                           "a compacted segment ends inside another")) {
+    return absl::FailedPreconditionError(invariants_.broken());
+  }
   // Open the new file before renaming anything, because the process may be out of descriptors.
   ASSIGN_OR_RETURN(const FilePtr file,
                    home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),

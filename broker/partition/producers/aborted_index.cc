@@ -1,7 +1,6 @@
 #include "broker/partition/producers/aborted_index.h"
 
 #include <absl/strings/str_cat.h>
-#include <glog/logging.h>
 
 #include <algorithm>
 #include <string>
@@ -19,8 +18,12 @@ void AbortedIndex::add(Offset base, const AbortedTransaction& aborted) {
     parts_.push_back({.summary = {.base = base, .last = kNoOffset}, .first = aborted.first});
   }
   Part& part = parts_.back();
-  CHECK_GT(aborted.last, part.summary.last);
-  CHECK_EQ(part.entries.size(), part.summary.count) << "the newest part is not in memory";
+  if (!invariants_.require(aborted.last > part.summary.last,
+                           "aborted transactions are out of order") ||
+      !invariants_.require(part.entries.size() == part.summary.count,
+                           "the newest transaction index is not in memory")) {
+    return;
+  }
   part.entries.push_back(aborted);
   part.first = std::min(part.first, aborted.first);
   part.stored = false;

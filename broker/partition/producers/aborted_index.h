@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "common/invariant.h"
 #include "storage/log/log.h"
 #include "storage/log/segment/txn_index.h"
 
@@ -57,6 +58,7 @@ class AbortedIndex {
   FileState check_file(const storage::Log& log, Offset base);
   // Makes the log's files equal to this index.
   absl::Status store(storage::Log& log);
+  const char* broken_invariant() const { return invariants_.broken(); }
 
  private:
   struct Part {
@@ -71,6 +73,7 @@ class AbortedIndex {
 
   size_t max_cached_;
   std::vector<Part> parts_;  // ascending
+  Invariants invariants_;
 };
 
 }  // namespace barnabas::partition

@@ -1,13 +1,11 @@
 #include "broker/partition/producers/open_transactions.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 
 namespace barnabas::partition {
 
 void OpenTransactions::end(Offset first, Offset marker) {
-  CHECK_LT(first, marker);
+  if (!invariants_.require(first < marker, "a transaction ends before it begins")) return;
   open_.erase(first);
   while (!ended_.empty() && ended_.back().first >= first) ended_.pop_back();
   if (ended_.size() < kMaxEnded) {

@@ -12,6 +12,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/invariant.h"
 #include "kafka/records/marker.h"
 
 namespace barnabas::partition {
@@ -45,6 +46,7 @@ class OpenTransactions {
   const std::vector<Ended>& ended() const { return ended_; }
   // Below the result, every transaction has a marker below `committed`.
   Offset last_stable(Offset committed) const;
+  const char* broken_invariant() const { return invariants_.broken(); }
 
  private:
   std::vector<Ended>::const_iterator first_uncommitted(Offset committed) const;
@@ -52,6 +54,7 @@ class OpenTransactions {
   std::map<Offset, Open> open_;
   // Ascending in both offsets. A transaction nested in a later one has no effect and is dropped.
   std::vector<Ended> ended_;
+  Invariants invariants_;
 };
 
 }  // namespace barnabas::partition

@@ -1,7 +1,5 @@
 #include "broker/partition/replica/flush_progress.h"
 
-#include <glog/logging.h>
-
 #include <algorithm>
 
 namespace barnabas::partition {
@@ -51,7 +49,7 @@ void FlushProgress::flushed(const storage::FlushTicket& ticket, const absl::Stat
                             Outcome& outcome) {
   const bool moved = replica_.log().complete_flush(ticket, status);
   if (!status.ok()) return replica_.flush_failed(status, outcome);
-  CHECK_LE(flushing_bytes_, appended_bytes_);
+  replica_.require(flushing_bytes_ <= appended_bytes_, "more was flushed than appended");
   flushed_bytes_ = std::max(flushed_bytes_, flushing_bytes_);
   if (replica_.log().has_staged_segments()) outcome.dirty = true;
   if (moved) {

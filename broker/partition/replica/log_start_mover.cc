@@ -51,7 +51,9 @@ bool LogStartMover::move(Offset to, Outcome& outcome) {
   // Check the target again: a new leader with a different log may have been elected meanwhile.
   to = std::min(to, wanted_start());
   if (to <= log().start()) return false;
-  CHECK_LE(to, core_.high_watermark()) << "deleting uncommitted records";
+  if (!replica_.require(to <= core_.high_watermark(), "uncommitted records would be deleted")) {
+    return true;
+  }
   // The new start is checkpointed, so a truncation below it must first lower the checkpoint.
   recovery_point_.raise(to);
   producers_.before_log_start_moves(to);

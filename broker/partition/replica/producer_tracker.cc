@@ -176,7 +176,7 @@ void ProducerTracker::add_to(PartitionView& view) const {
 // ---- Snapshots ----
 
 uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool copied) {
-  CHECK(!rebuild_pending_) << "append without producer state";
+  replica_.require(!rebuild_pending_, "a batch is appended without the producer state");
   uint64_t bytes = 0;
   const Offset active = log().active_segment_base();
   kafka::BatchStream stream(batches);
@@ -215,7 +215,7 @@ void ProducerTracker::before_close() {
 }
 
 void ProducerTracker::at_checkpoint(uint64_t appended_bytes) {
-  CHECK_GE(appended_bytes, snapshot_bytes_);
+  replica_.require(appended_bytes >= snapshot_bytes_, "a snapshot covers more than was appended");
   if (replica_.is_out_of_service()) return;
   if (appended_bytes - snapshot_bytes_ < replica_.environment().rescan_bytes) return;
   snapshot_bytes_ = appended_bytes;
@@ -227,7 +227,7 @@ void ProducerTracker::snapshot(Offset at) {
   const bool may_lack = replica_.core().leader_epoch() == kNoLeaderEpoch
                             ? derived_.known_from() > Offset{0}
                             : lacks_batches_below() != kNoOffset;
-  if (rebuild_pending_ || may_lack) return;
+  if (rebuild_pending_ || may_lack || broken_invariant() != nullptr) return;
   snapshot_base_ = log().active_segment_base();
   snapshot_at_ = newest_snapshot_ = at;
   // A snapshot only speeds up the next start, so a failure is only logged.

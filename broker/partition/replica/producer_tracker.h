@@ -63,6 +63,10 @@ class ProducerTracker {
   // The aborted transactions that overlap [from, to).
   absl::StatusOr<storage::AbortedLookup> aborted(Offset from, Offset to,
                                                  storage::ColdBytes* cold = nullptr);
+  const char* broken_invariant() const {
+    const char* const broken = state().transactions().broken_invariant();
+    return broken != nullptr ? broken : derived_.aborted().broken_invariant();
+  }
   bool has_aborted() const { return !derived_.aborted().empty(); }
   bool has_aborts_in(Offset segment) const { return derived_.aborted().has_segment(segment); }
   void note_verified(const TransactionGuard& guard) { derived_.producers().note_verified(guard); }

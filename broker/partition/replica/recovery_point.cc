@@ -1,7 +1,5 @@
 #include "broker/partition/replica/recovery_point.h"
 
-#include <glog/logging.h>
-
 #include "common/status.h"
 #include "kafka/records/batch.h"
 
@@ -17,7 +15,10 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
   out.recovery_point = std::min(replica_.core().high_watermark(), log().file_synced_end());
   // A crash during a log restart may leave any part of the old log.
   if (restart_pending) out.recovery_point = std::min(out.recovery_point, promised_);
-  CHECK_LE(out.recovery_point, log().durable_end()) << "recovery would trust unsynced records";
+  if (!replica_.require(out.recovery_point <= log().durable_end(),
+                        "the recovery point is above the durable end (S17)")) {
+    out.recovery_point = log().durable_end();
+  }
   out.valid = true;
   raise(out.recovery_point);
   return out;

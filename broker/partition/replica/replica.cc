@@ -23,8 +23,6 @@ Replica::Replica(const PartitionContext& context, std::unique_ptr<storage::Log> 
       core_(environment().self, context.id, high_watermark, lineage,
             {environment().replica_lag_max, environment().flush_lag_max}),
       settings_(std::make_shared<const metadata::TopicSettings>(std::move(settings))) {
-  CHECK(has_log());
-  CHECK_LE(high_watermark, log_->end());
   Effects none;
   core_.set_min_in_sync(settings_->min_in_sync_replicas, log_view(), clock().now(), none);
   set_log_options();
@@ -160,6 +158,12 @@ PartitionView Replica::view() const {
 
 // ---- Failures ----
 
+const char* Replica::check_invariants() {
+  if (log_->broken_invariant() != nullptr) return log_->broken_invariant();
+  return invariants_.broken() != nullptr ? invariants_.broken()
+                                         : core_.check_invariants(log_view());
+}
+
 void Replica::fence(const std::string& trouble, Outcome& outcome) {
   LOG(ERROR) << context_ << " is taken out of service on this broker: " << trouble
              << ". Its other replicas are not affected; see the lines above for the cause, then "
@@ -201,7 +205,6 @@ ErrorCode Replica::read_failed(const absl::Status& status, const char* doing, Ou
 }
 
 void Replica::flush_failed(const absl::Status& status, Outcome& outcome) {
-  CHECK(!status.ok());
   if (core_.role() == Role::kFenced) return;
   disk_failure_ = status;
   fence(absl::StrCat("making records durable: ", status.message()), outcome);

@@ -19,6 +19,7 @@
 #include "broker/partition/replica/outcome.h"
 #include "broker/partition/replica/partition.h"
 #include "broker/partition/replica/remote_log.h"
+#include "common/invariant.h"
 #include "metadata/write_policy.h"
 
 namespace barnabas::partition {
@@ -105,6 +106,13 @@ class Replica {
 
   // ---- Failures ----
   bool is_out_of_service() const { return log_ == nullptr || core_.role() == Role::kFenced; }
+  // As Invariants::require(). If it is false, the replica is fenced at the end of the step.
+  bool require(bool holds, const char* failure) const {
+    return invariants_.require(holds, failure);
+  }
+  bool has_broken_invariant() const { return invariants_.broken() != nullptr; }
+  // Checks the core, and returns the first broken invariant of the core, the log or require().
+  const char* check_invariants();
   void fence(const std::string& trouble, Outcome& outcome);
   // Handles a failed log operation. A full disk is transient; any other error fences the replica.
   void log_failed(const absl::Status& status, const char* doing, Outcome& outcome);
@@ -126,6 +134,7 @@ class Replica {
   std::shared_ptr<const metadata::TopicSettings> settings_;
   metadata::WritePolicy write_policy_;
   std::unique_ptr<RemoteLog> remote_;
+  mutable Invariants invariants_;  // parts that only read the replica check theirs too
   absl::Status disk_failure_;
   uint32_t settings_version_ = 0;
   bool full_disk_logged_ = false;  // a full disk is logged once until it has space

@@ -94,7 +94,7 @@ absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
 
 void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
                               const storage::CompactionResult& result) const {
-  CHECK_NE(result.compacted_to, kNoOffset);
+  if (!replica.require(result.compacted_to != kNoOffset, "a compaction has no end")) return;
   if (!replica.has_log() || !replica.log().compaction().is_valid(plan_)) return;
   replica.log().compaction().compacted(plan_, result.compacted_to);
   if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);

@@ -208,7 +208,9 @@ std::optional<AfterFetch> FollowerSync::keep_tail(Offset from, Outcome& outcome)
 }
 
 absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
-  CHECK(core_.role() == Role::kFollowing);
+  if (!replica_.require(core_.role() == Role::kFollowing, "a leader's log would be truncated")) {
+    return absl::FailedPreconditionError("this replica is no follower");
+  }
   if (core_.may_truncate(to)) return absl::OkStatus();
   std::string trouble =
       absl::StrCat("the leader of epoch ", core_.leader_epoch().value(),
@@ -229,10 +231,13 @@ absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
 absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
   // Recovery trusts the log below the recovery point, so lower the point first.
   RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
-  if (absl::Status status = log().truncate(to); !status.ok()) return status;
+  const Offset old_end = log().end();
+  if (absl::Status status = log().truncate(to); !status.ok()) {
+    if (log().end() < old_end) core_.truncated(log().end());  // it failed after the cut
+    return status;
+  }
   reached("partition: a follower cut its log where it diverged");
   core_.truncated(log().end());
-  CHECK_LE(core_.high_watermark(), log().end());
   reported_.reset();
   producers_.log_truncated();
   outcome.dirty = true;
@@ -273,7 +278,9 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
       replica_.log_failed(status, "starting again", outcome);
       return AfterFetch::kWait;
     }
-    CHECK(core_.role() == Role::kFollowing) << "only a follower copies batches";
+    if (!replica_.require(core_.role() == Role::kFollowing, "a leader copies batches")) {
+      return AfterFetch::kWait;
+    }
     absl::StatusOr<storage::Appended> appended =
         log().append_as_follower(data.records, replica_.clock().wall());
     if (!appended.ok()) {
@@ -322,8 +329,10 @@ absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
   if (at < log().start()) RETURN_IF_ERROR(log().snapshots().drop_all());
   RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
-  RETURN_IF_ERROR(log().restart_at(at));
-  core_.truncated(at);
+  const Offset old_end = log().end();
+  const absl::Status restarted = log().restart_at(at);
+  if (restarted.ok() || log().end() != old_end) core_.truncated(at);
+  RETURN_IF_ERROR(restarted);
   producers_.log_restarted();
   restarted_in_ = core_.state().lineage;
   restart_is_due_ = false;

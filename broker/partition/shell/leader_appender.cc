@@ -239,7 +239,9 @@ bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
 }
 
 ProduceAnswer LeaderAppender::write(std::string_view batches, Offset& end, Outcome& outcome) {
-  CHECK(core_.leading()) << "only the leader assigns offsets";
+  if (!replica_.require(core_.leading(), "a replica that does not lead assigns offsets")) {
+    return failed_produce(ErrorCode::kNotLeaderOrFollower, "this broker is not the leader");
+  }
   const Instant now = replica_.clock().now();
   core_.before_append(log().end(), now);
   log().expect_reads(core_.high_watermark());
@@ -290,7 +292,8 @@ Offset LeaderAppender::flush_limited(Offset end) const {
 }
 
 void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome) {
-  CHECK_GT(parked.end, flush_limited(core_.high_watermark())) << "already committed";
+  replica_.require(parked.end > flush_limited(core_.high_watermark()),
+                   "a request waits for records that are committed");
   if (!timer_at_.has_value() || parked.deadline < *timer_at_) {
     timer_at_ = parked.deadline;
     outcome.timer_loop = parked.loop;

@@ -66,8 +66,17 @@ bool LockedReplica::prepare_to_lead(const metadata::PartitionImage& state, Outco
 
 // ---- Effects ----
 
+const char* LockedReplica::check_invariants() {
+  if (replica.is_out_of_service()) return nullptr;
+  const char* const broken = producers.broken_invariant();
+  return broken != nullptr ? broken : replica.check_invariants();
+}
+
 void LockedReplica::after_step(Outcome& outcome) {
   replica.begin_epoch(outcome);
+  if (const char* const broken = check_invariants()) {
+    replica.fence(absl::StrCat("broken invariant: ", broken), outcome);
+  }
   producers.after_step();
   appender.after_step(outcome);
   if (outcome.effects.high_watermark_moved) waiters.wake_consumers(outcome);

@@ -50,8 +50,11 @@ struct LockedReplica {
   // As Partition::update().
   void update(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
               const std::map<BrokerId, BrokerEpoch>& epochs, Outcome& outcome) REQUIRES(mutex);
-  // Ends each step: applies its effects to the log, the parked requests and the waiters.
+  // Ends each step. Fences the replica if an invariant is broken (S13), and then applies the step's
+  // effects to the log, the parked requests and the waiters.
   void after_step(Outcome& outcome) REQUIRES(mutex);
+  // nullptr: all have held, or the replica is out of service already.
+  const char* check_invariants() REQUIRES(mutex);
   // After unlocking.
   void carry_out(Outcome outcome) EXCLUDES(mutex);
   // Does the part of a pending Takeover that waits for no write.

@@ -149,8 +149,11 @@ FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
   {
     MutexLock lock(parts_.mutex);
     if (!serve_fetch(parts_.replica, parts_.producers, args, cold, answer, outcome)) return answer;
-    // A consumer's read changes nothing, unless it finds the log broken.
-    if (!args.replica.has_value() && !outcome.effects.role_changed) return answer;
+    // A consumer's read changes nothing, unless it finds the replica broken.
+    if (!args.replica.has_value() && !outcome.effects.role_changed &&
+        !parts_.replica.has_broken_invariant()) {
+      return answer;
+    }
     if (args.replica.has_value()) parts_.log_start.adopt(args.log_start);
     parts_.after_step(outcome);
   }
@@ -290,7 +293,7 @@ void PartitionShell::flushed(const storage::FlushTicket& ticket, const absl::Sta
 }
 
 CheckpointView PartitionShell::checkpoint() {
-  MutexLock lock(parts_.mutex);
+  ReplicaStep step(parts_);
   if (!parts_.replica.has_log()) return {};
   const CheckpointView out = parts_.recovery_point.checkpoint(parts_.flush.restart_pending());
   parts_.producers.at_checkpoint(parts_.flush.appended_bytes());
@@ -298,6 +301,7 @@ CheckpointView PartitionShell::checkpoint() {
   if (!parts_.replica.is_out_of_service()) {
     parts_.replica.log().save_index(parts_.context.environment.rescan_bytes).IgnoreError();
   }
+  if (parts_.replica.has_broken_invariant()) parts_.after_step(step.outcome);
   return out;
 }
 

@@ -40,7 +40,7 @@ bool PartitionShell::tick_active() {
   tick();
   MutexLock lock(parts_.mutex);
   if (!parts_.replica.has_log()) return false;
-  CHECK(!parts_.activity.quiet());
+  if (!parts_.replica.require(!parts_.activity.quiet(), "a quiet replica is ticked")) return true;
   parts_.activity.ticked(parts_.replica, parts_.has_upkeep_work());
   return !parts_.activity.quiet();
 }

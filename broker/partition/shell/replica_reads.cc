@@ -146,7 +146,11 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   const bool follower = args.replica.has_value();
   answer.high_watermark = core.high_watermark();
   answer.last_stable_offset = producers.last_stable();
-  CHECK_LE(answer.last_stable_offset, answer.high_watermark);
+  if (!replica.require(answer.last_stable_offset <= answer.high_watermark,
+                       "the last stable offset is above the high watermark")) {
+    answer = failed_fetch(replica, args, ErrorCode::kKafkaStorageError);
+    return true;
+  }
   answer.log_start = start_for(replica, args);
   // A follower that ends in the deleted range has nothing to truncate that matters.
   const bool in_deleted = (follower ? replica.verified_data() : answer.log_start < log.start()) &&

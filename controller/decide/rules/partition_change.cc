@@ -353,11 +353,11 @@ std::optional<proto::PartitionChange> partition_change(const metadata::TopicPart
   if (is_noop_for(now, intent) && needs_no_repair(now, rules)) return std::nullopt;
   const PartitionImage next = Builder(now, rules, intent).build();
   if (next == now) return std::nullopt;
-  check_partition_change(id, now, next, rules, intent);
+  const bool is_sound = check_partition_change(id, now, next, rules, intent);
   proto::PartitionChange change;
   change.set_topic_id(id.topic.view().data(), id.topic.view().size());
   change.set_index(id.index.value());
-  change.set_partition_epoch(now.partition_epoch.next().value());
+  change.set_partition_epoch((is_sound ? now.partition_epoch.next() : kRefusedEpoch).value());
   if (next.replicas != now.replicas || next.directories != now.directories) {
     metadata::set_brokers(next.replicas, change.mutable_replicas());
     for (const Uuid& directory : next.directories) change.add_directories(directory.bytes());

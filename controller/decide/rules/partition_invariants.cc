@@ -1,12 +1,13 @@
 #include "controller/decide/rules/partition_invariants.h"
 
 #include <absl/algorithm/container.h>
-#include <glog/logging.h>
+#include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "common/invariant.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -77,6 +78,35 @@ Violation state_violation(const PartitionImage& partition) {
   return nullptr;
 }
 
+// A replica that the leader proposes in this change has caught up (S14), so it may lead as well.
+bool has_committed_records(const PartitionImage& before, const PartitionIntent& intent,
+                           BrokerId id) {
+  return is_in_isr_or_elr(before, id) ||
+         (intent.in_sync.has_value() && absl::c_linear_search(*intent.in_sync, id));
+}
+
+Violation removal_violation(const PartitionImage& before, const PartitionImage& after,
+                            const PartitionRules& rules) {
+  const auto needed = std::min<int64_t>(rules.min_in_sync_setting, std::ssize(after.replicas));
+  for (const BrokerId id : before.replicas) {
+    if (after.has_replica(id)) continue;
+    if (after.leader == kNoBroker) return "a replica is removed without a leader (S27)";
+    if (after.leader_epoch == before.leader_epoch) {
+      return "a replica is removed within a leader epoch (S27)";
+    }
+    if (!before.is_adding(id) && std::ssize(after.in_sync) < needed) {
+      return "a replica is removed while too few others are in sync (S27)";
+    }
+  }
+  for (const BrokerId id : after.replicas) {
+    const bool is_new = !before.has_replica(id) || before.is_adding(id);
+    if (is_new && !after.is_adding(id) && !after.is_in_sync(id)) {
+      return "a move completes before its new replica is in sync (S27)";
+    }
+  }
+  return nullptr;
+}
+
 Violation transition_violation(const PartitionImage& before, const PartitionImage& after,
                                const PartitionRules& rules, const PartitionIntent& intent) {
   const bool unclean = after.lineage != before.lineage;
@@ -97,11 +127,26 @@ Violation transition_violation(const PartitionImage& before, const PartitionImag
   if (intent.distrusted && is_in_isr_or_elr(after, *intent.distrusted)) {
     return "a distrusted replica stays in the ISR or ELR (S10)";
   }
-  if (after.leader == kNoBroker &&
-      !absl::c_all_of(before.replicas, [&](BrokerId id) { return after.has_replica(id); })) {
-    return "a replica is removed without a leader (S27)";
+  if (!unclean && after.leader != kNoBroker &&
+      !has_committed_records(before, intent, after.leader)) {
+    return "a clean election picks a replica outside the ISR and ELR (I34)";
   }
-  return nullptr;
+  if (unclean && !rules.unclean_election && !intent.unclean && after.replication_factor() > 1 &&
+      before.replication_factor() > 1) {
+    return "an unclean election where none is allowed (I34)";
+  }
+  if (after.leader != kNoBroker && intent.min_in_sync_changed && !after.eligible.empty()) {
+    return "the ELR outlives a change of min ISR (S19)";
+  }
+  if (after.leader != kNoBroker && intent.placed && intent.placed->reopened &&
+      after.leader_epoch == before.leader_epoch) {
+    return "a log is replaced within a leader epoch (S49)";
+  }
+  return removal_violation(before, after, rules);
+}
+
+std::string partition_text(const metadata::TopicPartition& id) {
+  return absl::StrCat("partition ", id.topic.text(), "-", id.index.value());
 }
 
 std::string state_text(const metadata::TopicPartition& id, const PartitionImage& partition) {
@@ -110,20 +155,47 @@ std::string state_text(const metadata::TopicPartition& id, const PartitionImage&
 
 }  // namespace
 
-void check_new_partition(const metadata::TopicPartition& id, const PartitionImage& partition) {
+bool check_new_partition(const metadata::TopicPartition& id, const PartitionImage& partition) {
   const Violation violation = state_violation(partition);
-  CHECK(violation == nullptr) << "new partition " << id.topic << "-" << id.index << ": "
-                              << violation << ". State: " << state_text(id, partition);
+  if (violation == nullptr) return true;
+  report_broken_invariant(absl::StrCat("new ", partition_text(id), ": ", violation,
+                                       ". State: ", state_text(id, partition)));
+  return false;
 }
 
-void check_partition_change(const metadata::TopicPartition& id, const PartitionImage& before,
+bool check_partition_change(const metadata::TopicPartition& id, const PartitionImage& before,
                             const PartitionImage& after, const PartitionRules& rules,
                             const PartitionIntent& intent) {
   Violation violation = state_violation(after);
   if (violation == nullptr) violation = transition_violation(before, after, rules, intent);
-  CHECK(violation == nullptr || state_violation(before) != nullptr)
-      << "partition " << id.topic << "-" << id.index << ": " << violation
-      << ". Before: " << state_text(id, before) << ". After: " << state_text(id, after);
+  if (violation == nullptr || state_violation(before) != nullptr) return true;
+  report_broken_invariant(absl::StrCat(partition_text(id), ": ", violation, ". Before: ",
+                                       state_text(id, before), ". After: ", state_text(id, after)));
+  return false;
+}
+
+bool check_decision(const metadata::Image& image, const proto::Decision& decision) {
+  for (const proto::Record& record : decision.records()) {
+    if (record.has_partition() && record.partition().partition_epoch() == kRefusedEpoch.value()) {
+      return false;
+    }
+    if (!record.has_partition_change()) continue;
+    const proto::PartitionChange& change = record.partition_change();
+    const PartitionEpoch epoch{change.partition_epoch()};
+    if (epoch == kRefusedEpoch) return false;
+    const metadata::TopicPartition id = metadata::partition_id(change.topic_id(), change.index());
+    const PartitionImage* const before = image.partition(id);
+    if (before == nullptr) continue;  // this decision creates it
+    if (epoch <= before->partition_epoch ||
+        (change.has_leader_epoch() && change.leader_epoch() <= before->leader_epoch.value()) ||
+        (change.has_lineage() && change.lineage() <= before->lineage.value())) {
+      report_broken_invariant(
+          absl::StrCat(partition_text(id), ": an epoch or the lineage does not rise (I31). State: ",
+                       state_text(id, *before), ". Change: ", change.ShortDebugString()));
+      return false;
+    }
+  }
+  return true;
 }
 
 }  // namespace barnabas::controller

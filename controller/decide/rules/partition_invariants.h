@@ -1,8 +1,9 @@
-// The invariants of a partition, checked where a decision creates or changes one. A violation
-// aborts the active controller before it proposes the record, so no other node applies it.
+// The invariants of a partition, checked where a decision creates or changes one. A record that
+// breaks one gets kRefusedEpoch, and the ledger then refuses its whole decision. Leaving out only
+// that record would be unsafe: a broker could register while its untrusted replica stays in the
+// ISR.
 //
 // metadata/apply.cc checks fewer of them, because it also replays the records of older releases.
-// Rules that the simulator breaks with an injected bug are in testing/invariants.h only.
 
 #pragma once
 
@@ -11,14 +12,22 @@
 
 namespace barnabas::controller {
 
-void check_new_partition(const metadata::TopicPartition& id,
-                         const metadata::PartitionImage& partition);
+inline constexpr PartitionEpoch kRefusedEpoch{-1};
+
+// Each reports the broken invariant (common/invariant.h) before it returns false.
+[[nodiscard]] bool check_new_partition(const metadata::TopicPartition& id,
+                                       const metadata::PartitionImage& partition);
 
 // Accepts any change of a partition that was already inconsistent. An older release or a quorum
-// recovery may have written it, and every controller would abort on it in turn.
-void check_partition_change(const metadata::TopicPartition& id,
-                            const metadata::PartitionImage& before,
-                            const metadata::PartitionImage& after, const PartitionRules& rules,
-                            const PartitionIntent& intent);
+// recovery may have written it, and it could otherwise never be repaired.
+[[nodiscard]] bool check_partition_change(const metadata::TopicPartition& id,
+                                          const metadata::PartitionImage& before,
+                                          const metadata::PartitionImage& after,
+                                          const PartitionRules& rules,
+                                          const PartitionIntent& intent);
+
+// For each decision, whatever made it. False if a record has kRefusedEpoch, or changes a partition
+// state that is older than the one in `image`.
+[[nodiscard]] bool check_decision(const metadata::Image& image, const proto::Decision& decision);
 
 }  // namespace barnabas::controller

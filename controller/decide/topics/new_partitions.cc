@@ -105,7 +105,7 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
     partition.durability_wanted = settings.durability;
     if (settings.tiered) partition.tier = tier_of_new_partition(image, topic);
     const metadata::TopicPartition at{topic, PartitionIndex{static_cast<int32_t>(index)}};
-    check_new_partition(at, partition);
+    if (!check_new_partition(at, partition)) partition.partition_epoch = kRefusedEpoch;
     *decision.add_records()->mutable_partition() = metadata::partition_record(at, partition);
   }
 }

@@ -48,7 +48,7 @@ void FlushState::advance_early_name(Name from, Name to) {
 }
 
 FlushWork FlushState::begin_journal_round(const Buffer& batches, Offset end) {
-  CHECK(can_journal());
+  CHECK(can_journal());  // or last_durable_ is empty
   FlushWork work;
   work.ticket = {incarnation_, generation_, end, /*journaled=*/true, last_};
   work.journal = {.log = {}, .first = durable_end_, .before = *last_durable_, .batches = batches};
@@ -70,10 +70,8 @@ FlushWork FlushState::begin_sync_round(Offset to, Offset end, bool has_journal) 
   return work;
 }
 
-bool FlushState::complete(const FlushTicket& ticket, Offset end) {
+bool FlushState::complete(const FlushTicket& ticket) {
   const bool current = ticket.generation == generation_;
-  // Only a truncation lowers the log end offset, so this keeps durable_end <= end.
-  CHECK(!current || ticket.end <= end) << "a flush beyond the log end offset";
   if (current && !ticket.journaled) {
     settled_end_ = std::max(settled_end_, ticket.end);
     advance_early_name(Name::kInFlight, Name::kDurable);

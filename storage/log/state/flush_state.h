@@ -40,7 +40,7 @@ class FlushState {
   FlushWork begin_sync_round(Offset to, Offset end, bool has_journal);
   bool issued(const FlushTicket& ticket) const { return ticket.incarnation == incarnation_; }
   // For a round that succeeded. True if durable_end() moved.
-  bool complete(const FlushTicket& ticket, Offset end);
+  bool complete(const FlushTicket& ticket);
 
  private:
   struct EarlyName {

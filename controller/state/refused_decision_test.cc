@@ -1,0 +1,44 @@
+// A decision that breaks an invariant is not committed, and the controller goes on.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "common/invariant.h"
+#include "common/sim/probes.h"
+#include "controller/testing/controller_fixture.h"
+
+namespace barnabas::controller {
+namespace {
+
+class RefusedDecisionTest : public ControllerTest {
+ protected:
+  metadata::PartitionImage partition() { return image().topic_by_name("foo")->partitions[0]; }
+
+  const ContainBrokenInvariants contain_;
+};
+
+TEST_F(RefusedDecisionTest, AMoveThatCompletesWithoutItsNewReplicaIsRefused) {
+  lead_with_brokers();
+  ASSERT_EQ(ask(create("foo")).error().code(), 0);
+  run(seconds(1));
+  const metadata::PartitionImage before = partition();
+  proto::AdminRequest move;
+  proto::Reassignment& entry = *move.mutable_alter_reassignments()->add_partitions();
+  entry.set_topic("foo");
+  entry.add_replicas(before.leader.value());
+  entry.add_replicas(before.leader.value() % 3 + 1);
+  {
+    const Planted bug("controller: a move completes too early");
+    const proto::AdminAnswer answer = ask(move);
+    EXPECT_EQ(answer.error().code(), static_cast<int>(ErrorCode::kUnknownServerError));
+    EXPECT_THAT(answer.error().message(), ::testing::HasSubstr("would break an invariant"));
+  }
+  EXPECT_EQ(partition(), before);
+  EXPECT_NE(first_broken_invariant(), "");
+
+  EXPECT_EQ(ask(move).error().code(), 0);
+  EXPECT_TRUE(partition().has_move());
+}
+
+}  // namespace
+}  // namespace barnabas::controller
