@@ -23,7 +23,7 @@ std::string text_of(const Controller::Reply& reply) {
     case Controller::Outcome::kRefused:
       return absl::StrCat("connection refused", reply.detail.empty() ? "" : ": ", reply.detail);
     case Controller::Outcome::kSilent:
-      return "no answer";
+      return "no response";
     default:
       return reply.detail;
   }

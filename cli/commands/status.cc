@@ -42,7 +42,7 @@ void print_nodes(const Output& output, const proto::DescribeClusterAnswer& clust
                {"leaders", Align::kRight},
                {"replicas", Align::kRight},
                {"lag", Align::kRight},
-               {"last heard of", Align::kRight},
+               {"last activity", Align::kRight},
                {"uptime", Align::kRight},
                {"disk", Align::kRight},
                {"rack"},

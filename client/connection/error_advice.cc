@@ -241,7 +241,7 @@ constexpr ErrorAdvice kAdvice[] = {
     {kProducerFenced, ExitCode::kFailed,
      "another producer took the transactional.id, or the transaction timed out or was aborted",
      "run one instance for each transactional.id; raise transaction.timeout.ms"},
-    {kResourceNotFound, ExitCode::kNotFound, "what was named does not exist", "the name"},
+    {kResourceNotFound, ExitCode::kNotFound, "the named resource does not exist", "the name"},
     {kDuplicateResource, ExitCode::kExists,
      "the resource is named twice in the request, or already exists", "name it once"},
     {kUnacceptableCredential, ExitCode::kFailed, "a password or SCRAM credential is not acceptable",

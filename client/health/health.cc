@@ -198,7 +198,7 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
       quorum.problem().error_code == static_cast<int>(kafka::ErrorCode::kNotController)) {
     return without_cluster(quorum.problem(), kStatusDegraded, "no controller is active");
   }
-  if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller answers");
+  if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller responds");
   status.quorum = quorum.value();
   const auto answer = describe_cluster_after_failover(client);
   if (!answer.ok()) {

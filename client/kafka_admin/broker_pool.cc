@@ -210,7 +210,7 @@ Result<Connection*> BrokerPool::any(const std::string& tried) {
   const auto link = any_connection(&said);
   if (link.ok()) return *link;
   Problem problem = broken(link.status(), tried);
-  problem.came_back = absl::StrCat("no broker answers: ", absl::StrJoin(said, "; "));
+  problem.came_back = absl::StrCat("no broker responds: ", absl::StrJoin(said, "; "));
   return problem;
 }
 

@@ -51,7 +51,7 @@ CommandResponse show_status(Call& call, CommandOptions& given) {
     } else if (quorum.problem().exit == client::ExitCode::kUnauthorised) {
       return quorum.problem();
     } else {
-      known.health = {client::kStatusDown, {"no controller answers"}, {}};
+      known.health = {client::kStatusDown, {"no controller responds"}, {}};
     }
     return respond(client::status_json(known));
   }

@@ -41,7 +41,7 @@ Failure check_token_principals(const DelegationToken& token) {
     }
     if (principal == "User:" || principal.size() > kMaxTokenPrincipalBytes ||
         !is_safe_text(principal)) {
-      return {ErrorCode::kInvalidRequest, "A principal of the token is no valid user name."};
+      return {ErrorCode::kInvalidRequest, "A principal of the token is not a valid user name."};
     }
   }
   if (bytes <= metadata::kMaxRenewersBytes &&

@@ -174,7 +174,7 @@ ChangedMirror decide_alter_mirror(const Image& image, const proto::AlterMirrorRe
   if (link->state == MirrorLink::State::kPromoted) {
     return refuse_change(
         {ErrorCode::kInvalidRequest,
-         absl::StrCat("Mirror '", link->name, "' is promoted, and copies nothing any more.")});
+         absl::StrCat("Mirror '", link->name, "' is promoted, and no longer copies.")});
   }
   if (request.has_paused()) {
     link->state = request.paused() ? MirrorLink::State::kPaused : MirrorLink::State::kRunning;

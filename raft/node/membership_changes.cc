@@ -52,7 +52,7 @@ void MembershipChanges::remove_voter(ControllerId id, std::optional<Uuid> direct
     }
   }
   if (meant.empty()) {
-    done(absl::NotFoundError(absl::StrCat("controller ", id.value(), " is no voter")));
+    done(absl::NotFoundError(absl::StrCat("controller ", id.value(), " is not a voter")));
   } else if (meant.size() > 1) {
     done(absl::FailedPreconditionError(absl::StrCat(
         "controller ", id.value(), " votes with two directories, ", meant[0].directory.text(),
@@ -79,7 +79,7 @@ void MembershipChanges::transfer_leadership(std::optional<ControllerId> to, Chan
       if (voter.id == *to && better) asked.to = voter;
     }
     if (!asked.to.has_value()) {
-      done(absl::NotFoundError(absl::StrCat("controller ", to->value(), " is no voter")));
+      done(absl::NotFoundError(absl::StrCat("controller ", to->value(), " is not a voter")));
       return;
     }
   }

@@ -196,7 +196,7 @@ void Service::collect(Exposition& into) const {
                  static_cast<double>(requests_[result].value()), {{"result", kNames[result]}});
   }
   into.counter("barnabas_schema_stale_responses_total",
-               "Lookups that were answered without the leader of _schemas",
+               "Lookups that were served without the leader of _schemas",
                static_cast<double>(stale_responses_.value()));
   into.counter("barnabas_schema_refused_batches_total",
                "Batches that schema validation has refused",

@@ -39,7 +39,7 @@ int node_list(AdminClient& client, const Output& output) {
                {"replicas", Align::kRight},
                {"epoch", Align::kRight},
                {"metadata", Align::kRight},
-               {"last heard of", Align::kRight},
+               {"last activity", Align::kRight},
                {"note"}});
   for (const proto::BrokerView& broker : cluster.brokers()) {
     std::string address = broker.listeners().empty() ? "-" : broker.listeners(0);

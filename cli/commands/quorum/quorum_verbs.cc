@@ -39,7 +39,7 @@ int end(const Output& output, int32_t id, const char* what, const std::string& s
 // Why a removal is refused is in the sentence that came with it; what helps depends on the verb.
 Problem refused(Problem problem, int32_t id) {
   if (problem.exit != ExitCode::kPrecondition) return problem;
-  problem.cause = "the remaining voters would have no majority, or another change is under way";
+  problem.cause = "the remaining voters would have no majority, or another change is in progress";
   problem.next = absl::StrCat(
       "barnabas quorum status; start the controllers that do not respond, then retry; if two have "
       "the same id: barnabas quorum replace ",

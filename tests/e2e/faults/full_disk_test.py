@@ -142,7 +142,7 @@ class FullDiskUnderTheMetadataStore(harness.ClusterTest):
         cluster.kill(controller)
         cluster.start(controller)
         wait_until("it says what it waits for",
-                   lambda: "make room there: this controller waits" in cluster.log_of(controller), 30)
+                   lambda: "free some space there: this controller waits" in cluster.log_of(controller), 30)
         self.assertTrue(controller.alive())
         os.remove(filler)
         cluster.wait_node(controller)
