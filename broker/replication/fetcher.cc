@@ -6,6 +6,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/invariant.h"
 #include "common/probe.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/messages/fetch.h"
@@ -176,8 +177,26 @@ void Fetcher::recheck_some() {
   }
 }
 
+bool Fetcher::check_invariants() const {
+  Invariants invariants;
+  invariants.require(in_request_.empty(),
+                     "a follower sends a fetch while one is outstanding (S16)");
+  invariants.require(asked_ <= entries_.size() && to_examine_.size() <= entries_.size(),
+                     "a fetcher tracks a partition that it does not follow");
+  invariants.require(session_id_ != 0 || (session_epoch_ == 0 && asked_ == 0),
+                     "a fetcher keeps positions without a fetch session");
+  invariants.require(session_id_ == 0 || session_epoch_ > 0, "a fetch session has no epoch");
+  return invariants.broken() == nullptr;
+}
+
 void Fetcher::poll() {
   if (!link_.ready()) return;
+  if (!check_invariants()) {
+    // A full request is built from the replicas alone.
+    reset_session();
+    asked_ = 0;
+    to_examine_.clear();
+  }
   timer_.cancel();
   const Instant now = loop_.now();
   if (now < refused_until_) return poll_at(refused_until_);

@@ -119,6 +119,8 @@ class Fetcher final : private peer::RequestLinkEvents {
   void set_sent(Entry& entry, std::optional<FetchPosition> position);
   void remove(Entries::iterator entry);
   void recheck_some();
+  // Call between two requests. False: the fetch session must start over.
+  bool check_invariants() const;
   void poll();
   void poll_at(Instant when);
   void reset_session();

@@ -5,6 +5,8 @@
 #include <functional>
 #include <utility>
 
+#include "common/invariant.h"
+
 namespace barnabas::replication {
 namespace {
 
@@ -62,8 +64,23 @@ void Reporter::send_at(Instant when) {
   timer_.at(when, [this] { send(); });
 }
 
+bool Reporter::check_invariants() const {
+  Invariants invariants;
+  invariants.require(outstanding_.empty(),
+                     "a follower reports while a report is outstanding (S16)");
+  invariants.require(due_.size() <= entries_.size(),
+                     "a report is due for a partition that is not followed");
+  return invariants.broken() == nullptr;
+}
+
 void Reporter::send() {
-  if (!link_.ready() || due_.empty()) return;
+  if (!link_.ready()) return;
+  if (!check_invariants()) {
+    outstanding_.clear();
+    due_.clear();
+    for (const auto& [id, entry] : entries_) due_.insert(id);
+  }
+  if (due_.empty()) return;
   const Instant now = loop_.now();
   kafka::DurableReportRequest request;
   request.broker_id = self_.value();

@@ -50,6 +50,8 @@ class Reporter final : private peer::RequestLinkEvents {
   void link_ready() override { send(); }
   void link_lost() override;
 
+  // Call between two reports. False: every replica must report again.
+  bool check_invariants() const;
   void send();
   void send_at(Instant when);
   void answered(absl::Status status, const kafka::DurableReportResponse& response);

@@ -39,6 +39,7 @@ class ProposalQueue {
   // False: the response is NOT_CONTROLLER.
   bool answered(const proto::AlterPartitionsAnswer& answer);
 
+  bool is_attached() const { return attached_; }
   size_t waiting() const { return waiting_.size(); }
   size_t under_way() const { return under_way_.size(); }
 

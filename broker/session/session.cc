@@ -231,7 +231,8 @@ void Session::link_opened(ControllerLink& link) { link.send(introduction()); }
 void Session::link_closed(ControllerLink& link, Close why) {
   if (stopped_) return;
   if (&link == active_.get()) {
-    return detach(absl::StrCat("the link was closed (", to_string(why), ")"));
+    detach(absl::StrCat("the link was closed (", to_string(why), ")"));
+    return check_invariants();
   }
   const Endpoint to = link.endpoint();
   retire(std::move(candidate_at(to).link));
@@ -370,8 +371,36 @@ void Session::follow(const Message& message) {
   image_waiters_.applied(follower_.applied());
 }
 
+void Session::check_invariants() {
+  if (stopped_) return;
+  const LogIndex applied = follower_.applied();
+  invariants_.require(applied >= std::exchange(checked_applied_, applied),
+                      "the broker's metadata went back (S8)");
+  invariants_.require(served_ <= applied, "the broker serves metadata that it has not applied");
+  invariants_.require(!caught_up_ || applied >= registered_at_,
+                      "the broker counts as caught up before its own registration (S8)");
+  invariants_.require(!fenced_.has_value() || epoch_ != kNoBrokerEpoch,
+                      "the broker has a heartbeat response without a broker epoch");
+  invariants_.require(proposals_.is_attached() == attached(),
+                      "ISR proposals are not sent to the active controller (S14)");
+  if (attached()) {
+    invariants_.require(epoch_ != kNoBrokerEpoch, "the session is attached without a broker epoch");
+    for (const auto& [endpoint, candidate] : candidates_) {
+      invariants_.require(candidate.link == nullptr && !candidate.timer.pending(),
+                          "an attached session still looks for a controller");
+    }
+  }
+  if (invariants_.broken() == nullptr) return;
+  fatal(absl::InternalError(absl::StrCat("broken invariant: ", invariants_.broken())));
+}
+
 void Session::link_message(ControllerLink& link, const proto::ControllerMessage& message) {
   if (stopped_) return;
+  handle_message(link, message);
+  check_invariants();
+}
+
+void Session::handle_message(ControllerLink& link, const proto::ControllerMessage& message) {
   using Message = proto::ControllerMessage;
   const bool active = &link == active_.get();
   switch (message.kind_case()) {

@@ -34,6 +34,7 @@
 #include "broker/session/metadata_follower.h"
 #include "broker/session/proposal_queue.h"
 #include "common/backoff.h"
+#include "common/invariant.h"
 #include "common/mutex.h"
 #include "common/random.h"
 #include "common/task_scope.h"
@@ -183,6 +184,10 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void refuse(const proto::Refused& refused);
   void set_rolled_back(const std::string& detail);
   void fatal(absl::Status why);
+  // After each message, and the loss of the controller. All replicas depend on the session, so a
+  // failure is fatal.
+  void check_invariants();
+  void handle_message(ControllerLink& link, const proto::ControllerMessage& message);
 
   template <class Message>
   void follow(const Message& message);
@@ -206,6 +211,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   LogIndex served_{0};  // the image is applied, and its replicas are open, up to here
   TaskScope tasks_{loop_};
 
+  Invariants invariants_;
+  LogIndex checked_applied_{0};
   bool stopped_ = false;
   std::vector<metadata::ListenerAddress> listeners_;
   std::map<Endpoint, Candidate> candidates_;
