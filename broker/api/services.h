@@ -17,7 +17,7 @@
 #include "broker/config/advertised_map.h"
 #include "broker/config/host_facts.h"
 #include "broker/config/registry_settings.h"
-#include "broker/partition/log_dirs.h"
+#include "broker/partition/log_dir_access.h"
 #include "broker/partition/partitions.h"
 #include "broker/replication/lost_leaders.h"
 #include "broker/session/controller_session.h"
@@ -118,7 +118,7 @@ struct Services {
   ProducerIds& producer_ids;
   AutoCreation& auto_creation;
   const DiskState& disk;  // of all log directories together
-  partition::LogDirs& log_dirs;
+  partition::LogDirAccess& log_dirs;
   RequestMetrics& metrics;
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;

@@ -7,14 +7,14 @@
 #include <map>
 #include <set>
 
-#include "broker/partition/log_directory.h"
+#include "broker/partition/log_dir_storage.h"
 #include "common/mutex.h"
 
 namespace barnabas::directories {
 
 class DirectoryProposer final : public partition::Proposer {
  public:
-  DirectoryProposer(partition::Proposer& session, partition::LogDirectory& directory)
+  DirectoryProposer(partition::Proposer& session, partition::LogDirStorage& directory)
       : session_(session), directory_(directory) {}
 
   void propose(partition::InSyncProposal proposal) override {
@@ -28,7 +28,7 @@ class DirectoryProposer final : public partition::Proposer {
 
  private:
   partition::Proposer& session_;
-  partition::LogDirectory& directory_;
+  partition::LogDirStorage& directory_;
   Mutex mutex_;
   std::map<metadata::TopicPartition, std::string> new_ GUARDED_BY(mutex_);
   std::set<metadata::TopicPartition> reported_ GUARDED_BY(mutex_);

@@ -5,12 +5,14 @@
 
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 
 #include "broker/directories/replica_move.h"
-#include "broker/partition/log_dirs.h"
+#include "broker/partition/log_dir_access.h"
 #include "common/metrics/conditions.h"
+#include "common/task_scope.h"
 
 namespace barnabas::directories {
 
@@ -18,11 +20,12 @@ class MoveQueue {
  public:
   static constexpr Duration kFailureShownFor = std::chrono::minutes(10);
 
-  MoveQueue(const MoveContext& context, const Directories& directories, Conditions& conditions)
+  MoveQueue(const MoveContext& context, const std::deque<LogDir>& directories,
+            Conditions& conditions)
       : context_(context), directories_(directories), conditions_(conditions) {}
 
   // Thread-safe.
-  kafka::ErrorCode request(const TopicPartition& id, const Directory& to);
+  kafka::ErrorCode request(const TopicPartition& id, const LogDir& to);
   std::vector<partition::LogDirView> describe() const;
 
   // After the first image: queues the moves of the previous run again.
@@ -34,25 +37,27 @@ class MoveQueue {
 
  private:
   struct Request {
-    const Directory* to;
+    const LogDir* to;
     partition::LogDirView::Future future;
   };
 
+  // The directory in which the replica is open, or nullptr. Thread-safe.
+  const LogDir* holder_of(const TopicPartition& id) const;
   // Makes the "-future" directories and the running move match the requests.
   void advance();
-  void set_future(const TopicPartition& id, const Directory* to);
-  void start(const TopicPartition& id, const Directory& to);
-  void ended(const TopicPartition& id, const Directory& to, const absl::Status& status);
-  void add_replicas(const Directory& directory, partition::LogDirView& view) const REQUIRES(mutex_);
+  void set_future(const TopicPartition& id, const LogDir* to);
+  void start(const TopicPartition& id, const LogDir& to);
+  void ended(const TopicPartition& id, const LogDir& to, const absl::Status& status);
+  void add_replicas(const LogDir& directory, partition::LogDirView& view) const REQUIRES(mutex_);
   void mark_changed(const TopicPartition& id) REQUIRES(mutex_);
 
   const MoveContext& context_;
-  const Directories& directories_;
+  const std::deque<LogDir>& directories_;
   Conditions& conditions_;
-  const std::shared_ptr<char> alive_ = std::make_shared<char>();
+  TaskScope tasks_{context_.loop};
   bool stopped_ = false;
   std::shared_ptr<ReplicaMove> running_;
-  std::map<TopicPartition, const Directory*> futures_;
+  std::map<TopicPartition, const LogDir*> futures_;
   std::map<TopicPartition, Instant> failures_;
 
   mutable Mutex mutex_;
@@ -60,7 +65,7 @@ class MoveQueue {
   std::set<TopicPartition> changed_ GUARDED_BY(mutex_);
   // The running move, once it has closed the replica.
   std::optional<Request> switching_ GUARDED_BY(mutex_);
-  const Directory* switching_from_ GUARDED_BY(mutex_) = nullptr;
+  const LogDir* switching_from_ GUARDED_BY(mutex_) = nullptr;
 };
 
 }  // namespace barnabas::directories

@@ -13,8 +13,8 @@ namespace {
 constexpr int64_t kMinStepBytes = 1024;
 constexpr Duration kLongestWait = std::chrono::milliseconds(500);
 
-absl::Status directory_failed(const Directory& directory) {
-  return absl::UnavailableError(directory.path + " has failed");
+absl::Status directory_failed(const LogDir& directory) {
+  return absl::UnavailableError(directory.path() + " has failed");
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ struct ReplicaMove::Work {
 };
 
 ReplicaMove::ReplicaMove(const MoveContext& context, std::shared_ptr<partition::Partition> replica,
-                         const Directory& from, const Directory& to, Events events)
+                         const LogDir& from, const LogDir& to, Events events)
     : context_(context),
       replica_(std::move(replica)),
       from_(from),
@@ -55,15 +55,15 @@ ReplicaMove::ReplicaMove(const MoveContext& context, std::shared_ptr<partition::
       events_(std::move(events)),
       work_(std::make_shared<Work>(
           Work{partition::directory_of(id_, replica_->topic()),
-               absl::StrCat(to.path, "/", future_name(id_)),
-               {from.log->disk(),
-                from.log->path_of(partition::directory_of(id_, replica_->topic()))}})) {}
+               absl::StrCat(to.path(), "/", future_name(id_)),
+               {from.storage().disk(),
+                from.storage().path_of(partition::directory_of(id_, replica_->topic()))}})) {}
 
-void ReplicaMove::run(const Directory& on, Step step, void (ReplicaMove::*next)()) {
-  on.replicas->worker().run([weak = weak_from_this(), &on, work = work_, phase = phase_,
-                             step = std::move(step), next]() mutable -> Task {
+void ReplicaMove::run(const LogDir& on, Step step, void (ReplicaMove::*next)()) {
+  on.replicas().worker().run([weak = weak_from_this(), &on, work = work_, phase = phase_,
+                              step = std::move(step), next]() mutable -> Task {
     return [weak, &on, phase, next, status = step(*work)] {
-      if (absl::IsInternal(status)) on.log->fail(status);
+      if (absl::IsInternal(status)) on.storage().fail(status);
       const std::shared_ptr<ReplicaMove> self = weak.lock();
       if (self == nullptr || self->phase_ != phase) return;
       status.ok() ? (*self.*next)() : self->fail(status);
@@ -80,9 +80,9 @@ void ReplicaMove::after(Duration delay, void (ReplicaMove::*next)()) {
 // ---- Copying ----
 
 void ReplicaMove::start() {
-  from_.replicas->skip_compaction_of(id_);
+  from_.replicas().skip_compaction_of(id_);
   // A queued retirement of an earlier copy would remove this one.
-  to_.replicas->when_settled([weak = weak_from_this()] {
+  to_.replicas().when_settled([weak = weak_from_this()] {
     if (const auto self = weak.lock(); self != nullptr && self->phase_ == Phase::kCopying)
       self->plan_round();
   });
@@ -131,10 +131,11 @@ void ReplicaMove::read() {
 }
 
 void ReplicaMove::write() {
-  if (to_.log->state().full) return fail(absl::ResourceExhaustedError("the disk is nearly full"));
+  if (to_.storage().state().full)
+    return fail(absl::ResourceExhaustedError("the disk is nearly full"));
   run(
       to_,
-      [&disk = to_.log->disk()](Work& work) {
+      [&disk = to_.storage().disk()](Work& work) {
         return write_pieces(disk, work.future, work.pieces);
       },
       &ReplicaMove::written);
@@ -164,7 +165,7 @@ void ReplicaMove::close() {
   phase_ = Phase::kSwitching;
   events_.progress(work_->reader.copied_bytes(), work_->reader.copied_end(), /*closing=*/true);
   closed_in_ = context_.image->partition(id_)->leader_epoch;
-  work_->original = from_.replicas->hold(work_->replica);
+  work_->original = from_.replicas().hold(work_->replica);
   CHECK(*work_->original == replica_);
   run(
       from_,
@@ -189,13 +190,13 @@ void ReplicaMove::publish() {
   holds_copy_ = true;
   run(
       to_,
-      [&to = to_, copy = to_.replicas->hold(work_->replica)](Work& work) -> absl::Status {
-        RETURN_IF_ERROR(
-            publish_copy(to.log->disk(), work.future, work.names, to.log->path_of(work.replica)));
-        RETURN_IF_ERROR(
-            to.log->checkpoints().put({work.replica.topic, work.replica.partition}, work.known));
+      [&to = to_, copy = to_.replicas().hold(work_->replica)](Work& work) -> absl::Status {
+        RETURN_IF_ERROR(publish_copy(to.storage().disk(), work.future, work.names,
+                                     to.storage().path_of(work.replica)));
+        RETURN_IF_ERROR(to.storage().checkpoints().put({work.replica.topic, work.replica.partition},
+                                                       work.known));
         ASSIGN_OR_RETURN(*copy,
-                         to.replicas->files().reopen(work.replica, work.known, /*clean=*/true));
+                         to.replicas().files().reopen(work.replica, work.known, /*clean=*/true));
         const Offset end = (*copy)->view().intact_end;
         if (end == work.end) return absl::OkStatus();
         return absl::DataLossError(
@@ -211,13 +212,13 @@ void ReplicaMove::ask_controller() {
 }
 
 void ReplicaMove::add_to(proto::LogDirectories& report) const {
-  const metadata::PartitionImage* state = from_.log->assigned(*context_.image, id_);
+  const metadata::PartitionImage* state = from_.storage().assigned(*context_.image, id_);
   if (!awaits_controller() || state == nullptr) return;
   proto::LogDirectories::Move& move = *report.mutable_move();
   move.set_topic_id(id_.topic.bytes());
   move.set_index(id_.index.value());
   move.set_partition_epoch(state->partition_epoch.value());
-  move.set_to((phase_ == Phase::kCommitting ? to_ : from_).log->id().bytes());
+  move.set_to((phase_ == Phase::kCommitting ? to_ : from_).storage().id().bytes());
 }
 
 // ---- Ends ----
@@ -228,32 +229,32 @@ void ReplicaMove::cancel() {
 
 void ReplicaMove::release_if_unassigned() {
   const metadata::Image& image = *context_.image;
-  if (from_.log->assigned(image, id_) != nullptr) return;
-  if (phase_ == Phase::kCommitting && to_.log->assigned(image, id_) != nullptr) return;
+  if (from_.storage().assigned(image, id_) != nullptr) return;
+  if (phase_ == Phase::kCommitting && to_.storage().assigned(image, id_) != nullptr) return;
   drop_copy();
-  if (phase_ != Phase::kCopying && from_.online) from_.replicas->drop_held(/*keep=*/false);
+  if (phase_ != Phase::kCopying && from_.is_online()) from_.replicas().drop_held(/*keep=*/false);
   finish(absl::CancelledError());
 }
 
 void ReplicaMove::check() {
   const metadata::Image& image = *context_.image;
   if (phase_ == Phase::kCommitting) {
-    if (to_.log->assigned(image, id_) != nullptr) {
+    if (to_.storage().assigned(image, id_) != nullptr) {
       reached("move: a replica has changed its directory");
-      if (from_.online) from_.replicas->drop_held(/*keep=*/!to_.online);
-      if (to_.online) to_.replicas->serve_held(image);
-      return finish(to_.online ? absl::OkStatus() : directory_failed(to_));
+      if (from_.is_online()) from_.replicas().drop_held(/*keep=*/!to_.is_online());
+      if (to_.is_online()) to_.replicas().serve_held(image);
+      return finish(to_.is_online() ? absl::OkStatus() : directory_failed(to_));
     }
     const metadata::BrokerImage* self = image.broker(context_.self);
-    if (self != nullptr && !self->has_directory(to_.log->id())) fail(directory_failed(to_));
-  } else if (!from_.online) {
+    if (self != nullptr && !self->has_directory(to_.storage().id())) fail(directory_failed(to_));
+  } else if (!from_.is_online()) {
     fail(directory_failed(from_));
   } else if (phase_ == Phase::kResuming) {
     const metadata::PartitionImage& state = *image.partition(id_);
     if (state.leader != kNoBroker && state.leader_epoch == closed_in_) return;
-    from_.replicas->serve_held(image);
+    from_.replicas().serve_held(image);
     finish(failure_);
-  } else if (!to_.online && phase_ != Phase::kReopening) {
+  } else if (!to_.is_online() && phase_ != Phase::kReopening) {
     fail(directory_failed(to_));
   }
 }
@@ -261,39 +262,41 @@ void ReplicaMove::check() {
 void ReplicaMove::fail(const absl::Status& why) {
   failure_.Update(why);
   drop_copy();
-  if (phase_ == Phase::kCopying || !from_.online) return finish(failure_);
+  if (phase_ == Phase::kCopying || !from_.is_online()) return finish(failure_);
   if (phase_ == Phase::kReopening) {
-    LOG(ERROR) << "cannot open " << from_.log->path_of(work_->replica)
+    LOG(ERROR) << "cannot open " << from_.storage().path_of(work_->replica)
                << " again: " << why.message();
     // A failed directory goes offline at the next tick, and its replica must not count as damaged.
-    if (from_.log->failed().ok()) ask_controller();
+    if (from_.storage().failed().ok()) ask_controller();
     return;
   }
   phase_ = Phase::kReopening;
-  if (!from_.log->failed().ok()) return;
+  if (!from_.storage().failed().ok()) return;
   run(
       from_,
       [&from = from_](Work& work) -> absl::Status {
         std::exchange(*work.original, nullptr)->abandon();
         // The recovery point and log start must be those on this disk.
-        auto known = from.log->checkpoints().known({work.replica.topic, work.replica.partition});
+        auto known =
+            from.storage().checkpoints().known({work.replica.topic, work.replica.partition});
         known.high_watermark = work.known.high_watermark;
         known.lineage = work.known.lineage;
-        ASSIGN_OR_RETURN(*work.original,
-                         from.replicas->files().reopen(work.replica, known, work.end != kNoOffset));
+        ASSIGN_OR_RETURN(*work.original, from.replicas().files().reopen(work.replica, known,
+                                                                        work.end != kNoOffset));
         return absl::OkStatus();
       },
       &ReplicaMove::ask_controller);
 }
 
 void ReplicaMove::drop_copy() {
-  if (std::exchange(holds_copy_, false) && to_.online) to_.replicas->drop_held(/*keep=*/false);
+  if (std::exchange(holds_copy_, false) && to_.is_online())
+    to_.replicas().drop_held(/*keep=*/false);
 }
 
 void ReplicaMove::finish(const absl::Status& status) {
   CHECK(phase_ != Phase::kDone);
   phase_ = Phase::kDone;
-  if (from_.online) from_.replicas->skip_compaction_of(std::nullopt);
+  if (from_.is_online()) from_.replicas().skip_compaction_of(std::nullopt);
   const std::shared_ptr<ReplicaMove> alive = shared_from_this();
   events_.done(status);
 }

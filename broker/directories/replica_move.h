@@ -14,8 +14,8 @@
 #include <functional>
 #include <memory>
 
-#include "broker/directories/directory.h"
 #include "broker/directories/log_copy.h"
+#include "broker/directories/log_dir.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::directories {
@@ -27,8 +27,8 @@ std::optional<TopicPartition> parse_future_name(const std::string& name);
 struct MoveContext {
   BrokerId self;
   Executor& loop;
-  std::function<bool()> attached;  // to an active controller
-  std::function<void()> report;    // sends a heartbeat now
+  std::function<bool()> attached{};  // to an active controller
+  std::function<void()> report{};    // sends a heartbeat now
   const metadata::Image* image = nullptr;
   int64_t bytes_per_second = 0;  // 0: no limit
 };
@@ -47,7 +47,7 @@ class ReplicaMove : public std::enable_shared_from_this<ReplicaMove> {
   };
 
   ReplicaMove(const MoveContext& context, std::shared_ptr<partition::Partition> replica,
-              const Directory& from, const Directory& to, Events events);
+              const LogDir& from, const LogDir& to, Events events);
 
   void start();
   // Has no effect once the replica has closed.
@@ -58,7 +58,7 @@ class ReplicaMove : public std::enable_shared_from_this<ReplicaMove> {
   void check();
 
   const TopicPartition& id() const { return id_; }
-  const Directory& to() const { return to_; }
+  const LogDir& to() const { return to_; }
   bool awaits_controller() const {
     return phase_ == Phase::kCommitting || phase_ == Phase::kResuming;
   }
@@ -70,7 +70,7 @@ class ReplicaMove : public std::enable_shared_from_this<ReplicaMove> {
   using Step = absl::AnyInvocable<absl::Status(Work&)>;
 
   // Runs `step`, and then `next` or fail(), unless the phase has changed meanwhile.
-  void run(const Directory& on, Step step, void (ReplicaMove::*next)());
+  void run(const LogDir& on, Step step, void (ReplicaMove::*next)());
   void after(Duration delay, void (ReplicaMove::*next)());
   void plan_round();
   void round_planned();
@@ -87,8 +87,8 @@ class ReplicaMove : public std::enable_shared_from_this<ReplicaMove> {
   const MoveContext& context_;
   const std::shared_ptr<partition::Partition> replica_;
   const TopicPartition id_ = replica_->id();
-  const Directory& from_;
-  const Directory& to_;
+  const LogDir& from_;
+  const LogDir& to_;
   const Events events_;
   const std::shared_ptr<Work> work_;
   Phase phase_ = Phase::kCopying;

@@ -27,7 +27,7 @@ struct MetricsSources {
   const api::DiskState& disk;
   const ControllerSession& session;
   const partition::Partitions& partitions;
-  const partition::LogDirs& log_dirs;
+  const partition::LogDirAccess& log_dirs;
   std::vector<const storage::FlushStatistics*> flushes;  // of each log directory; not empty
   group::Coordinator& groups;
   RemoteOffsets& remote_offsets;

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "broker/partition/log_directory.h"
+#include "broker/partition/log_dir_storage.h"
 #include "broker/partition/replica_table.h"
 #include "common/task_scope.h"
 
@@ -12,7 +12,7 @@ namespace barnabas::partition {
 
 class LogStartWriter final : public LogStarts {
  public:
-  LogStartWriter(const PartitionsOptions& options, LogDirectory& directory,
+  LogStartWriter(const PartitionsOptions& options, LogDirStorage& directory,
                  const ReplicaTable& table, FileWorker& files, Executor& loop)
       : options_(options), directory_(directory), table_(table), files_(files), tasks_(loop) {}
 
@@ -22,7 +22,7 @@ class LogStartWriter final : public LogStarts {
   absl::Status write();
 
   const PartitionsOptions& options_;
-  LogDirectory& directory_;
+  LogDirStorage& directory_;
   const ReplicaTable& table_;
   FileWorker& files_;
   TaskScope tasks_;

@@ -9,7 +9,7 @@ namespace barnabas::partition {
 
 class OfflineReplicas {
  public:
-  OfflineReplicas(const PartitionEnvironment& environment, LogDirectory& directory,
+  OfflineReplicas(const PartitionEnvironment& environment, LogDirStorage& directory,
                   ReplicaTable& table, ReplicaFiles& files, FileWorker& worker,
                   ReplicaLifecycle& lifecycle)
       : self_(environment.self),
@@ -49,7 +49,7 @@ class OfflineReplicas {
 
   const BrokerId self_;
   Proposer& proposer_;
-  LogDirectory& directory_;
+  LogDirStorage& directory_;
   ReplicaTable& table_;
   ReplicaFiles& files_;
   FileWorker& worker_;

@@ -1,5 +1,5 @@
-// The replicas of a broker, or of one of its log directories: follows the committed image, opens
-// and retires logs, and keeps the fetchers and reporters pointed at the present leaders.
+// The replicas of a broker, or of one of its log directories, as their users see them, and the
+// options with which ReplicaManager runs them.
 
 #pragma once
 
@@ -30,7 +30,7 @@ namespace barnabas::partition {
 class SizeReporter;
 class Throttles;
 
-// The results of LogDirectory's disk checks, which run once a second. Thread-safe.
+// The results of LogDirStorage's disk checks, which run once a second. Thread-safe.
 struct DiskState {
   std::atomic<bool> full{false};  // free space is below log.dirs.free.min.bytes
   std::atomic<uint64_t> free_bytes{0};
@@ -88,37 +88,16 @@ class Partitions {
  public:
   virtual ~Partitions() = default;
 
-  // On the metadata loop. `delta.whole`: compare everything. Strays (directories of topics that the
-  // image lacks) are detected only once `registered` (the image includes this broker's
-  // registration, S8), and are renamed, not deleted. New replicas are created in the background,
-  // which reads `image` again: it must stay in place, and each change to it must be applied.
-  virtual void apply(const metadata::Image& image, const metadata::Delta& delta,
-                     BrokerEpoch own_epoch, bool registered) = 0;
-
-  // On the metadata loop. Runs `then` once the replicas of all images so far are created or
-  // retired, at once if they are. Calls complete in order.
-  virtual void when_settled(Task then) { then(); }
-
   // Returns nullptr if this broker has no such replica. Thread-safe.
   virtual std::shared_ptr<Partition> find(const metadata::TopicPartition& id) const = 0;
   virtual std::vector<std::shared_ptr<Partition>> all() const = 0;
 
   // The limit on what this broker sends to throttled replicas. Thread-safe.
   virtual replication::RateLimit* leader_throttle() { return nullptr; }
-  // On the metadata loop.
-  virtual SizeReporter* size_reporter() { return nullptr; }
-
-  // True if some replicas could not be created for lack of space. apply() retries them.
-  virtual bool lacks_replicas() const { return false; }
 
   // Rewrites the directory's damaged checkpoints and identity files. Returns how many of those this
   // process has restored so far. Thread-safe; may wait for the disk.
   virtual uint64_t restore_files() { return 0; }
-
-  // Writes high watermark, recovery point and log start checkpoints; background deletion.
-  virtual void tick() = 0;
-  // Ends compaction at the next batch; thread-safe. Before the background loop is stopped.
-  virtual void stop_compaction() = 0;
 };
 
 }  // namespace barnabas::partition

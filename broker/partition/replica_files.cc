@@ -16,7 +16,7 @@ constexpr char kSavedJournal[] = "/journaled";
 
 }  // namespace
 
-ReplicaFiles::ReplicaFiles(PartitionEnvironment environment, LogDirectory& directory,
+ReplicaFiles::ReplicaFiles(PartitionEnvironment environment, LogDirStorage& directory,
                            LogStarts& log_starts, ActiveReplicas& active,
                            std::unique_ptr<Random> random)
     : environment_(std::move(environment)), directory_(directory), random_(std::move(random)) {

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "broker/partition/log_directory.h"
+#include "broker/partition/log_dir_storage.h"
 #include "broker/partition/replica_table.h"
 
 namespace barnabas::partition {
@@ -36,10 +36,10 @@ struct Retirement {
 
 class ReplicaFiles {
  public:
-  ReplicaFiles(PartitionEnvironment environment, LogDirectory& directory, LogStarts& log_starts,
+  ReplicaFiles(PartitionEnvironment environment, LogDirStorage& directory, LogStarts& log_starts,
                ActiveReplicas& active, std::unique_ptr<Random> random);
 
-  // See Partitions::recover(). Inserts the replicas that it opens into `table`.
+  // See ReplicaManager::recover(). Inserts the replicas that it opens into `table`.
   absl::StatusOr<UnopenedReplicas> recover(bool clean, RecoveryProgress* progress,
                                            ReplicaTable& table);
   // Shortens `step` to the replicas that it had time for, at least one.
@@ -63,7 +63,7 @@ class ReplicaFiles {
                                         const UnopenedReplicas& unopened);
 
   PartitionEnvironment environment_;
-  LogDirectory& directory_;
+  LogDirStorage& directory_;
   storage::Disk& disk_ = directory_.disk();
   const std::unique_ptr<Random> random_;
 };

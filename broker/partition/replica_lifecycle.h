@@ -25,7 +25,7 @@ class ReplicaLifecycle {
     std::function<void(const metadata::Image& image, const metadata::Delta& added)> published;
   };
 
-  ReplicaLifecycle(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,
+  ReplicaLifecycle(const PartitionsOptions& options, LogDirStorage& directory, ReplicaTable& table,
                    ReplicaFiles& files, FileWorker& worker, Events events)
       : options_(options),
         directory_(directory),
@@ -41,7 +41,7 @@ class ReplicaLifecycle {
   void advance();
   // Retries a failed write of the topic checkpoint.
   void tick();
-  // See Partitions::when_settled().
+  // See ReplicaManager::when_settled().
   void when_settled(Task then);
   // After the worker has stopped: completes the queued retirements on the calling thread.
   void stop();
@@ -75,7 +75,7 @@ class ReplicaLifecycle {
   void run_apply_waiters();
 
   const PartitionsOptions& options_;
-  LogDirectory& directory_;
+  LogDirStorage& directory_;
   ReplicaTable& table_;
   ReplicaFiles& files_;
   FileWorker& worker_;

@@ -111,7 +111,7 @@ class Upkeep::Ticker {
   size_t next_retention_check_ = 0;
 };
 
-Upkeep::Upkeep(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,
+Upkeep::Upkeep(const PartitionsOptions& options, LogDirStorage& directory, ReplicaTable& table,
                ReplicaLifecycle& lifecycle, OfflineReplicas& offline, FileWorker& files,
                SizeReporter& sizes, Executor& loop)
     : options_(options),

@@ -11,7 +11,7 @@ namespace barnabas::partition {
 
 class Upkeep {
  public:
-  Upkeep(const PartitionsOptions& options, LogDirectory& directory, ReplicaTable& table,
+  Upkeep(const PartitionsOptions& options, LogDirStorage& directory, ReplicaTable& table,
          ReplicaLifecycle& lifecycle, OfflineReplicas& offline, FileWorker& files,
          SizeReporter& sizes, Executor& loop);
   ~Upkeep();
@@ -29,7 +29,7 @@ class Upkeep {
   void write_checkpoints(Shells here, Instant now);
 
   const PartitionsOptions& options_;
-  LogDirectory& directory_;
+  LogDirStorage& directory_;
   ReplicaTable& table_;
   ReplicaLifecycle& lifecycle_;
   OfflineReplicas& offline_;

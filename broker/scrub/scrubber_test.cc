@@ -22,8 +22,6 @@ using std::chrono::seconds;
 class OnePartition final : public partition::Partitions {
  public:
   explicit OnePartition(partition::Node& node) : node_(node) {}
-  void apply(const metadata::Image& /*image*/, const metadata::Delta& /*delta*/,
-             BrokerEpoch /*own_epoch*/, bool /*registered*/) override {}
   std::shared_ptr<partition::Partition> find(
       const metadata::TopicPartition& /*id*/) const override {
     return node_.partition;
@@ -31,8 +29,6 @@ class OnePartition final : public partition::Partitions {
   std::vector<std::shared_ptr<partition::Partition>> all() const override {
     return {node_.partition};
   }
-  void tick() override {}
-  void stop_compaction() override {}
 
  private:
   partition::Node& node_;

@@ -1,17 +1,33 @@
-// Broker: creates its parts and connects them.
+#include "broker/server/broker_parts.h"
+
+#include <absl/strings/str_join.h>
 
 #include <utility>
 
+#include "broker/api/auto_creation.h"
+#include "broker/api/fetch_session.h"
+#include "broker/api/producer_ids.h"
+#include "broker/api/reader_pool.h"
+#include "broker/clients/client_table.h"
+#include "broker/clients/telemetry.h"
+#include "broker/directories/reports.h"
+#include "broker/group/coordinator.h"
 #include "broker/mirror/service.h"
-#include "broker/partition/size_reporter.h"
-#include "broker/partition/throttles.h"
 #include "broker/quota/quotas.h"
 #include "broker/registry/service/service.h"
-#include "broker/server/broker.h"
+#include "broker/server/log_reporter.h"
 #include "broker/share/service/service.h"
+#include "broker/transaction/service/service.h"
+#include "common/limits/fair_runner.h"
+#include "common/status.h"
+#include "common/task_scope.h"
 #include "common/version.h"
+#include "metadata/default_layers.h"
+#include "metadata/delegation_tokens.h"
 #include "metadata/feature_levels.h"
-#include "storage/log/resources.h"
+#include "security/acl/authorizer.h"
+#include "security/sasl/authenticator.h"
+#include "security/sasl/node_login.h"
 
 namespace barnabas::broker {
 namespace {
@@ -42,55 +58,414 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
   return out;
 }
 
-}  // namespace
+api::Options api_options(const BrokerConfig& config) {
+  api::Options out;
+  out.self = config.node;
+  out.auto_create_topics = config.auto_create_topics;
+  out.delete_topics = config.delete_topics;
+  out.access = config.authorizer;
+  out.brokers_use_plaintext = inter_broker_protocol(config) == SecurityProtocol::kPlaintext;
+  out.broker_logins = {config.logins_may_be_brokers, config.inter_broker_listener, ""};
+  if (config.broker_login.has_value()) {
+    out.broker_logins.principal = "User:" + config.broker_login->user;
+  }
+  out.advertise_reached = config.advertised.empty();
+  out.host = config.host;
+  for (const ListenerConfig& listener : config.listeners) {
+    const std::string& host = listener.bind.host;
+    if (host.empty() || host == "0.0.0.0" || host == "::") continue;
+    out.single_address_listeners.push_back(listener.name);
+  }
+  out.advertised_map = config.advertised_map;
+  out.registry = config.registry;
+  out.fetch_max_bytes = config.fetch_max_bytes;
+  out.rack_aware_fetch = config.rack_aware_fetch;
+  out.file = config.file;
+  out.topic_defaults = config.topic_defaults;
+  out.chosen = {{"num.network.threads", std::to_string(config.network_threads)},
+                {"broker.id", std::to_string(config.node.value())},
+                {"node.id", std::to_string(config.node.value())},
+                {"inter.broker.listener.name", config.inter_broker_listener},
+                {"log.dir", config.directory},
+                {"log.dirs", absl::StrJoin(config.directories(), ",")}};
+  return out;
+}
 
-void Broker::make_session() {
-  const partition::DiskState* const disk = &volumes_.state();
-  SessionOptions session;
-  session.controllers = config_.controllers;
-  session.learned_controllers = volumes_.newest().log().data().controllers();
-  session.self = config_.node;
-  session.incarnation = Uuid::make(*random_);
-  session.cluster_id = volumes_.cluster_id();
-  session.rack = config_.rack;
-  session.host_name = config_.host.name;
-  session.directories = [this](proto::Register& out) { volumes_.add_to(out); };
-  session.software = kVersion;
-  session.has_tiered_store = seams_.tier.objects != nullptr;
-  session.conditions = seams_.conditions;
-  session.inventory = [this](proto::Inventory& out) { volumes_.add_to(out); };
-  session.attached = [this] {
-    partitions_->size_reporter()->restart();
-    log_reporter_.restart();
+// ---- The parts ----
+
+void add_clients(BrokerParts& broker) {
+  Executor& loop = broker.seams.metadata_loop;
+  broker.client_table = &broker.list.make<clients::ClientTable>(loop.clock());
+  auto& telemetry = broker.list.make<clients::Telemetry>(broker.config.telemetry_max_bytes,
+                                                         broker.random.fork("telemetry"));
+  broker.telemetry = &telemetry;
+  const auto subscribe = [&](const ImageChange& change) {
+    if (!metadata::affects(change.delta, metadata::ResourceType::kClientMetrics)) return;
+    telemetry.set_subscriptions(metadata::client_metrics_subscriptions(change.image));
   };
-  session.urgent = [this] { return log_reporter_.has_reports() || partitions_->is_urgent(); };
-  session.describe = [guesses = options_.guesses, unreached = options_.unreached, disk, this,
-                      begun = seams_.metadata_loop.now(),
-                      clock = &seams_.metadata_loop.clock()](proto::Heartbeat& out) {
+  broker.list.add({.before_replicas = subscribe, .tick = [&] { telemetry.expire(loop.now()); }});
+}
+
+absl::Status add_log_dirs(BrokerParts& broker) {
+  const BrokerSeams& seams = broker.seams;
+  auto& dirs = broker.list.make<directories::LogDirs>(broker.config, seams.disks,
+                                                      seams.metadata_loop, *seams.conditions);
+  broker.log_dirs = &dirs;
+  RETURN_IF_ERROR(dirs.open(broker.random));
+  broker.options.cluster_id = dirs.cluster_id();
+  for (const directories::LogDir* dir : dirs.online()) {
+    if (seams.io_can_write) dir->storage().flusher().serve(seams.io_loops);
+  }
+  return absl::OkStatus();
+}
+
+void add_runtime_settings(BrokerParts& broker) {
+  auto& runtime =
+      broker.list.make<RuntimeSettings>(broker.config, broker.seams.network,
+                                        *broker.seams.conditions, broker.log_dirs->online().size());
+  broker.runtime = &runtime;
+  broker.list.add({
+      .before_replicas =
+          [&](const ImageChange& change) { runtime.image_changed(change.image, change.delta); },
+      .tick = [&] { runtime.tick(); },
+  });
+}
+
+Transport& controller_transport(BrokerParts& broker) {
+  const BrokerConfig& config = broker.config;
+  if (!config.controller_login.has_value()) return broker.seams.transport;
+  return broker.list.make<sasl::NodeLoginTransport>(
+      broker.seams.transport,
+      sasl::NodeLoginOptions{*config.controller_login, broker.seams.conditions, [&config] {
+                               return config.authorizer.strict || config.controller_tls.has_value();
+                             }});
+}
+
+void add_session(BrokerParts& broker) {
+  const BrokerConfig& config = broker.config;
+  directories::LogDirs& dirs = *broker.log_dirs;
+  Executor& loop = broker.seams.metadata_loop;
+  auto& logs = broker.list.make<LogReporter>(config.node);
+  SessionOptions options;
+  options.controllers = config.controllers;
+  options.learned_controllers = dirs.newest().storage().data().controllers();
+  options.self = config.node;
+  options.incarnation = Uuid::make(broker.random);
+  options.cluster_id = dirs.cluster_id();
+  options.rack = config.rack;
+  options.host_name = config.host.name;
+  options.directories = [&](proto::Register& out) { directories::add_to_registration(dirs, out); };
+  options.software = kVersion;
+  options.has_tiered_store = broker.seams.tier.objects != nullptr;
+  options.conditions = broker.seams.conditions;
+  options.inventory = [&](proto::Inventory& out) { directories::add_to_inventory(dirs, out); };
+  options.attached = [&] {
+    dirs.sizes().restart();
+    logs.restart();
+  };
+  options.urgent = [&] { return logs.has_reports() || dirs.is_urgent(); };
+  options.describe = [&](proto::Heartbeat& out) { broker.list.run(&BrokerPart::heartbeat, out); };
+  auto& session = broker.list.make<Session>(std::move(options), controller_transport(broker), loop,
+                                            broker.random, broker.owner);
+  broker.session = &session;
+  const auto describe = [&, begun = loop.now()](proto::Heartbeat& out) {
     out.set_uptime_ms(
-        std::chrono::duration_cast<std::chrono::milliseconds>(clock->now() - begun).count());
-    volumes_.add_space_to(out);
-    partitions_->add_to(out);
-    out.set_kept_replicas(disk->kept_replicas.load());
-    if (metadata::is_finalized(session_->image(), metadata::Level::kBrokerReports)) {
-      out.set_disk_wait_ms(disk->wait_ms.load());
-      scrub::DamageReport damage;
-      volumes_.add_damage_to(damage);
-      for (auto& range : damage.ranges()) *out.add_damaged() = std::move(range);
+        std::chrono::duration_cast<std::chrono::milliseconds>(loop.clock().now() - begun).count());
+    if (!metadata::is_finalized(session.image(), metadata::Level::kVerifiedData)) return;
+    broker.seams.conditions->add_to(*out.mutable_conditions());
+    logs.add_to(out, session.image(), dirs);
+  };
+  broker.list.add({
+      .image_changed =
+          [&](const ImageChange& change) {
+            if (change.is_usable) logs.image_changed(change.image, change.delta);
+          },
+      .tick = [&] { session.tick(); },
+      .heartbeat = describe,
+  });
+}
+
+void add_logins(BrokerParts& broker) {
+  if (broker.seams.authenticator == nullptr) return;
+  sasl::Authenticator& authenticator = *broker.seams.authenticator;
+  sasl::TokenStore& tokens = authenticator.delegation_tokens();
+  const auto expire = [&] {
+    tokens.expire(broker.session->checked_clock()->expiry_time().value_or(kBeforeAnyExpiry));
+  };
+  // Images without the registration are skipped, so the first one with it is read in full.
+  const auto update = [&, expire, saw_previous = false](const ImageChange& change) mutable {
+    const bool is_next = std::exchange(saw_previous, change.has_registration);
+    if (!change.has_registration) return;
+    const metadata::Image& image = change.image;
+    const metadata::Delta& delta = change.delta;
+    if (delta.whole || !is_next) {
+      authenticator.replace_users(image.users(), broker.options.cluster_id);
+      tokens.replace(metadata::all_tokens(image));
+    } else {
+      authenticator.update_users(image.users(), delta.users);
+      for (const auto& [type, id] : delta.configs) {
+        if (type != metadata::ResourceType::kDelegationToken) continue;
+        tokens.update(id, metadata::find_token(image, id));
+      }
     }
-    if (metadata::is_finalized(session_->image(), metadata::Level::kReassignments)) {
-      partitions_->size_reporter()->add_to(out);
-    }
-    if (metadata::is_finalized(session_->image(), metadata::Level::kVerifiedData)) {
-      out.set_kept_tails(disk->kept_tails.load());
-      seams_.conditions->add_to(*out.mutable_conditions());
-      log_reporter_.add_to(out, session_->image(), *partitions_);
-    }
-    out.set_tier_owner(tier_->found_owner());
-    for (std::string& host : unreached->unreached(kMaxUnreachedPerHeartbeat, clock->now())) {
+    expire();
+  };
+  broker.list.add({.before_replicas = update, .tick = expire});
+}
+
+void add_acls(BrokerParts& broker) {
+  if (broker.seams.authorizer == nullptr) return;
+  broker.list.add({.before_replicas = [&](const ImageChange& change) {
+    if (change.has_registration) broker.seams.authorizer->publish(change.image.acls());
+  }});
+}
+
+void add_tiering(BrokerParts& broker) {
+  auto& tier = broker.list.make<tier::Service>(
+      tier::Service::Parts{
+          broker.config.node, broker.config.tier, broker.options.cluster_id, broker.seams.tier,
+          broker.seams.metadata_loop, *broker.seams.conditions, broker.log_dirs->state(),
+          [&](proto::ChangeTiers changes) { broker.session->change_tiers(std::move(changes)); }},
+      broker.random);
+  broker.tier = &tier;
+  broker.list.add({
+      .before_replicas =
+          [&](const ImageChange&) {
+            tier.set_copy_rate(broker.runtime->current().tier.copy_bytes_per_second);
+          },
+      .image_changed =
+          [&](const ImageChange& change) {
+            if (change.is_usable) tier.image_changed(*broker.log_dirs, change.image, change.delta);
+          },
+      .tick = [&] { tier.tick(); },
+      .heartbeat = [&](proto::Heartbeat& out) { out.set_tier_owner(tier.found_owner()); },
+      .collect = [&](Exposition& into) { tier.health().collect(into); },
+      .stop = [&] { tier.stop(); },
+  });
+}
+
+partition::PartitionsOptions replica_options(BrokerParts& broker, storage::FlushScheduler& flusher,
+                                             partition::Proposer& proposer) {
+  const BrokerConfig& config = broker.config;
+  partition::PartitionsOptions partitions{
+      partition::PartitionEnvironment{config.node, *broker.session->checked_clock(), flusher,
+                                      proposer},
+      config.inter_broker_listener};
+  partitions.environment.replica_lag_max = config.replica_lag_max;
+  partitions.environment.flush_lag_max = config.flush_lag_max;
+  partitions.environment.unflushed_bytes_max = config.unflushed_bytes_max;
+  partitions.environment.upkeep = broker.runtime->upkeep();
+  partitions.environment.features = {&broker.tier->feature(), &broker.mirror_feature};
+  partitions.environment.rescan_bytes =
+      config.rescan_bytes.value_or(partitions.environment.rescan_bytes);
+  partitions.quiet_rechecks = config.quiet_rechecks.value_or(partitions.quiet_rechecks);
+  partitions.fetch_wait = config.replica_fetch_wait;
+  partitions.fetch_bytes = config.replica_fetch_bytes;
+  partitions.fetch_response_bytes = config.replica_fetch_response_bytes;
+  partitions.retention_check = config.retention_check;
+  partitions.topic_defaults = config.topic_defaults;
+  partitions.stray_keep = config.stray_keep;
+  partitions.lost_leaders = &broker.lost_leaders;
+  partitions.conditions = broker.seams.conditions;
+  partitions.recovery = broker.seams.recovery;
+  partitions.opened = std::bind_front(&PartOwner::replicas_opened, &broker.owner);
+  return partitions;
+}
+
+// Replicas propose ISR changes through the session, and the session's image updates the replicas.
+// Broker closes that cycle: it applies each image between the two image hooks.
+void add_replicas(BrokerParts& broker) {
+  directories::LogDirs& dirs = *broker.log_dirs;
+  Session& session = *broker.session;
+  dirs.make_replicas(
+      {session, broker.dialer, broker.seams.io_loops,
+       std::bind_front(replica_options, std::ref(broker))},
+      [&] { return session.attached(); }, [&] { session.heartbeat(); }, broker.random);
+  broker.list.add({
+      .serve =
+          [&] {
+            for (directories::LogDir* dir : dirs.online()) dir->serve();
+          },
+      .tick =
+          [&] {
+            if (broker.owner.has_usable_image()) dirs.retry(broker.owner.epoch());
+            dirs.tick();
+          },
+      .heartbeat =
+          [&](proto::Heartbeat& out) {
+            dirs.add_to(out);
+            directories::add_disk_health(dirs, session.image(), out);
+          },
+      .stop = [&] { dirs.stop(); },
+      .destroy = [&] { dirs.drop_replicas(); },
+  });
+}
+
+template <class Coordinator>
+auto follow_image(Coordinator& coordinator) {
+  return [&coordinator](const ImageChange& change) {
+    coordinator.image_changed(change.image, change.delta, change.is_usable);
+  };
+}
+
+void add_groups(BrokerParts& broker) {
+  group::CoordinatorOptions options = group_options(broker.config);
+  options.runner.shard.memory = broker.seams.memory;
+  auto& groups = broker.list.make<group::Coordinator>(options, *broker.session, *broker.log_dirs,
+                                                      broker.seams.io_loops, broker.random,
+                                                      broker.config.topic_defaults);
+  broker.groups = &groups;
+  broker.list.add({.image_changed = follow_image(groups), .resign = [&] { groups.stop(); }});
+  broker.remote_offsets = &broker.list.make<RemoteOffsets>(broker.config.node, broker.dialer,
+                                                           broker.seams.metadata_loop,
+                                                           broker.config.inter_broker_listener);
+}
+
+void add_registry(BrokerParts& broker) {
+  const BrokerConfig& config = broker.config;
+  const BrokerSeams& seams = broker.seams;
+  const auto start_loop = [&]() -> Executor& {
+    return seams.start_registry_loop ? seams.start_registry_loop() : seams.metadata_loop;
+  };
+  auto& registry =
+      broker.list.make<registry::Service>(registry::Service::Parts{config.node,
+                                                                   config.registry,
+                                                                   config.inter_broker_listener,
+                                                                   config.skip_bad_records,
+                                                                   *broker.session,
+                                                                   *broker.log_dirs,
+                                                                   *broker.groups,
+                                                                   broker.dialer,
+                                                                   seams.conditions,
+                                                                   {seams.authorizer, *seams.audit},
+                                                                   seams.metadata_loop.clock(),
+                                                                   start_loop},
+                                          broker.random);
+  broker.registry = &registry;
+  broker.list.add({
+      .before_replicas =
+          [&](const ImageChange& change) { registry.image_changed(change.image, change.delta); },
+      .serve = [&] { registry.serve(); },
+      .collect = [&](Exposition& into) { registry.collect(into); },
+      .stop = [&] { registry.stop(); },
+  });
+}
+
+void add_quotas(BrokerParts& broker) {
+  auto& quotas = broker.list.make<quota::Quotas>(broker.config.quota_burst);
+  broker.quotas = &quotas;
+  broker.list.add({.before_replicas = [&](const ImageChange& change) {
+    quotas.image_changed(change.image, change.delta);
+  }});
+}
+
+void add_request_services(BrokerParts& broker) {
+  const BrokerSeams& seams = broker.seams;
+  PartList& list = broker.list;
+  Session& session = *broker.session;
+  directories::LogDirs& dirs = *broker.log_dirs;
+  auto& fetch_sessions = list.make<api::FetchSessions>(
+      broker.config.fetch_session_slots, kSessionIdle,
+      broker.config.quiet_rechecks.value_or(replication::kQuietRechecks), broker.random,
+      seams.memory);
+  auto& producer_ids = list.make<api::ProducerIds>(session);
+  auto& auto_creation = list.make<api::AutoCreation>(session);
+  auto& services = list.make<api::Services>(api::Services{
+      broker.options, session, dirs, *session.checked_clock(), fetch_sessions, producer_ids,
+      auto_creation, dirs.state(), dirs, broker.metrics, broker.lost_leaders, *broker.groups});
+  broker.services = &services;
+  services.authorizer = seams.authorizer;
+  services.authenticator = seams.authenticator;
+  services.registry = broker.registry;
+  services.audit = seams.audit;
+  services.memory = seams.memory;
+  services.check_runtime_values = std::bind_front(&RuntimeSettings::check, broker.runtime);
+  services.client_table = broker.client_table;
+  services.telemetry = broker.telemetry;
+  services.quotas = broker.quotas;
+  if (!seams.read_loops.empty()) services.readers = &list.make<api::ReaderPool>(seams.read_loops);
+  if (seams.worker_loop != nullptr) {
+    services.worker = &list.make<FairRunner>(*seams.worker_loop, FairRunner::Pace::kAllOfTheLoop);
+  }
+}
+
+void add_transactions(BrokerParts& broker) {
+  auto& transactions = broker.list.make<transaction::Service>(
+      broker.config.transactions, *broker.services, broker.dialer,
+      broker.config.inter_broker_listener, broker.seams.io_loops, broker.random);
+  broker.list.add({
+      .image_changed = follow_image(transactions.coordinator()),
+      .resign = [&] { transactions.stop(); },
+  });
+}
+
+void add_shares(BrokerParts& broker) {
+  auto& shares = broker.list.make<share::Service>(
+      broker.config.shares, *broker.services, broker.dialer, broker.config.inter_broker_listener,
+      broker.seams.io_loops, broker.random);
+  broker.list.add({
+      .image_changed = follow_image(shares),
+      .tick = [&] { shares.tick(); },
+      .resign = [&] { shares.stop(); },
+  });
+}
+
+void add_mirrors(BrokerParts& broker) {
+  const BrokerSeams& seams = broker.seams;
+  mirror::OpenAccess open = seams.open_source;
+  if (open == nullptr) {
+    open = [&](const metadata::MirrorLink&, auto done) {
+      done(mirror::Access{{std::shared_ptr<void>(), &seams.transport}});
+    };
+  }
+  const auto send =
+      broker.list.make<TaskScope>(seams.metadata_loop)
+          .on_loop([&](const proto::BrokerMessage& message) { broker.session->send(message); });
+  auto& mirrors = broker.list.make<mirror::Service>(
+      mirror::BrokerParts{*broker.services, broker.config.inter_broker_listener, broker.dialer,
+                          *seams.io_loops.front(), std::move(open), send},
+      seams.conditions, [&]() -> Executor& {
+        return seams.start_mirror_loop ? seams.start_mirror_loop() : seams.metadata_loop;
+      });
+  broker.list.add({
+      .image_changed =
+          [&](const ImageChange& change) {
+            if (change.is_usable) mirrors.image_changed(change.image, change.delta);
+          },
+      .collect = [&](Exposition& into) { mirrors.collect(into); },
+      .stop = [&] { mirrors.stop(); },
+  });
+}
+
+void add_topic_defaults(BrokerParts& broker) {
+  auto& defaults =
+      broker.list.make<DefaultsPublisher>(broker.config, *broker.session, *broker.seams.conditions);
+  broker.defaults = &defaults;
+  const auto publish = [&] {
+    if (defaults.is_due() && broker.owner.is_serving()) defaults.publish([] {});
+  };
+  broker.list.add({
+      .image_changed =
+          [&, publish](const ImageChange& change) {
+            if (defaults.image_changed(change.delta)) publish();
+          },
+      .tick = publish,
+  });
+}
+
+void add_server(BrokerParts& broker) {
+  network::ConnectionLimits limits;
+  limits.inline_request_bytes =
+      broker.config.inline_request_bytes.value_or(limits.inline_request_bytes);
+  auto& server = broker.list.make<network::Server>(broker.seams.transport, broker.seams.io_loops,
+                                                   *broker.services, limits);
+  broker.server = &server;
+  const auto report_client_addresses = [&](proto::Heartbeat& out) {
+    const Instant now = broker.seams.metadata_loop.clock().now();
+    for (std::string& host : broker.options.unreached->unreached(kMaxUnreachedPerHeartbeat, now)) {
       out.add_unreached(std::move(host));
     }
-    for (api::Guess& guess : guesses->first(kMaxGuessesPerHeartbeat)) {
+    for (api::Guess& guess : broker.options.guesses->first(kMaxGuessesPerHeartbeat)) {
       proto::ToldAddress& told = *out.add_told();
       told.set_listener(std::move(guess.listener));
       told.set_network(std::move(guess.network));
@@ -98,159 +473,43 @@ void Broker::make_session() {
       told.set_reason(std::move(guess.reason));
     }
   };
-
-  session_ = std::make_unique<Session>(std::move(session),
-                                       login_transport_ ? *login_transport_ : seams_.transport,
-                                       seams_.metadata_loop, *random_, *this);
+  broker.list.add({.serve = [&] { server.open(); }, .heartbeat = report_client_addresses});
 }
 
-void Broker::make_replicas() {
-  // The limits on descriptors, memory and rates hold for all directories together.
-  const auto count = static_cast<int>(volumes_.online().size());
-  const auto options = [this, resources = std::make_shared<storage::LogResources>(),
-                        throttles = std::make_shared<partition::Throttles>(config_.node),
-                        sizes = std::make_shared<partition::SizeReporter>(count)](
-                           storage::FlushScheduler& flusher, partition::Proposer& proposer) {
-    partition::PartitionsOptions partitions{
-        partition::PartitionEnvironment{config_.node, *session_->checked_clock(), flusher,
-                                        proposer},
-        config_.inter_broker_listener};
-    partitions.environment.replica_lag_max = config_.replica_lag_max;
-    partitions.environment.flush_lag_max = config_.flush_lag_max;
-    partitions.environment.unflushed_bytes_max = config_.unflushed_bytes_max;
-    partitions.environment.upkeep = runtime_->upkeep();
-    partitions.environment.features = {&tier_->feature(), &mirror_feature_};
-    partitions.environment.rescan_bytes =
-        config_.rescan_bytes.value_or(partitions.environment.rescan_bytes);
-    partitions.environment.log_options.resources = resources;
-    partitions.throttles = throttles;
-    partitions.sizes = sizes;
-    partitions.quiet_rechecks = config_.quiet_rechecks.value_or(partitions.quiet_rechecks);
-    partitions.fetch_wait = config_.replica_fetch_wait;
-    partitions.fetch_bytes = config_.replica_fetch_bytes;
-    partitions.fetch_response_bytes = config_.replica_fetch_response_bytes;
-    partitions.retention_check = config_.retention_check;
-    partitions.topic_defaults = config_.topic_defaults;
-    partitions.stray_keep = config_.stray_keep;
-    partitions.lost_leaders = &lost_leaders_;
-    partitions.conditions = seams_.conditions;
-    partitions.recovery = seams_.recovery;
-    partitions.opened = [this](const metadata::Delta& delta) {
-      if (phase_ == Phase::kEnded) return;
-      log_reporter_.image_changed(session_->image(), delta);
-      tier_->image_changed(*partitions_, session_->image(), delta);
-      groups_->image_changed(session_->image(), delta, /*registered=*/true);
-      transactions().image_changed(session_->image(), delta, /*registered=*/true);
-      shares_->image_changed(session_->image(), delta, /*registered=*/true);
-      mirrors_->image_changed(session_->image(), delta);
-    };
-    return partitions;
-  };
-  volumes_.make_parts({*session_, dialer_, seams_.io_loops, options},
-                      {config_.node, seams_.metadata_loop, [this] { return session_->attached(); },
-                       [this] { session_->heartbeat(); }},
-                      *random_);
-  partitions_.reset(&volumes_.replicas());
-}
+}  // namespace
 
-void Broker::make_registry() {
-  registry_ = std::make_unique<registry::Service>(
-      registry::Service::Parts{config_.node,
-                               config_.registry,
-                               config_.inter_broker_listener,
-                               config_.skip_bad_records,
-                               *session_,
-                               *partitions_,
-                               *groups_,
-                               dialer_,
-                               seams_.conditions,
-                               {seams_.authorizer, *seams_.audit},
-                               seams_.metadata_loop.clock(),
-                               [this]() -> Executor& {
-                                 return seams_.start_registry_loop ? seams_.start_registry_loop()
-                                                                   : seams_.metadata_loop;
-                               }},
-      *random_);
-}
-
-void Broker::make_mirrors() {
-  mirror::OpenAccess open = seams_.open_source;
-  if (open == nullptr) {
-    open = [this](const metadata::MirrorLink&, auto done) {
-      done(mirror::Access{{std::shared_ptr<void>(), &seams_.transport}});
-    };
+// A part comes after the parts that it uses, because the list is destroyed in reverse. The comments
+// give the reasons that the arguments of its constructor do not show.
+absl::Status make_parts(BrokerParts& broker) {
+  broker.options = api_options(broker.config);
+  broker.dialer.conditions = broker.seams.conditions;
+  if (broker.config.broker_login.has_value()) {
+    broker.dialer.login = std::make_shared<sasl::Login>(*broker.config.broker_login);
   }
-  const auto send = [this, alive = std::weak_ptr(alive_)](proto::BrokerMessage message) {
-    seams_.metadata_loop.post([this, alive, message = std::move(message)] {
-      if (!alive.expired()) session_->send(message);
-    });
-  };
-  mirrors_ = std::make_unique<mirror::Service>(
-      mirror::BrokerParts{*services_, config_.inter_broker_listener, dialer_,
-                          *seams_.io_loops.front(), std::move(open), send},
-      seams_.conditions, [this]() -> Executor& {
-        return seams_.start_mirror_loop ? seams_.start_mirror_loop() : seams_.metadata_loop;
-      });
-}
-
-// The parts depend on each other in a cycle: replicas propose ISR changes through the session,
-// and the session's image updates the replicas. Only this file wires that cycle.
-void Broker::make_parts() {
-  runtime_ = std::make_unique<RuntimeSettings>(config_, seams_.network, *seams_.conditions,
-                                               volumes_.online().size());
-  make_session();
-  tier_ = std::make_unique<tier::Service>(
-      tier::Service::Parts{
-          config_.node, config_.tier, options_.cluster_id, seams_.tier, seams_.metadata_loop,
-          *seams_.conditions, volumes_.state(),
-          [this](proto::ChangeTiers changes) { session_->change_tiers(std::move(changes)); }},
-      *random_);
-  make_replicas();
-  const size_t quiet_rechecks = config_.quiet_rechecks.value_or(replication::kQuietRechecks);
-  fetch_sessions_ = std::make_unique<api::FetchSessions>(config_.fetch_session_slots, kSessionIdle,
-                                                         quiet_rechecks, *random_, seams_.memory);
-  producer_ids_ = std::make_unique<api::ProducerIds>(*session_);
-  auto_creation_ = std::make_unique<api::AutoCreation>(*session_);
-  group::CoordinatorOptions groups = group_options(config_);
-  groups.runner.shard.memory = seams_.memory;
-  groups_ = std::make_unique<group::Coordinator>(groups, *session_, *partitions_, seams_.io_loops,
-                                                 *random_, config_.topic_defaults);
-  make_registry();
-  remote_offsets_ = std::make_shared<RemoteOffsets>(config_.node, dialer_, seams_.metadata_loop,
-                                                    config_.inter_broker_listener);
-  if (!seams_.read_loops.empty()) readers_ = std::make_unique<api::ReaderPool>(seams_.read_loops);
-  services_ = std::make_unique<api::Services>(
-      api::Services{options_, *session_, *partitions_, *session_->checked_clock(), *fetch_sessions_,
-                    *producer_ids_, *auto_creation_, volumes_.state(), *partitions_, metrics_,
-                    lost_leaders_, *groups_, readers_.get()});
-  services_->authorizer = seams_.authorizer;
-  services_->authenticator = seams_.authenticator;
-  services_->registry = registry_.get();
-  services_->audit = seams_.audit;
-  services_->memory = seams_.memory;
-  services_->check_runtime_values = std::bind_front(&RuntimeSettings::check, runtime_.get());
-  client_table_ = std::make_shared<clients::ClientTable>(seams_.metadata_loop.clock());
-  telemetry_ =
-      std::make_unique<clients::Telemetry>(config_.telemetry_max_bytes, random_->fork("telemetry"));
-  services_->client_table = client_table_.get();
-  services_->telemetry = telemetry_.get();
-  if (seams_.worker_loop != nullptr) {
-    worker_ = std::make_shared<FairRunner>(*seams_.worker_loop, FairRunner::Pace::kAllOfTheLoop);
-    services_->worker = worker_.get();
-  }
-  quotas_ = std::make_shared<quota::Quotas>(config_.quota_burst);
-  services_->quotas = quotas_.get();
-  transactions_ = std::make_unique<transaction::Service>(config_.transactions, *services_, dialer_,
-                                                         config_.inter_broker_listener,
-                                                         seams_.io_loops, *random_);
-  shares_ =
-      std::make_unique<share::Service>(config_.shares, *services_, dialer_,
-                                       config_.inter_broker_listener, seams_.io_loops, *random_);
-  make_mirrors();
-  network::ConnectionLimits limits;
-  limits.inline_request_bytes = config_.inline_request_bytes.value_or(limits.inline_request_bytes);
-  server_ =
-      std::make_unique<network::Server>(seams_.transport, seams_.io_loops, *services_, limits);
+  // First: a request that waits in a replica keeps its client's account open.
+  add_clients(broker);
+  // Early: tiering holds replicas until it is destroyed, and they use their directory's flusher.
+  RETURN_IF_ERROR(add_log_dirs(broker));
+  // Before tiering, which reads the values of the same image.
+  add_runtime_settings(broker);
+  add_session(broker);
+  add_logins(broker);
+  add_acls(broker);
+  add_tiering(broker);
+  // Apart from their directories: replicas call the session and tiering until they are destroyed.
+  add_replicas(broker);
+  add_groups(broker);
+  add_registry(broker);
+  add_quotas(broker);
+  add_request_services(broker);
+  add_transactions(broker);
+  add_shares(broker);
+  // After the coordinators: a mirror writes offsets through them.
+  add_mirrors(broker);
+  add_topic_defaults(broker);
+  // Last: it admits clients once the other parts serve, and its handlers use them all.
+  add_server(broker);
+  return absl::OkStatus();
 }
 
 }  // namespace barnabas::broker

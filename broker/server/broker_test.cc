@@ -60,9 +60,9 @@ class BrokerTest : public testing::Test {
     BrokerEvents events;
     events.serving = [this] { serving_ = true; };
     events.ended = [this](absl::Status status) { ended_ = std::move(status); };
-    auto started =
-        Broker::start(config, BrokerSeams{*transport_, disk_, *random_, *loop_, {loop_}, *loop_},
-                      std::move(events), "127.0.0.1");
+    auto started = Broker::start(
+        config, BrokerSeams{*transport_, *random_, *loop_, {loop_}, {{disk_, *loop_}}},
+        std::move(events), "127.0.0.1");
     if (!started.ok()) return started.status();
     broker_ = *std::move(started);
     return absl::OkStatus();

@@ -4,10 +4,10 @@
 
 #include <utility>
 
-#include "broker/mirror/service.h"
-#include "broker/registry/service/service.h"
+#include "broker/directories/reports.h"
 #include "broker/server/tcp_limits.h"
 #include "broker/share/service/service.h"
+#include "broker/transaction/service/service.h"
 
 namespace barnabas::broker {
 
@@ -21,17 +21,14 @@ void BrokerObservation::show(Broker& broker) {
   for (size_t i = 1; i < loops_.size(); ++i) io_threads.push_back(loops_[i].name);
   {
     MutexLock lock(mutex_);
-    session_ = &broker.session();
-    volumes_ = &broker.volumes();
-    tier_ = &broker.tier().health();
-    registry_ = &broker.registry();
-    mirrors_ = &broker.mirrors();
+    const BrokerParts& parts = broker.parts();
+    parts_ = &parts;
     metrics_ = std::make_shared<BrokerMetrics>(
-        MetricsSources{self_, broker.metrics(), volumes_->state(), broker.session(),
-                       broker.partitions(), volumes_->replicas(), volumes_->flushes(),
-                       broker.groups(), broker.remote_offsets(), &broker.quotas(),
-                       &broker.transactions(), &broker.shares(), &broker.client_table(),
-                       &broker.telemetry()},
+        MetricsSources{
+            self_, parts.metrics, parts.log_dirs->state(), *parts.session, *parts.log_dirs,
+            *parts.log_dirs, directories::flush_statistics(*parts.log_dirs), *parts.groups,
+            *parts.remote_offsets, parts.quotas, &parts.services->transactions->coordinator(),
+            parts.services->shares, parts.client_table, parts.telemetry},
         std::move(io_threads));
   }
   look();
@@ -48,8 +45,9 @@ void BrokerObservation::look() {
   facts.cluster_id = broker_->cluster_id();
   if (!facts.stopping) {  // each call starts a refresh of the coordinator's statistics
     broker_->groups().facts();
-    broker_->transactions().facts();
-    broker_->shares().coordinator().facts();
+    const api::Services& services = *broker_->parts().services;
+    services.transactions->coordinator().facts();
+    services.shares->coordinator().facts();
   }
   MutexLock lock(mutex_);
   facts_ = std::move(facts);
@@ -67,14 +65,12 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
     MutexLock lock(mutex_);
     facts = facts_;
     metrics = metrics_;
-    if (volumes_ != nullptr) {
+    if (parts_ != nullptr) {
       scrub::DamageReport damage;
-      volumes_->add_damage_to(damage);
+      directories::add_damage(*parts_->log_dirs, damage);
       damage.collect(into);
+      parts_->list.run(&BrokerPart::collect, into);
     }
-    if (tier_ != nullptr) tier_->collect(into);
-    if (registry_ != nullptr) registry_->collect(into);
-    if (mirrors_ != nullptr) mirrors_->collect(into);
   }
   if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
 }
@@ -113,7 +109,7 @@ std::vector<std::string> BrokerObservation::backlog() {
   const ControllerSession* session = nullptr;
   {
     MutexLock lock(mutex_);
-    session = session_;
+    session = parts_->session;
   }
   int64_t behind = 0;
   std::string first;

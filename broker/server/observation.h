@@ -48,11 +48,7 @@ class BrokerObservation final : public http::Observed {
   // Hold it only briefly: the metadata loop takes it too.
   Mutex mutex_;
   SessionFacts facts_ GUARDED_BY(mutex_);
-  const ControllerSession* session_ GUARDED_BY(mutex_) = nullptr;
-  const Volumes* volumes_ GUARDED_BY(mutex_) = nullptr;
-  const tier::Health* tier_ GUARDED_BY(mutex_) = nullptr;
-  const registry::Service* registry_ GUARDED_BY(mutex_) = nullptr;
-  const mirror::Service* mirrors_ GUARDED_BY(mutex_) = nullptr;
+  const BrokerParts* parts_ GUARDED_BY(mutex_) = nullptr;
   std::shared_ptr<BrokerMetrics> metrics_ GUARDED_BY(mutex_);
 };
 

@@ -65,9 +65,14 @@ BrokerProcess::DiskThreads::DiskThreads(const std::string& suffix)
   background.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
 }
 
-DiskSeams BrokerProcess::DiskThreads::seams() {
+directories::DiskSeams BrokerProcess::DiskThreads::seams() {
   storage::Disk& used = guard != nullptr ? static_cast<storage::Disk&>(*guard) : disk;
-  return {used, syncs.loop(), &background.loop(), &files.loop(), &upkeep.loop()};
+  return {used,
+          syncs.loop(),
+          &background.loop(),
+          &files.loop(),
+          &upkeep.loop(),
+          [this](const absl::Status& why) { return guard != nullptr ? guard->give_up(why) : why; }};
 }
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
@@ -144,7 +149,7 @@ BrokerProcess::~BrokerProcess() {
        {registry_thread_.get(), mirror_thread_.get(), mirror_files_thread_.get()}) {
     if (thread != nullptr) thread->stop();
   }
-  if (broker_ != nullptr) broker_->partitions().stop_compaction();
+  if (broker_ != nullptr) broker_->log_dirs().stop_compaction();
   for (DiskThreads& one : disks_) {
     for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
       thread->stop();
@@ -226,19 +231,12 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   BrokerEvents events;
   events.serving = [this] { events_.serving(broker_->endpoints()); };
   events.ended = [this](const absl::Status& status) { events_.ended(status); };
-  const DiskSeams first = disks_[0].seams();
-  BrokerSeams seams{transport_,
-                    first.disk,
-                    *random_,
-                    metadata_.loop(),
-                    io_loops,
-                    first.disk_loop,
-                    &observation_->recovery(),
-                    first.background_loop,
-                    /*io_can_write=*/rings_.size() == io_.size(),
-                    first.files_loop,
-                    first.upkeep_loop,
-                    read_loops};
+  std::vector<directories::DiskSeams> disks;
+  for (DiskThreads& one : disks_) disks.push_back(one.seams());
+  BrokerSeams seams{transport_, *random_, metadata_.loop(), io_loops, std::move(disks)};
+  seams.recovery = &observation_->recovery();
+  seams.io_can_write = rings_.size() == io_.size();
+  seams.read_loops = read_loops;
   seams.authorizer = authorizer_.get();
   seams.authenticator = logins_.authenticator();
   seams.audit = audit_.get();
@@ -246,10 +244,6 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.worker_loop = &worker_.loop();
   seams.memory = memory_;
   seams.tier = tier_;
-  for (size_t i = 1; i < disks_.size(); ++i) seams.more_disks.push_back(disks_[i].seams());
-  seams.give_up_disk = [this](size_t at, const absl::Status& why) {
-    return disks_[at].guard != nullptr ? disks_[at].guard->give_up(why) : why;
-  };
   seams.start_registry_loop = [this]() -> Executor& {
     registry_thread_ = std::make_unique<LoopThread>("registry");
     metadata_.loop().post([this] {

@@ -76,7 +76,7 @@ class BrokerProcess {
   // The disk of one log directory, and the threads that wait for it.
   struct DiskThreads {
     explicit DiskThreads(const std::string& suffix);
-    DiskSeams seams();
+    directories::DiskSeams seams();
 
     LoopThread syncs;
     storage::PosixDisk disk{&syncs.loop()};

@@ -83,7 +83,6 @@ class HandSession final : public broker::ControllerSession {
 
 class HandPartitions final : public partition::Partitions {
  public:
-  void apply(const metadata::Image&, const metadata::Delta&, BrokerEpoch, bool) override {}
   std::shared_ptr<partition::Partition> find(const metadata::TopicPartition& id) const override {
     const auto found = replicas.find(id);
     return found == replicas.end() ? nullptr : found->second;
@@ -93,13 +92,11 @@ class HandPartitions final : public partition::Partitions {
     for (const auto& [id, replica] : replicas) out.push_back(replica);
     return out;
   }
-  void tick() override {}
-  void stop_compaction() override {}
 
   std::map<metadata::TopicPartition, std::shared_ptr<partition::Partition>> replicas;
 };
 
-class OneLogDir final : public partition::LogDirs {
+class OneLogDir final : public partition::LogDirAccess {
  public:
   OneLogDir(const HandPartitions& partitions, const api::DiskState& disk)
       : partitions_(partitions), disk_(disk) {}

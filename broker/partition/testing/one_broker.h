@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "broker/partition/directory_partitions.h"
 #include "broker/partition/partitions.h"
+#include "broker/partition/replica_manager.h"
 #include "broker/partition/testing/broker_ids.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
@@ -60,7 +60,7 @@ class OneBroker : public ::testing::Test {
   void open() {
     loop = &simulation.start_node("broker");
     transport = std::make_unique<SimTransport>(network, "broker");
-    auto opened = LogDirectory::open({.path = kPath, .self = kSelf}, disk, *loop, *random);
+    auto opened = LogDirStorage::open({.path = kPath, .self = kSelf}, disk, *loop, *random);
     ASSERT_TRUE(opened.ok()) << opened.status();
     log_directory = *std::move(opened);
     directory = &log_directory->data();
@@ -77,8 +77,8 @@ class OneBroker : public ::testing::Test {
       options.upkeep = &upkeep.emplace(*loop, disk);
     }
     options.stray_keep = std::chrono::hours(1);
-    partitions = DirectoryPartitions::make(std::move(options), *log_directory, *transport, *loop,
-                                           {loop}, *random);
+    partitions = std::make_unique<ReplicaManager>(std::move(options), *log_directory, *transport,
+                                                  *loop, std::vector<Executor*>{loop}, *random);
   }
   void down() {
     simulation.kill("broker");
@@ -190,13 +190,13 @@ class OneBroker : public ::testing::Test {
   NoProposer proposer;
   SimExecutor* loop = nullptr;
   std::unique_ptr<SimTransport> transport;
-  std::unique_ptr<LogDirectory> log_directory;
+  std::unique_ptr<LogDirStorage> log_directory;
   storage::DataDirectory* directory = nullptr;
   size_t quiet_rechecks = replication::kQuietRechecks;  // applies from the next start
   bool use_threads = false;                             // use the next two, from the next start
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;
-  std::unique_ptr<DirectoryPartitions> partitions;
+  std::unique_ptr<ReplicaManager> partitions;
   metadata::Image image;
   LogIndex index{0};
   int32_t epoch = 0;

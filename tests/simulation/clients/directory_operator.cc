@@ -29,7 +29,7 @@ std::string DirectoryOperator::unfinished() const {
   if (!client_.has_value()) return "";
   for (const std::string& name : cluster_.broker_names()) {
     if (!cluster_.running(name)) continue;
-    for (const auto& directory : cluster_.broker(name)->volumes().replicas().describe()) {
+    for (const auto& directory : cluster_.broker(name)->log_dirs().describe()) {
       if (directory.futures.empty()) continue;
       return absl::StrCat(name, " moves ", directory.futures[0].topic, " to ", directory.path,
                           "; ");
@@ -99,7 +99,7 @@ void DirectoryOperator::act() {
 
 void DirectoryOperator::move_any(const std::string& broker) {
   if (!cluster_.running(broker)) return;
-  const auto directories = cluster_.broker(broker)->volumes().replicas().describe();
+  const auto directories = cluster_.broker(broker)->log_dirs().describe();
   const size_t from = random_->below(directories.size());
   const size_t to = (from + 1 + random_->below(directories.size() - 1)) % directories.size();
   if (const auto& futures = directories[from].futures; !futures.empty() && random_->chance(50)) {

@@ -72,8 +72,8 @@ std::vector<storage::MemoryDisk*> Cluster::mount_disks(const std::string& name) 
 
 bool Cluster::lacks_a_directory(const std::string& name) {
   if (disk_count(name) == 1 || !running(name)) return false;
-  const auto works = [](const broker::Volume* volume) { return volume->log().failed().ok(); };
-  return std::ranges::count_if(broker(name)->volumes().online(), works) <
+  const auto works = [](const directories::LogDir* dir) { return dir->storage().failed().ok(); };
+  return std::ranges::count_if(broker(name)->log_dirs().online(), works) <
          std::ssize(machine(name).disks);
 }
 
@@ -83,9 +83,9 @@ std::optional<size_t> Cluster::directory_of(const std::string& name,
   broker::Broker* const process = broker(name);
   const auto* const state = process == nullptr ? nullptr : process->session().image().partition(id);
   if (state == nullptr) return std::nullopt;
-  for (const broker::Volume* volume : process->volumes().online()) {
-    if (volume->log().id() != state->directory_of(broker_id(name))) continue;
-    return process->volumes().replicas().index_of(volume->log().path());
+  for (const directories::LogDir* dir : process->log_dirs().online()) {
+    if (dir->storage().id() != state->directory_of(broker_id(name))) continue;
+    return process->log_dirs().index_of(dir->path());
   }
   return std::nullopt;
 }

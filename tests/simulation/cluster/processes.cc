@@ -119,27 +119,16 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
     std::unique_ptr<Random> random, Exited exited) {
   std::unique_ptr<BrokerProcess> process(
       new BrokerProcess(network, loop, *disks[0], std::move(random), std::move(exited)));
-  for (const storage::MemoryDisk* disk : disks) {
-    process->files_.emplace_back(loop, *disk);
-    process->upkeep_.emplace_back(loop, *disk);
+  std::vector<directories::DiskSeams> disk_seams;
+  disk_seams.reserve(disks.size());
+  for (storage::MemoryDisk* disk : disks) {
+    disk_seams.push_back({*disk, loop, &loop, &process->files_.emplace_back(loop, *disk),
+                          &process->upkeep_.emplace_back(loop, *disk)});
   }
   broker::BrokerEvents events;
   events.ended = [p = process.get()](absl::Status why) { p->exited_(std::move(why)); };
-  broker::BrokerSeams seams{process->transport_,
-                            *disks[0],
-                            *process->random_,
-                            loop,
-                            {&loop},
-                            loop,
-                            nullptr,
-                            &loop,
-                            /*io_can_write=*/false,
-                            &process->files_[0],
-                            &process->upkeep_[0],
-                            {&process->reader_}};
-  for (size_t i = 1; i < disks.size(); ++i) {
-    seams.more_disks.push_back({*disks[i], loop, &loop, &process->files_[i], &process->upkeep_[i]});
-  }
+  broker::BrokerSeams seams{process->transport_, *process->random_, loop, {&loop}, disk_seams};
+  seams.read_loops = {&process->reader_};
   process->conditions_ = seams.conditions;
   seams.worker_loop = &loop;
   if (objects != nullptr) {

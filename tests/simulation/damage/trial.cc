@@ -244,7 +244,7 @@ void DamageTrial::start() {
 }
 
 uint64_t DamageTrial::damaged_files() {
-  return cluster_.broker(kVictim)->volumes().newest().scrubber()->report().damaged_files();
+  return cluster_.broker(kVictim)->log_dirs().newest().scrubber()->report().damaged_files();
 }
 
 std::string DamageTrial::judge_replica(const std::string& broker,
@@ -254,7 +254,7 @@ std::string DamageTrial::judge_replica(const std::string& broker,
     return absl::StrCat(broker, " starts at ", here->view().local_start.value());
   }
   const std::vector<proto::DamagedRange> reported =
-      cluster_.broker(broker)->volumes().newest().scrubber()->report().ranges();
+      cluster_.broker(broker)->log_dirs().newest().scrubber()->report().ranges();
   for (const auto& [offset, batch] : batches_) {
     const absl::StatusOr<Buffer> read = here->read_log(offset, 1, Offset{INT64_MAX});
     if (read.ok() && read->view() == batch.bytes) continue;

@@ -144,7 +144,7 @@ TEST_F(DirectoryScenario, S49_ATruncationDuringAThrottledMoveReachesTheCopy) {
   ASSERT_REACHES(replica()->view().log_end == Offset(2));
   move_to(other_);
   const auto is_copied = [&] {
-    const auto futures = cluster().broker(broker_)->volumes().replicas().describe()[other_].futures;
+    const auto futures = cluster().broker(broker_)->log_dirs().describe()[other_].futures;
     return !futures.empty() && futures[0].end == Offset(2);
   };
   ASSERT_REACHES(is_copied());

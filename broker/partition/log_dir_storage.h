@@ -1,7 +1,7 @@
-// One log directory of a broker: its identity, checkpoints, journal, flusher, disk state and
-// failure.
+// The storage that the replicas of one log directory share: its DataDirectory, checkpoints, journal
+// and flusher, and the state and failure of its disk.
 //
-//   open() -> Partitions::recover(), which replays the old journal -> begin_journal()
+//   open() -> ReplicaManager::recover(), which replays the old journal -> begin_journal()
 //
 // It outlives its replicas, and is destroyed after the disk loop has stopped. Any thread may
 // call the accessors. The other functions run on the metadata loop, unless stated.
@@ -39,7 +39,7 @@ inline bool is_disk_failure(const absl::Status& status) {
   return storage::action_of(status) == storage::DiskAction::kGiveUp;
 }
 
-class LogDirectory {
+class LogDirStorage {
  public:
   struct Options {
     std::string path;
@@ -50,8 +50,8 @@ class LogDirectory {
   };
 
   // Locks and identifies the directory. Flushes run on `disk_loop`.
-  static absl::StatusOr<std::unique_ptr<LogDirectory>> open(Options options, storage::Disk& disk,
-                                                            Executor& disk_loop, Random& random);
+  static absl::StatusOr<std::unique_ptr<LogDirStorage>> open(Options options, storage::Disk& disk,
+                                                             Executor& disk_loop, Random& random);
 
   const std::string& path() const { return data_->path(); }
   std::string path_of(const ReplicaDirectory& replica) const {
@@ -90,8 +90,8 @@ class LogDirectory {
   absl::Status failed() const;
 
  private:
-  LogDirectory(Options options, storage::Disk& disk, Executor& disk_loop,
-               std::unique_ptr<storage::DataDirectory> data)
+  LogDirStorage(Options options, storage::Disk& disk, Executor& disk_loop,
+                std::unique_ptr<storage::DataDirectory> data)
       : options_(std::move(options)), disk_(disk), disk_loop_(disk_loop), data_(std::move(data)) {}
 
   const Options options_;

@@ -10,7 +10,7 @@
 #include "metadata/image.h"
 #include "storage/directory/data_directory.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 
 class RecordedLevel {
  public:
@@ -32,4 +32,4 @@ class RecordedLevel {
   bool writing_ = false;
 };
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

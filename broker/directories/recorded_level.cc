@@ -1,10 +1,10 @@
-#include "broker/server/recorded_level.h"
+#include "broker/directories/recorded_level.h"
 
 #include <glog/logging.h>
 
 #include "metadata/feature_levels.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 namespace {
 
 using metadata::Level;
@@ -48,4 +48,4 @@ void RecordedLevel::update(const metadata::Image& image, storage::DataDirectory&
   });
 }
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

@@ -1,4 +1,4 @@
-#include "broker/partition/log_directory.h"
+#include "broker/partition/log_dir_storage.h"
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -33,18 +33,18 @@ int32_t in_milliseconds(Duration time) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<LogDirectory>> LogDirectory::open(Options options,
-                                                                 storage::Disk& disk,
-                                                                 Executor& disk_loop,
-                                                                 Random& random) {
+absl::StatusOr<std::unique_ptr<LogDirStorage>> LogDirStorage::open(Options options,
+                                                                   storage::Disk& disk,
+                                                                   Executor& disk_loop,
+                                                                   Random& random) {
   ASSIGN_OR_RETURN(auto data,
                    storage::DataDirectory::open(disk, options.path, options.self.value(), random));
-  return std::unique_ptr<LogDirectory>(
-      new LogDirectory(std::move(options), disk, disk_loop, std::move(data)));
+  return std::unique_ptr<LogDirStorage>(
+      new LogDirStorage(std::move(options), disk, disk_loop, std::move(data)));
 }
 
-const metadata::PartitionImage* LogDirectory::assigned(const metadata::Image& image,
-                                                       const metadata::TopicPartition& id) const {
+const metadata::PartitionImage* LogDirStorage::assigned(const metadata::Image& image,
+                                                        const metadata::TopicPartition& id) const {
   const metadata::PartitionImage* state = image.partition(id);
   if (state == nullptr || !state->has_replica(options_.self)) return nullptr;
   return !options_.one_of_several || state->directory_of(options_.self) == id_ ? state : nullptr;
@@ -52,7 +52,7 @@ const metadata::PartitionImage* LogDirectory::assigned(const metadata::Image& im
 
 // From feature level 8, the controller compares the logs after an unclean stop, so a replica that
 // lacks the records of a damaged round cannot make the others drop them.
-absl::StatusOr<storage::JournaledTails> LogDirectory::read_journals() {
+absl::StatusOr<storage::JournaledTails> LogDirStorage::read_journals() {
   INJECTED_BUG("journal: a damaged round stops the broker",
                return storage::read_journals(disk_, path(), nullptr));
   std::set<std::string> damaged;
@@ -69,7 +69,7 @@ absl::StatusOr<storage::JournaledTails> LogDirectory::read_journals() {
 
 // partition.metadata has no checksum, so from feature level 8 the topic checkpoint repeats each id.
 // It also lists the sole replicas, which recovery must know before the broker has any metadata.
-absl::StatusOr<std::vector<ReplicaDirectory>> LogDirectory::find_replicas() {
+absl::StatusOr<std::vector<ReplicaDirectory>> LogDirStorage::find_replicas() {
   ASSIGN_OR_RETURN(std::vector<ReplicaDirectory> found, data_->partitions());
   INJECTED_BUG("partition: a topic id is believed unverified", return found);
   std::set<Checkpoints::Name> absent = checkpoints_.with_records();
@@ -103,7 +103,7 @@ absl::StatusOr<std::vector<ReplicaDirectory>> LogDirectory::find_replicas() {
   return found;
 }
 
-absl::Status LogDirectory::begin_journal(uint64_t bytes, Random& random, Executor& maker) {
+absl::Status LogDirStorage::begin_journal(uint64_t bytes, Random& random, Executor& maker) {
   if (bytes == 0) return absl::OkStatus();
   storage::JournalOptions options;
   options.directory = path();
@@ -114,14 +114,14 @@ absl::Status LogDirectory::begin_journal(uint64_t bytes, Random& random, Executo
   return absl::OkStatus();
 }
 
-uint64_t LogDirectory::restore_files() {
+uint64_t LogDirStorage::restore_files() {
   absl::Status status = check_present();
   if (status.ok()) status = data_->restore_files();
   LOG_IF(WARNING, !status.ok()) << "checking the files in " << path() << ": " << status.message();
   return data_->restored_files() + damaged_files_;
 }
 
-void LogDirectory::watch_disk(Instant now, Duration file_wait, bool paused) {
+void LogDirStorage::watch_disk(Instant now, Duration file_wait, bool paused) {
   if (paused) watch_.discount_process_pause();
   watch_.step(now, {.syncs = disk_.take_sync_activity(),
                     .flush_wait = flusher_.oldest_wait(now),
@@ -135,7 +135,7 @@ void LogDirectory::watch_disk(Instant now, Duration file_wait, bool paused) {
   LOG_IF(INFO, wait_ms == 0 && was_slow) << "the disk of " << path() << " is no longer slow";
 }
 
-void LogDirectory::check_free_space() {
+void LogDirStorage::check_free_space() {
   disk_loop_.post([&disk = disk_, state = state_, options = options_] {
     const auto space = disk.space(options.path);
     if (!space.ok()) return;
@@ -157,7 +157,7 @@ void LogDirectory::check_free_space() {
   });
 }
 
-void LogDirectory::count_kept_replicas(FileWorker& files) {
+void LogDirStorage::count_kept_replicas(FileWorker& files) {
   files.run([this]() -> Task {
     const absl::StatusOr<std::vector<std::string>> names = disk_.list(path());
     if (!names.ok()) return [] {};
@@ -173,7 +173,7 @@ void LogDirectory::count_kept_replicas(FileWorker& files) {
   });
 }
 
-absl::Status LogDirectory::check_present() {
+absl::Status LogDirStorage::check_present() {
   if (!options_.one_of_several) return absl::OkStatus();
   const absl::StatusOr<std::string> identity =
       storage::read_state_file(disk_, path() + "/meta.properties");
@@ -182,7 +182,7 @@ absl::Status LogDirectory::check_present() {
   return vanished_ ? absl::InternalError(kVanished) : absl::OkStatus();
 }
 
-absl::Status LogDirectory::failed() const {
+absl::Status LogDirStorage::failed() const {
   RETURN_IF_ERROR(flusher_.failed());
   RETURN_IF_ERROR(failed_);
   if (vanished_) return absl::InternalError(kVanished);

@@ -1,4 +1,4 @@
-#include "broker/server/seen_metadata.h"
+#include "broker/directories/seen_metadata.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 namespace {
 
 constexpr char kSeenMetadataName[] = "metadata-seen";
@@ -46,4 +46,4 @@ absl::Status SeenMetadata::save_now() {
   return newest_ == saved_ ? absl::OkStatus() : write_seen(directory_, newest_);
 }
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

@@ -23,18 +23,18 @@ struct LogDirView {
   std::optional<Future> closed = std::nullopt;  // a replica here that its move has closed
 };
 
-class LogDirs {
+class LogDirAccess {
  public:
   // In the order of log.dirs.
   virtual std::vector<LogDirView> describe() const = 0;
   virtual std::optional<size_t> index_of(std::string_view path) const = 0;
-  // Queues a move, as AlterReplicaLogDirs does. The replica's own directory cancels one.
+  // Queues a move, as AlterReplicaLogDirAccess does. The replica's own directory cancels one.
   virtual kafka::ErrorCode move(const metadata::TopicPartition& id, size_t to) = 0;
   // The state of the replica's disk if that is full, else nullptr.
   virtual const DiskState* full_disk_of(const metadata::TopicPartition& id) const = 0;
 
  protected:
-  ~LogDirs() = default;
+  ~LogDirAccess() = default;
 };
 
 }  // namespace barnabas::partition

@@ -1,4 +1,4 @@
-#include "broker/partition/log_directory.h"
+#include "broker/partition/log_dir_storage.h"
 
 #include "broker/partition/shell/kept_tail.h"
 #include "broker/partition/testing/one_broker.h"
@@ -6,9 +6,9 @@
 namespace barnabas::partition {
 namespace {
 
-class LogDirectoryTest : public OneBroker {};
+class LogDirStorageTest : public OneBroker {};
 
-TEST_F(LogDirectoryTest, KeepsTheFirstFailure) {
+TEST_F(LogDirStorageTest, KeepsTheFirstFailure) {
   log_directory->fail(absl::OkStatus());
   EXPECT_TRUE(log_directory->failed().ok());
   log_directory->fail(absl::InternalError("first"));
@@ -17,12 +17,12 @@ TEST_F(LogDirectoryTest, KeepsTheFirstFailure) {
   EXPECT_EQ(log_directory->failed(), absl::InternalError("first"));
 }
 
-TEST_F(LogDirectoryTest, AFullDiskStaysFullUntilFreeSpaceIsATenthAboveTheLimit) {
+TEST_F(LogDirStorageTest, AFullDiskStaysFullUntilFreeSpaceIsATenthAboveTheLimit) {
   down();
   disk.kill();
   loop = &simulation.start_node("broker");
-  log_directory = LogDirectory::open({.path = kPath, .self = kSelf, .free_bytes_min = 1000}, disk,
-                                     *loop, *random)
+  log_directory = LogDirStorage::open({.path = kPath, .self = kSelf, .free_bytes_min = 1000}, disk,
+                                      *loop, *random)
                       .value();
   const auto is_full_with = [&](uint64_t free_bytes) {
     const storage::Space space = disk.space(kPath).value();
@@ -38,7 +38,7 @@ TEST_F(LogDirectoryTest, AFullDiskStaysFullUntilFreeSpaceIsATenthAboveTheLimit) 
   EXPECT_FALSE(is_full_with(1000));
 }
 
-TEST_F(LogDirectoryTest, CountsKeptReplicasAndTails) {
+TEST_F(LogDirStorageTest, CountsKeptReplicasAndTails) {
   create("board");
   ASSERT_TRUE(disk.make_directories("/data/a-0.x-kept").ok());
   ASSERT_TRUE(disk.make_directories(std::string("/data/b-0.x") + kKeptTailSuffix).ok());

@@ -1,4 +1,4 @@
-#include "broker/server/topic_catalog.h"
+#include "broker/directories/topic_catalog.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include "metadata/feature_levels.h"
 #include "storage/testing/memory_disk.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 namespace {
 
 class TopicCatalogTest : public ::testing::Test {
@@ -117,4 +117,4 @@ TEST_F(TopicCatalogTest, ADamagedFileIsNotReportedAndIsRebuilt) {
 }
 
 }  // namespace
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

@@ -18,7 +18,7 @@
 #include "proto/session.pb.h"
 #include "storage/disk/disk.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 
 class TopicCatalog {
  public:
@@ -67,4 +67,4 @@ class TopicCatalog {
   std::string trouble_;
 };
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

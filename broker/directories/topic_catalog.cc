@@ -1,4 +1,4 @@
-#include "broker/server/topic_catalog.h"
+#include "broker/directories/topic_catalog.h"
 
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
@@ -10,7 +10,7 @@
 #include "metadata/feature_levels.h"
 #include "storage/directory/topic_catalog_file.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 
 TopicCatalog::TopicCatalog(storage::Disk& disk, const std::string& directory,
                            partition::FileWorker& files)
@@ -162,4 +162,4 @@ void TopicCatalog::add_to(proto::Inventory& inventory) const {
   if (index_ > inventory.catalog().index()) *inventory.mutable_catalog() = to_proto();
 }
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

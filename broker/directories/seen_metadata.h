@@ -16,7 +16,7 @@
 #include "metadata/history.h"
 #include "storage/directory/data_directory.h"
 
-namespace barnabas::broker {
+namespace barnabas::directories {
 
 class SeenMetadata {
  public:
@@ -41,4 +41,4 @@ class SeenMetadata {
   std::string trouble_;
 };
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::directories

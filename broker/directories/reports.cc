@@ -1,0 +1,71 @@
+#include "broker/directories/reports.h"
+
+#include <algorithm>
+
+#include "metadata/feature_levels.h"
+
+namespace barnabas::directories {
+
+void add_to_registration(const LogDirs& dirs, proto::Register& registration) {
+  const proto::LastStop& newest = dirs.newest().last_stop();
+  for (const LogDir* dir : dirs.online()) {
+    const metadata::Tenure& seen = dir->seen_at_start();
+    // A quorum that has registered this broker since had the decision, or gave it up in a recovery.
+    if (seen.last_decision.value() > registration.seen().last_decision() &&
+        seen.last_decision.value() >= newest.epoch()) {
+      metadata::write_tenure(seen, *registration.mutable_seen());
+    }
+    registration.add_directories(dir->storage().id().bytes());
+    if (dirs.has_several()) *registration.add_last_stops() = dir->last_stop();
+  }
+  registration.set_last_epoch(newest.epoch());
+  registration.set_clean_stop(newest.clean());
+  registration.set_offline_directories(
+      static_cast<int32_t>(dirs.entries().size() - dirs.online().size()));
+  registration.set_new_disk(std::ranges::all_of(dirs.entries(), &LogDir::is_new_disk));
+}
+
+void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory) {
+  for (int32_t index = 0; const LogDir* dir : dirs.online()) dir->add_to(inventory, index++);
+}
+
+void add_disk_health(LogDirs& dirs, const metadata::Image& image, proto::Heartbeat& heartbeat) {
+  // Sums, because the controller plans moves between brokers with them.
+  uint64_t free = 0, total = 0;
+  for (const LogDir* dir : dirs.online()) {
+    free += dir->storage().state().free_bytes;
+    total += dir->storage().state().total_bytes;
+  }
+  heartbeat.set_disk_free_bytes(static_cast<int64_t>(free));
+  heartbeat.set_disk_total_bytes(static_cast<int64_t>(total));
+  const partition::DiskState& disk = dirs.state();
+  heartbeat.set_disk_full(disk.full);
+  heartbeat.set_kept_replicas(disk.kept_replicas.load());
+  if (metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
+    heartbeat.set_disk_wait_ms(disk.wait_ms.load());
+    scrub::DamageReport damage;
+    add_damage(dirs, damage);
+    for (auto& range : damage.ranges()) *heartbeat.add_damaged() = std::move(range);
+  }
+  if (metadata::is_finalized(image, metadata::Level::kReassignments))
+    dirs.sizes().add_to(heartbeat);
+  if (metadata::is_finalized(image, metadata::Level::kVerifiedData)) {
+    heartbeat.set_kept_tails(disk.kept_tails.load());
+  }
+}
+
+void add_damage(const LogDirs& dirs, scrub::DamageReport& report) {
+  for (const LogDir& dir : dirs.entries()) {
+    if (dir.scrubber() != nullptr) report.add(dir.scrubber()->report(), dir.is_online());
+  }
+}
+
+std::vector<const storage::FlushStatistics*> flush_statistics(const LogDirs& dirs) {
+  std::vector<const storage::FlushStatistics*> out;
+  for (const LogDir& dir : dirs.entries()) {
+    if (dir.was_opened()) out.push_back(&dir.storage().flusher().statistics());
+  }
+  return out;
+}
+
+}  // namespace barnabas::directories
