@@ -15,6 +15,7 @@
 
 #include "broker/group/testing/group_checker.h"
 #include "broker/group/testing/group_world.h"
+#include "common/sim/bug_search.h"
 #include "common/sim/probes.h"
 
 namespace barnabas::group {
@@ -427,43 +428,45 @@ TEST(ShardProperty, TheSameSeedGivesTheSameHistory) {
 
 // The first violation that the mistake leads to, over the same seeds.
 std::string found(const char* mistake) {
-  const Planted mistaken(mistake);
-  const uint64_t last = seeds();
-  for (uint64_t seed = 1; seed <= last; ++seed) {
-    History run(seed);
-    const std::vector<std::string> violations = run.go();
-    if (!violations.empty()) return violations.front();
-  }
-  return "nothing";
+  return search_for_bug(mistake, 1, seeds(),
+                        [](uint64_t seed) {
+                          const std::vector<std::string> violations = History(seed).go();
+                          return violations.empty() ? std::string() : violations.front();
+                        })
+      .finding;
+}
+
+// One of `texts`, unless an invariant of the coordinator fires first.
+template <typename... Texts>
+auto reports_one_of(Texts... texts) {
+  return testing::AnyOf(testing::HasSubstr(texts)..., testing::StartsWith(kInvariantFired));
 }
 
 TEST(ShardProperty, FindsAnswersThatAreGivenBeforeTheCommit) {
   EXPECT_THAT(found("group: answers before the commit"),
-              testing::HasSubstr("is acknowledged before it is committed"));
+              reports_one_of("is acknowledged before it is committed"));
 }
 
 TEST(ShardProperty, FindsAMissingGenerationCheck) {
   EXPECT_THAT(found("group: skips the generation check"),
-              testing::AnyOf(testing::HasSubstr("passes though"),
-                             testing::HasSubstr("that is not committed")));
+              reports_one_of("passes though", "that is not committed"));
 }
 
 TEST(ShardProperty, FindsALostJoin) {
-  EXPECT_THAT(found("group: loses a parked join"), testing::HasSubstr("is not answered in time"));
+  EXPECT_THAT(found("group: loses a parked join"), reports_one_of("is not answered in time"));
 }
 
 TEST(ShardProperty, FindsAForgottenTombstone) {
   EXPECT_THAT(found("group: forgets a tombstone"),
-              testing::AnyOf(testing::HasSubstr("is in the log"), testing::HasSubstr("is read of"),
-                             testing::HasSubstr("a load would also give")));
+              reports_one_of("is in the log", "is read of", "a load would also give"));
 }
 
 TEST(ShardProperty, FindsReadsOfWhatIsNotCommitted) {
-  EXPECT_THAT(found("group: reads what is not committed"), testing::HasSubstr("is read of"));
+  EXPECT_THAT(found("group: reads what is not committed"), reports_one_of("is read of"));
 }
 
 TEST(ShardProperty, FindsAGenerationThatIsUsedTwice) {
-  EXPECT_THAT(found("group: keeps the generation"), testing::HasSubstr("has two leaders"));
+  EXPECT_THAT(found("group: keeps the generation"), reports_one_of("has two leaders"));
 }
 
 }  // namespace

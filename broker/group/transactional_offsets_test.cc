@@ -14,7 +14,7 @@
 
 #include "broker/group/shard.h"
 #include "broker/group/state/group_records.h"
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 
 namespace barnabas::group {
 namespace {
@@ -178,8 +178,10 @@ TEST(TransactionalOffsets, MatchTheLogLiveReplayedAndCompacted) {
 TEST(TransactionalOffsets, TheModelFindsInjectedBugs) {
   for (const char* bug :
        {"group: commits the offsets of an aborted transaction", "group: ignores require_stable"}) {
-    const Planted planted(bug);
-    EXPECT_FALSE(PendingWorld(1).run() && PendingWorld(2).run()) << bug;
+    const auto play = [](uint64_t seed) {
+      return std::string(PendingWorld(seed).run() ? "" : "differs from the model");
+    };
+    EXPECT_NE(search_for_bug(bug, 1, 2, play).finding, "") << bug;
   }
 }
 

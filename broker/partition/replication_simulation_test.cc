@@ -10,6 +10,7 @@
 #include <string>
 
 #include "broker/partition/testing/replication_world.h"
+#include "common/sim/bug_search.h"
 #include "common/sim/probes.h"
 #include "tools/sanitizers/seeds.h"
 
@@ -71,16 +72,14 @@ TEST(ReplicationSimulation, TheSameSeedGivesTheSameRun) {
 class PlantedMistakeTest : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(PlantedMistakeTest, IsCaught) {
-  const Planted mistaken(GetParam());
-  for (uint64_t seed = 1; seed <= number_of("PLANT_SEEDS", 100); ++seed) {
-    WorldOptions options;
-    options.seed = seed;
-    const std::string violation = run_world(options).violation;
-    if (violation.empty()) continue;
-    std::printf("%s\n", violation.c_str());
-    return;
-  }
-  ADD_FAILURE() << "no seed has caught it; it had " << Planted::moments() << " moments";
+  const BugSearch search =
+      search_for_bug(GetParam(), 1, number_of("PLANT_SEEDS", 100), [](uint64_t seed) {
+        WorldOptions options;
+        options.seed = seed;
+        return run_world(options).violation;
+      });
+  ASSERT_NE(search.finding, "") << "no seed has caught it; it had " << search.moments << " moments";
+  std::printf("%s\n", search.finding.c_str());
 }
 
 INSTANTIATE_TEST_SUITE_P(

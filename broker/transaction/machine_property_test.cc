@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "broker/transaction/machine.h"
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 
 namespace barnabas::transaction {
 namespace {
@@ -328,12 +328,8 @@ TEST(TxnMachineProperty, FindsInjectedBugs) {
         "txn: a load forgets the markers of a prepared transaction", "txn: a load forgets timeouts",
         "txn: does not retry a marker", "txn: responds before the record is committed",
         "txn: sends markers before the decision is committed", "txn: verifies any partition"}) {
-    const Planted planted(bug);
-    bool found = false;
-    for (uint64_t seed = 1; seed <= kTxnSeeds && !found; ++seed) {
-      found = !TxnWorld(seed).run().empty();
-    }
-    EXPECT_TRUE(found) << bug;
+    const auto play = [](uint64_t seed) { return TxnWorld(seed).run(); };
+    EXPECT_NE(search_for_bug(bug, 1, kTxnSeeds, play).finding, "") << bug;
   }
 }
 

@@ -7,7 +7,7 @@
 #include <initializer_list>
 #include <string>
 
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 
 namespace barnabas {
 
@@ -17,12 +17,11 @@ inline std::string missed_bugs(const std::function<std::string(uint64_t)>& play,
                                std::initializer_list<const char*> bugs) {
   std::string missed;
   for (const std::string name : bugs) {
-    uint64_t seed = 1;
-    for (const Planted bug(name); seed <= seeds && play(seed).empty();) ++seed;
-    if (seed > seeds) {
+    const BugSearch search = search_for_bug(name, 1, seeds, play);
+    if (search.finding.empty()) {
       missed += name + ": no seed fails\n";
-    } else if (!play(seed).empty()) {
-      missed += name + ": seed " + std::to_string(seed) + " fails without it\n";
+    } else if (!play(search.seed).empty()) {
+      missed += name + ": seed " + std::to_string(search.seed) + " fails without it\n";
     }
   }
   return missed;

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 #include "controller/testing/sim_quorum.h"
 
 namespace barnabas::controller {
@@ -199,16 +199,16 @@ TEST(ExactlyOnce, S3_P32_I53_EachRequestIsDecidedOnceHoweverOftenAndWhereverItIs
 
 // The same faults find it at once when requests are not remembered.
 TEST(ExactlyOnce, S3_AControllerThatForgetsRequestsIsFound) {
-  const Planted forgets("controller: forgets what was asked before");
-  std::string broken;
-  for (uint64_t seed = 1; seed <= 20 && broken.empty(); ++seed) {
+  const auto play = [](uint64_t seed) {
     Faults faults(seed);
+    std::string broken;
     for (int step = 0; step < 50 && broken.empty(); ++step) {
       faults.step();
       broken = faults.broken();
     }
-  }
-  EXPECT_NE(broken, "");
+    return broken;
+  };
+  EXPECT_NE(search_for_bug("controller: forgets what was asked before", 1, 20, play).finding, "");
 }
 
 }  // namespace

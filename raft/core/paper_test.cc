@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 #include "raft/core/describe.h"
 #include "raft/testing/stage.h"
 
@@ -187,10 +187,12 @@ TEST(PaperLeaders, P1_CommitOnlyThroughAnEntryOfTheirOwnTerm) {
 }
 
 TEST(PaperLeaders, P1_WithoutThatRuleTheOldEntryIsTakenForCommitted) {
-  const Planted mistake("raft: commits old terms by counting");
-  Stage stage(3, 1);
-  ASSERT_NO_FATAL_FAILURE(store_an_old_entry_on_a_majority(stage));
-  EXPECT_EQ(stage.core(1).commit(), LogIndex{2});
+  const std::string finding = finding_with_bug("raft: commits old terms by counting", [] {
+    Stage stage(3, 1);
+    store_an_old_entry_on_a_majority(stage);
+    return std::string();
+  });
+  EXPECT_NE(finding.find("I8: committed an old term's entry"), std::string::npos) << finding;
 }
 
 TEST(PaperLeaders, S4_P30_ASingleVoterCommitsOnlyAfterItsOwnSync) {

@@ -164,7 +164,7 @@ INSTANTIATE_TEST_SUITE_P(
         Mistake{"P14_AcknowledgementBeforeTheSync", "raft: acknowledges before the sync",
                 "I9|I10|I11"},
         Mistake{"P1_OldTermsCommittedByCounting", "raft: commits old terms by counting",
-                "I5|I12|I14|I6|I4"},
+                "I8|I5|I12|I14|I6|I4"},
         Mistake{"P20_TrustInAStaleAppendCompletion", "raft: trusts a stale append completion",
                 "I9|I10|I11"},
         Mistake{"P16_VotesThatWereNotPersisted", "raft: vote not persisted", "I1:|I2|I10"},

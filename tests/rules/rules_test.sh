@@ -45,7 +45,7 @@ while IFS='|' read -r rule mistake target filter; do
     fail "$rule: $target has no test $filter" "$scratch/sound"
   elif run broken "$target" "$filter" "$mistake"; then
     fail "$rule: $target $filter does not notice \"$mistake\"" "$scratch/broken"
-  elif ! grep -q '^\[  FAILED  \]\|Check failed' "$scratch/broken"; then
+  elif ! grep -q '^\[  FAILED  \]\|Check failed\|broken invariant: ' "$scratch/broken"; then
     fail "$rule: $target $filter ended with \"$mistake\" without a verdict" "$scratch/broken"
   elif grep -q 'planted: had its moment 0 times' "$scratch/broken"; then
     fail "$rule: \"$mistake\" never had its moment in $target $filter" "$scratch/broken"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Each name in planted("...") and reached("...") in the code stands in mistakes.txt and marks.txt,
+# Each name in INJECTED_BUG("...") and reached("...") in the code stands in mistakes.txt and marks.txt,
 # and each name there stands in the code: a list that has gone stale promises what nobody checks.
 # Each mistake names the files that plant it and must see it, and each mark that the whole cluster
 # does not demand the test that does: these must say so, and be built by their folder's BUILD.bazel.
@@ -71,7 +71,7 @@ check_files() {
   done < <(sed -e "/^#/d" -e "/^$/d" "$lists/$list")
 }
 
-compare planted mistakes.txt
+compare INJECTED_BUG mistakes.txt
 compare reached marks.txt
 check_files mistakes.txt needed
 check_files marks.txt ""

@@ -14,6 +14,7 @@
 
 #include "broker/group/testing/first_violation.h"
 #include "broker/group/testing/simulated_consumer.h"
+#include "common/sim/bug_search.h"
 #include "common/sim/probes.h"
 
 namespace barnabas::group {
@@ -236,8 +237,10 @@ TEST(ConsumerSimulation, FindsInjectedBugs) {
            {"group: keeps the partitions of a removed consumer", "does not converge"},
            {"group: ignores changed topics", "does not converge"},
            {"group: skips the member epoch check", "after the partition had moved"}}) {
-    const Planted injected(bug);
-    EXPECT_NE(first_violation<ConsumerHistory>(1000, violation), "") << bug;
+    const auto search = [&text = violation] {
+      return first_violation<ConsumerHistory>(1000, text);
+    };
+    EXPECT_NE(finding_with_bug(bug, search), "") << bug;
   }
 }
 

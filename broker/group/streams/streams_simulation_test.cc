@@ -17,6 +17,7 @@
 
 #include "broker/group/testing/consumer_world.h"
 #include "broker/group/testing/first_violation.h"
+#include "common/sim/bug_search.h"
 #include "common/sim/probes.h"
 #include "tools/sanitizers/seeds.h"
 
@@ -255,9 +256,10 @@ TEST(StreamsSimulation, HoldsInRandomHistories) {
 }
 
 TEST(StreamsSimulation, FindsATaskThatMovesBeforeItsRevocation) {
-  const Planted injected("group: does not wait for a task's revocation");
   for (const char* violation : {"two active owners", "two copies"}) {
-    EXPECT_NE(first_violation<StreamsHistory>(200, violation), "") << violation;
+    const auto search = [&] { return first_violation<StreamsHistory>(200, violation); };
+    EXPECT_NE(finding_with_bug("group: does not wait for a task's revocation", search), "")
+        << violation;
   }
 }
 

@@ -8,7 +8,7 @@
 
 #include "broker/share/delivery/share_partition.h"
 #include "broker/share/delivery/state_writer.h"
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 
 namespace barnabas::share {
 namespace {
@@ -260,8 +260,7 @@ TEST(DeliveryProperty, MatchesTheModel) { EXPECT_EQ(first_delivery_problem(), ""
 TEST(DeliveryProperty, CatchesInjectedBugs) {
   for (const char* bug :
        {"share: a late write replaces newer state", "share: any member may acknowledge"}) {
-    const Planted planted(bug);
-    EXPECT_NE(first_delivery_problem(), "") << bug;
+    EXPECT_NE(finding_with_bug(bug, first_delivery_problem), "") << bug;
   }
 }
 

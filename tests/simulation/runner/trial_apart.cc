@@ -129,6 +129,10 @@ __attribute__((noreturn)) void say_and_end() {
   verdict.outcome = Outcome::kCrash;
   verdict.invariant =
       absl::StrCat("a broken CHECK at ", last_words.substr(0, last_words.find(' ')));
+  // All of common/invariant.h abort on one line, so only the text tells them apart.
+  if (const size_t text = last_words.find("broken invariant: "); text != std::string::npos) {
+    verdict.invariant = last_words.substr(text);
+  }
   verdict.finding = absl::StrCat("a broken CHECK: ", last_words);
   if (watched != nullptr) {
     verdict.report = watched->report();

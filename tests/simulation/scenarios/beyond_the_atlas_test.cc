@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <string>
 
+#include "common/sim/bug_search.h"
 #include "common/sim/probes.h"
 #include "tests/simulation/runner/run.h"
 
@@ -49,15 +50,16 @@ TEST(BeyondTheAtlas, WhatIsServedIsTrue) {
 // The same runs would see what a broker serves that its disk has damaged (S25).
 TEST(BeyondTheAtlas, S25_DamageThatIsServedIsSeen) {
   FLAGS_minloglevel = google::GLOG_FATAL;
-  const Planted planted("storage: a cold read is not verified");
-  std::string found;
-  for (uint64_t seed = 1; seed <= 25 && found.empty(); ++seed) {
+  const auto play = [](uint64_t seed) -> std::string {
     SwarmOptions options = draw_beyond_the_atlas(seed);
     options.cluster.broker.scrub_bytes_per_second = 0;  // it would repair the damage first
-    simulation::Run run(options);
-    found = run.execute();
-  }
-  EXPECT_NE(found.find("does not match its checksum"), std::string::npos) << found;
+    return simulation::Run(options).execute();
+  };
+  const std::string found =
+      search_for_bug("storage: a cold read is not verified", 1, 25, play).finding;
+  EXPECT_TRUE(found.find("does not match its checksum") != std::string::npos ||
+              found.starts_with(kInvariantFired))
+      << found;
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "common/sim/probes.h"
+#include "common/sim/bug_search.h"
 #include "tests/simulation/runner/run.h"
 
 namespace barnabas::simulation {
@@ -100,22 +100,18 @@ TEST_F(GroupScenario, GroupsThatAreLeftInPeaceProcessAndCommitEverything) {
 class GroupMistake : public GroupScenario {
  protected:
   void expect_caught(const std::string& mistake, const std::vector<Fault>& faults, uint64_t first) {
-    for (uint64_t seed = first; seed < first + 20; ++seed) {
-      const std::string violation = run(seed, mistake, faults);
-      if (violation.empty()) continue;
-      ASSERT_EQ(run(seed, "", faults), "") << "seed " << seed << " without the mistake";
-      std::printf("%s: caught with seed %d: %s\n", mistake.c_str(), static_cast<int>(seed),
-                  violation.c_str());
-      return;
-    }
-    ADD_FAILURE() << mistake << ": no seed has caught it";
+    const BugSearch search = search_for_bug(mistake, first, first + 19,
+                                            [&](uint64_t seed) { return run(seed, faults); });
+    ASSERT_NE(search.finding, "") << mistake << ": no seed has caught it";
+    ASSERT_EQ(run(search.seed, faults), "") << "seed " << search.seed << " without the mistake";
+    std::printf("%s: caught with seed %d: %s\n", mistake.c_str(), static_cast<int>(search.seed),
+                search.finding.c_str());
   }
 
   uint32_t consumer_percent = 0;
 
  private:
-  std::string run(uint64_t seed, const std::string& mistake,
-                  const std::vector<Fault>& faults) const {
+  std::string run(uint64_t seed, const std::vector<Fault>& faults) const {
     SwarmOptions options = with_groups(seed);
     options.faults = faults;
     options.between_faults = milliseconds(1000);
@@ -124,7 +120,6 @@ class GroupMistake : public GroupScenario {
     options.workload.groups.session_timeout = seconds(1);
     options.liveness_limit = seconds(20);
     use_consumer_protocol(consumer_percent, options.workload.groups, options.cluster.broker);
-    const Planted planted(mistake);
     simulation::Run run(std::move(options));
     return run.execute();
   }
