@@ -99,15 +99,18 @@ class Recovery {
     return absl::OkStatus();
   }
 
+  bool lacks_restart_mark(Offset first) const {
+    INJECTED_BUG("storage: a new log may lack its first segment", return false);
+    return marks_restarts_ && std::ranges::count(restarts_, first) == 0;
+  }
+
   // A log without its first segment looks trimmed, and as leader it would make the other replicas
   // delete those records too. A follower that restarts its log also begins above the checkpointed
   // start, but it lowers the recovery point first, and removes the old indexes before it appends.
   // From level 8 it also leaves a `.restart` file, because a new log may show neither sign.
   absl::Status check_first_segment() {
-    if (!hints_.keep_gaps || !hints_.log_start.has_value() ||
-        planted("storage: a missing first segment counts as trimmed")) {
-      return absl::OkStatus();
-    }
+    if (!hints_.keep_gaps || !hints_.log_start.has_value()) return absl::OkStatus();
+    INJECTED_BUG("storage: a missing first segment counts as trimmed", return absl::OkStatus());
     const Offset start = *hints_.log_start;
     if (log_.segments.empty()) {
       const bool journaled = hints_.journaled != nullptr && !hints_.journaled->pieces().empty();
@@ -116,9 +119,7 @@ class Recovery {
     }
     const Offset first = log_.segments.front()->base();
     const bool orphan = !indexes_.empty() && indexes_.front() <= start;
-    const bool unmarked = marks_restarts_ && std::ranges::count(restarts_, first) == 0 &&
-                          !planted("storage: a new log may lack its first segment");
-    if (first > start && (unmarked || hints_.recovery_point > start ||
+    if (first > start && (lacks_restart_mark(first) || hints_.recovery_point > start ||
                           (orphan && log_.segments.front()->size() > 0))) {
       if (!sole_) return damage(absl::StrCat("lacks the segments below offset ", first.value()));
       RETURN_IF_ERROR(add_first_segment(start));
@@ -376,7 +377,7 @@ class Recovery {
       ASSIGN_OR_RETURN(const bool torn, looks_torn(read, begin, segment.size()));
       keeps_all = !torn;
     }
-    if (planted("storage: recovery cuts sound batches behind damage")) keeps_all = false;
+    INJECTED_BUG("storage: recovery cuts sound batches behind damage", keeps_all = false);
     if (!keeps_all && begin.offset >= synced_end_) return std::nullopt;
     const Offset end = next != nullptr ? next->base() : Offset{INT64_MAX};
     const Offset limit = keeps_all ? end : std::min(synced_end_, end);
@@ -541,7 +542,7 @@ class Recovery {
   // still hold Y, whose base offset fits. But Y's link names the epoch and checksum of X, not of
   // X', so Y is skipped.
   absl::Status continue_from_journal() {
-    if (planted("journal: a start leaves it unread")) return absl::OkStatus();
+    INJECTED_BUG("journal: a start leaves it unread", return absl::OkStatus());
     return visit_journal([&](const kafka::BatchView& batch, bool linked) {
       // The log was durable up to this batch, so the records in between are lost.
       if (sole_ && batch.base_offset() > log_.end && batch.leader_epoch() >= log_.epochs.last()) {
@@ -549,9 +550,8 @@ class Recovery {
         add_gap(last, {{last.size(), log_.end}, {last.size(), batch.base_offset()}});
         linked = true;
       }
-      const bool follows =
-          batch.base_offset() == log_.end &&
-          (linked || planted("journal: any batch at the end of a log continues it"));
+      INJECTED_BUG("journal: any batch at the end of a log continues it", linked = true);
+      const bool follows = linked && batch.base_offset() == log_.end;
       return follows && check(batch).ok() ? append(batch) : absl::OkStatus();
     });
   }
@@ -625,7 +625,7 @@ class Recovery {
     const auto identity = home_.disk.open(identity_path(home_.directory), OpenMode::kReadWrite);
     if (identity.ok()) to_sync_.files.push_back(*identity);
     to_sync_.directories = {home_.directory, parent_directory(home_.directory)};
-    if (planted("storage: what recovery finds counts as durable")) return absl::OkStatus();
+    INJECTED_BUG("storage: what recovery finds counts as durable", return absl::OkStatus());
     return home_.disk.sync_and_wait(to_sync_);
   }
 
