@@ -8,14 +8,14 @@
 namespace barnabas::simulation {
 namespace {
 
-// A leader that counts what is not on disk loses records as soon as enough machines lose power.
+// Logs diverge only after a fault, so no invariant sees this bug before the first one.
 TEST(Shrink, LeavesTheFewFaultsThatAMistakeNeeds) {
   FLAGS_minloglevel = google::GLOG_FATAL;
   const std::string settings =
       "faults=power-broker+power-all+isolate+kill-broker,between_faults_ms=300,sync_us=5000,"
       "churn=0,groups=0,transactional=0,shares=0,calm_ms=0,directories=1,mirror=0,streams=0";
   Trial trial;
-  trial.mistake = "partition: counts what is not on disk";
+  trial.mistake = "partition: a follower never hears that it diverges";
   Verdict verdict;
   for (uint64_t seed = 1; seed < 30 && verdict.outcome == Outcome::kPassed; ++seed) {
     trial.options = draw(seed);
