@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -10,29 +11,13 @@
 namespace barnabas {
 namespace {
 
-std::string* text_field(std::string_view key, TlsSettings& settings) {
+std::string* librdkafka_field(std::string_view key, TlsSettings& settings) {
   KeyStore& own = settings.keystore;
   TrustStore& trust = settings.truststore;
   const std::pair<std::string_view, std::string*> fields[] = {
-      {"ssl.keystore.location", &own.location},
-      {"ssl.keystore.password", &own.password},
-      {"ssl.keystore.key.location", &own.key_location},
-      {"ssl.keystore.key", &own.key},
-      {"ssl.keystore.certificate.chain", &own.certificate_chain},
-      {"ssl.key.password", &own.key_password},
-      {"ssl.truststore.location", &trust.location},
-      {"ssl.truststore.password", &trust.password},
-      {"ssl.truststore.certificates", &trust.certificates},
-      {"ssl.crl.location", &settings.crl_location},
-      {"ssl.principal.mapping.rules", &settings.principal_rules},
-      {"ssl.node.mapping.rules", &settings.node_rules},
-      // librdkafka
-      {"ssl.certificate.location", &own.location},
-      {"ssl.certificate.pem", &own.certificate_chain},
-      {"ssl.key.location", &own.key_location},
-      {"ssl.key.pem", &own.key},
-      {"ssl.ca.location", &trust.location},
-      {"ssl.ca.pem", &trust.certificates},
+      {"ssl.certificate.location", &own.location}, {"ssl.certificate.pem", &own.certificate_chain},
+      {"ssl.key.location", &own.key_location},     {"ssl.key.pem", &own.key},
+      {"ssl.ca.location", &trust.location},        {"ssl.ca.pem", &trust.certificates},
   };
   for (const auto& [name, field] : fields) {
     if (name == key) return field;
@@ -64,23 +49,35 @@ absl::Status apply_tls_versions(const std::string& lower, TlsSettings& settings)
   return settings.tls12 || settings.tls13 ? absl::OkStatus() : absl::InvalidArgumentError(kAdvice);
 }
 
+absl::Status apply_tls_row(const DeclaredSetting& setting, std::string_view value) {
+  const ConfigKey& key = setting.key;
+  if (int64_t number = 0;
+      (key.type == KeyType::kInt || key.type == KeyType::kLong) &&
+      (!absl::SimpleAtoi(std::string(value), &number) || number < key.min || number > key.max)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("must be a number from ", key.min, " to ", key.max));
+  }
+  assign_setting(key, value, *setting.field);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status apply_tls_setting(std::string_view key, std::string_view value,
                                TlsSettings& settings) {
-  if (std::string* field = text_field(key, settings)) {
+  if (std::string* field = librdkafka_field(key, settings)) {
     *field = key == "ssl.ca.location" && value == "probe" ? "" : value;  // the system's CAs
     return absl::OkStatus();
   }
   const std::string lower = absl::AsciiStrToLower(std::string(value));
-  if (key == "ssl.keystore.type" || key == "ssl.truststore.type") {
+  if (key == KeyStore::kType.name || key == TrustStore::kType.name) {
     return require_one_of(lower, {"pem", "pkcs12", "jks"}, "must be PEM, PKCS12 or JKS");
   }
   if (key == "ssl.protocol") {
     return require_one_of(lower, {"tls", "tlsv1.2", "tlsv1.3"}, "must be TLSv1.2 or TLSv1.3");
   }
-  if (key == "ssl.enabled.protocols") return apply_tls_versions(lower, settings);
-  if (key == "ssl.cipher.suites") {
+  if (key == TlsSettings::kProtocols.name) return apply_tls_versions(lower, settings);
+  if (key == TlsSettings::kCipherSuites.name) {
     settings.cipher_suites = split_tls_list(std::string(value));
     return absl::OkStatus();
   }
@@ -88,20 +85,19 @@ absl::Status apply_tls_setting(std::string_view key, std::string_view value,
     settings.verify_host = !lower.empty() && lower != "none";
     return require_one_of(lower, {"https", "none", ""}, "must be https or empty");
   }
-  if (key == "ssl.client.auth") {
+  if (key == TlsSettings::kClientAuth.name) {
     settings.client_auth = lower == "none"        ? ClientAuth::kNone
                            : lower == "requested" ? ClientAuth::kRequested
                                                   : ClientAuth::kRequired;
     return require_one_of(lower, {"none", "requested", "required"},
                           "must be none, requested or required");
   }
-  if (key == "ssl.reload.interval.ms") {
-    int32_t interval = 0;
-    if (!absl::SimpleAtoi(lower, &interval) || interval < 0) {
-      return absl::InvalidArgumentError("must be a number from 0 to 2147483647");
+  for (const auto& rows : {declared_settings(settings.keystore),
+                           declared_settings(settings.truststore), declared_settings(settings)}) {
+    for (const DeclaredSetting& setting : rows) {
+      if (setting.key.name == key && setting.field.has_value())
+        return apply_tls_row(setting, value);
     }
-    settings.reload_interval = std::chrono::milliseconds(interval);
-    return absl::OkStatus();
   }
   return absl::NotFoundError("is not a TLS setting");
 }

@@ -10,18 +10,28 @@
 #include <string_view>
 #include <vector>
 
+#include "common/setting.h"
+
 namespace barnabas {
 
 enum class ClientAuth : uint8_t { kNone, kRequested, kRequired };
 
 // This side's certificate chain and private key. The format of a file is detected from its content.
 struct KeyStore {
-  std::string location = {};           // PKCS#12, JKS, or PEM with the chain and optionally the key
-  std::string password = {};           // of a PKCS#12 or JKS file
-  std::string key_location = {};       // PEM, if the key has its own file
-  std::string key_password = {};       // of an encrypted PEM key, or of a key in JKS
-  std::string key = {};                // PEM text
-  std::string certificate_chain = {};  // PEM text
+  SETTING(std::string, location, "ssl.keystore.location", kString, "",
+          "PEM, PKCS#12 or JKS file with this node's key and certificate chain. Every ssl.* key "
+          "can be set for one listener as listener.name.NAME.KEY, and controllers read them too.");
+  SETTING(std::string, password, "ssl.keystore.password", kPassword, "",
+          "Password of a PKCS#12 or JKS key store.");
+  SETTING(std::string, key_location, "ssl.keystore.key.location", kString, "",
+          "PEM file with the private key, if ssl.keystore.location has only certificates.");
+  SETTING(std::string, key_password, "ssl.key.password", kPassword, "",
+          "Password of an encrypted PEM key.");
+  SETTING(std::string, key, "ssl.keystore.key", kPassword, "", "The private key as PEM text.");
+  SETTING(std::string, certificate_chain, "ssl.keystore.certificate.chain", kPassword, "",
+          "The certificate chain as PEM text, instead of ssl.keystore.location.");
+  SETTING_KEY(kType, "ssl.keystore.type", kString, "",
+              "PEM, PKCS12 or JKS; the format is detected from the file.");
 
   bool empty() const { return location.empty() && certificate_chain.empty(); }
   friend bool operator==(const KeyStore&, const KeyStore&) = default;
@@ -29,9 +39,16 @@ struct KeyStore {
 
 // The CAs that may sign a peer's certificate. If it is empty, a client trusts the system's CAs.
 struct TrustStore {
-  std::string location = {};  // PKCS#12, JKS, PEM, or a directory of PEM files
-  std::string password = {};
-  std::string certificates = {};  // PEM text
+  // `location` may also be a directory of PEM files.
+  SETTING(
+      std::string, location, "ssl.truststore.location", kString, "",
+      "PEM, PKCS#12 or JKS file with the CAs that may sign the certificates of clients and nodes.");
+  SETTING(std::string, password, "ssl.truststore.password", kPassword, "",
+          "Password of a PKCS#12 or JKS trust store.");
+  SETTING(std::string, certificates, "ssl.truststore.certificates", kPassword, "",
+          "The trusted CAs as PEM text, instead of ssl.truststore.location.");
+  SETTING_KEY(kType, "ssl.truststore.type", kString, "",
+              "PEM, PKCS12 or JKS; the format is detected from the file.");
 
   bool empty() const { return location.empty() && certificates.empty(); }
   friend bool operator==(const TrustStore&, const TrustStore&) = default;
@@ -40,16 +57,34 @@ struct TrustStore {
 struct TlsSettings {
   KeyStore keystore = {};
   TrustStore truststore = {};
-  std::string crl_location = {};  // certificate revocation lists
-  bool tls12 = true;              // ssl.enabled.protocols
+  SETTING(
+      std::string, crl_location, "ssl.crl.location", kString, "",
+      "File with certificate revocation lists, in PEM or DER. It is reloaded as the stores are.");
+  SETTING_KEY(kProtocols, "ssl.enabled.protocols", kList, "TLSv1.2,TLSv1.3",
+              "Allowed TLS versions.");
+  bool tls12 = true;
   bool tls13 = true;
-  std::vector<std::string> cipher_suites = {};  // IANA names; empty: the default AEAD suites
-  bool verify_host = true;                      // clients: ssl.endpoint.identification.algorithm
+  SETTING_KEY(
+      kCipherSuites, "ssl.cipher.suites", kList, "",
+      "Allowed cipher suites, by IANA name; by default all AEAD suites with forward secrecy.",
+      .described = Described::kWithEmptyDefault);
+  std::vector<std::string> cipher_suites = {};
+  bool verify_host = true;  // clients: ssl.endpoint.identification.algorithm
   // Nodes only.
+  SETTING_KEY(kClientAuth, "ssl.client.auth", kString, "none",
+              "Whether clients must present a certificate. A controller's SSL listener defaults to "
+              "required. A SASL_SSL listener reads it only with the prefix listener.name.NAME.",
+              .allowed = "none,requested,required");
   ClientAuth client_auth = ClientAuth::kNone;
-  std::string principal_rules = "DEFAULT";          // ssl.principal.mapping.rules
-  std::string node_rules = {};                      // ssl.node.mapping.rules
-  std::chrono::milliseconds reload_interval{5000};  // 0: never
+  SETTING(std::string, principal_rules, "ssl.principal.mapping.rules", kString, "DEFAULT",
+          "Rules that map a client certificate's subject to a user name, as in "
+          "RULE:^CN=([^,]+).*$/$1/L,DEFAULT.");
+  SETTING(std::string, node_rules, "ssl.node.mapping.rules", kString, "",
+          "Rules that map a certificate's subject to broker-ID or controller-ID, for certificates "
+          "without a node URI.");
+  SETTING(std::chrono::milliseconds, reload_interval, "ssl.reload.interval.ms", kInt, "5000",
+          "How often key stores and trust stores are checked for changes; 0: never.", .min = 0,
+          .max = INT32_MAX);
 
   friend bool operator==(const TlsSettings&, const TlsSettings&) = default;
 };

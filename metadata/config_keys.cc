@@ -1,24 +1,29 @@
 #include "metadata/config_keys.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
+#include <glog/logging.h>
 
 #include <algorithm>
-#include <numeric>
+#include <iterator>
+#include <utility>
 
+#include "common/config/access_config.h"
+#include "common/limits/memory_config.h"
 #include "common/nearest.h"
 #include "common/status.h"
+#include "common/tls_settings.h"
+#include "metadata/broker_settings.h"
 #include "metadata/client_metrics.h"
+#include "metadata/controller_settings.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
 #include "metadata/group_settings.h"
-#include "metadata/key_tables.h"
 #include "metadata/move_settings.h"
 #include "metadata/runtime_keys.h"
+#include "security/sasl/settings.h"
 
 namespace barnabas::metadata {
 
@@ -28,34 +33,48 @@ constexpr int64_t kIntMax = INT32_MAX;
 
 absl::string_view absl_view(std::string_view text) { return {text.data(), text.size()}; }
 
-// Controller decisions or the safety of records depend on these keys, so brokers must not differ.
-constexpr std::string_view kSameEverywhere[] = {"acks.durability", "log.cleanup.policy",
-                                                "min.insync.replicas",
-                                                "unclean.leader.election.enable"};
+// The rows of groups. Those with KeyChange::kCluster are broker keys.
+std::vector<ConfigKey> group_rows() {
+  return declared_keys<ConsumerGroupSettings, ShareGroupSettings, RetryBackoff,
+                       StreamsGroupSettings>();
+}
+
+// The key of a topic or group has one value in the cluster, whatever the scope of its default.
+std::vector<ConfigKey> resource_keys(std::vector<ConfigKey> rows) {
+  for (ConfigKey& key : rows) key.change = KeyChange::kCluster;
+  return rows;
+}
+
+std::vector<ConfigKey> make_group_keys() {
+  std::vector<ConfigKey> rows = group_rows();
+  std::erase_if(rows, is_for_all_groups);
+  return resource_keys(std::move(rows));
+}
 
 std::vector<ConfigKey> make_broker_keys() {
-  const absl::Span<const ConfigKey> own = broker_only_key_table();
-  std::vector<ConfigKey> keys(own.begin(), own.end());
-  for (const ConfigKey& key : topic_keys()) {
-    if (key.broker_key.empty()) continue;
-    keys.push_back(key);
-    keys.back().name = key.broker_key;
-    keys.back().broker_key = {};
-    const bool same = std::find(std::begin(kSameEverywhere), std::end(kSameEverywhere),
-                                key.broker_key) != std::end(kSameEverywhere);
-    keys.back().change = same ? KeyChange::kCluster : KeyChange::kBroker;
+  std::vector<ConfigKey> keys = declared_keys<NewTopicSettings, BalanceSettings, ThrottleKeys>();
+  std::ranges::copy_if(group_rows(), std::back_inserter(keys), is_for_all_groups);
+  for (const std::vector<ConfigKey>& rows : {declared_keys<TopicSettings>(), group_rows()}) {
+    for (ConfigKey key : rows) {
+      // A broker key whose type differs from the group key's has a row of its own.
+      const bool has_row = std::ranges::count(keys, key.broker_key, &ConfigKey::name) > 0;
+      if (key.broker_key.empty() || has_row) continue;
+      key.name = std::exchange(key.broker_key, {});
+      if (key.change == KeyChange::kFile) key.change = KeyChange::kCluster;
+      keys.push_back(key);
+    }
   }
-  keys.insert(keys.end(), group_broker_key_table().begin(), group_broker_key_table().end());
-  for (const ConfigKey& key : group_keys()) {
-    // A broker key whose type differs from the group key's has a row of its own.
-    const bool has_row = std::ranges::count(keys, key.broker_key, &ConfigKey::name) > 0;
-    if (key.broker_key.empty() || has_row) continue;
-    keys.push_back(key);
-    keys.back().name = key.broker_key;
-    keys.back().broker_key = {};
-  }
-  std::ranges::sort(keys, {}, &ConfigKey::name);
   return keys;
+}
+
+// The result lives as long as the process.
+absl::Span<const ConfigKey> sorted_table(std::vector<ConfigKey> keys) {
+  std::ranges::sort(keys, {}, &ConfigKey::name);
+  const auto twice = std::ranges::adjacent_find(keys, {}, &ConfigKey::name);
+  CHECK(twice == keys.end()) << twice->name << " is declared twice";
+  ConfigKey* const table = new ConfigKey[keys.size()];
+  std::ranges::copy(keys, table);
+  return {table, keys.size()};
 }
 
 const ConfigKey* find(absl::Span<const ConfigKey> keys, std::string_view name) {
@@ -87,21 +106,6 @@ absl::Status bad_value(const ConfigKey& key, std::string_view value, const std::
                                                  "."));
 }
 
-std::vector<std::string> split_list(std::string_view value) {
-  std::vector<std::string> out;
-  for (absl::string_view part : absl::StrSplit(absl_view(value), ',')) {
-    part = absl::StripAsciiWhitespace(part);
-    if (!part.empty()) out.emplace_back(part);
-  }
-  return out;
-}
-
-bool is_allowed(const ConfigKey& key, std::string_view value) {
-  if (key.allowed.empty()) return true;
-  const std::vector<std::string> choices = split_list(key.allowed);
-  return std::find(choices.begin(), choices.end(), value) != choices.end();
-}
-
 absl::Status check_number(const ConfigKey& key, std::string_view value) {
   int64_t number = 0;
   const std::string text(absl::StripAsciiWhitespace(absl_view(value)));
@@ -130,22 +134,20 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
       if (lower != "true" && lower != "false") {
         return bad_value(key, value, "true or false is expected");
       }
-      if (!is_allowed(key, lower)) return bad_value(key, value, "only false is possible here");
+      if (!key.allows(lower)) return bad_value(key, value, "only false is possible here");
       return absl::OkStatus();
     }
     case KeyType::kDouble: {
       double number = 0;
-      if (!absl::SimpleAtod(absl_view(value), &number) ||
-          !(number >= static_cast<double>(key.min) &&
-            (key.max == INT64_MAX || number <= static_cast<double>(key.max)))) {
+      if (!absl::SimpleAtod(absl_view(value), &number) || !key.is_in_range(number)) {
         return bad_value(key, value,
                          absl::StrCat("a number from ", key.min, " to ", key.max, " is expected"));
       }
       return absl::OkStatus();
     }
     case KeyType::kList:
-      for (const std::string& part : split_list(value)) {
-        if (!is_allowed(key, part)) {
+      for (const std::string& part : split_setting_list(value)) {
+        if (!key.allows(part)) {
           return bad_value(key, value,
                            absl::StrCat("each part must be one of ", absl_view(key.allowed)));
         }
@@ -153,7 +155,7 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
       return absl::OkStatus();
     case KeyType::kString:
     case KeyType::kPassword:
-      if (!is_allowed(key, value)) {
+      if (!key.allows(value)) {
         return bad_value(key, value,
                          absl::StrCat("one of ", absl_view(key.allowed), " is expected"));
       }
@@ -162,50 +164,13 @@ absl::Status check_value(const ConfigKey& key, std::string_view value) {
   return absl::OkStatus();
 }
 
-// Looks a topic setting up in the topic's own values, then the defaults, then the built-in default.
-// Values were validated before they were committed.
-class SettingReader {
- public:
-  SettingReader(const ConfigMap& own, const ConfigMap& defaults) : own_(own), defaults_(defaults) {}
-
-  std::string_view text(std::string_view name) const {
-    const ConfigKey* key = find_topic_key(name);
-    if (const auto found = own_.find(std::string(name)); found != own_.end()) {
-      return found->second;
-    }
-    if (const auto found = defaults_.find(std::string(key->broker_key)); found != defaults_.end()) {
-      return found->second;
-    }
-    return key->default_value;
-  }
-  int64_t number(std::string_view name) const {
-    int64_t value = 0;
-    static_cast<void>(absl::SimpleAtoi(absl_view(text(name)), &value));
-    return value;
-  }
-  double share(std::string_view name) const {
-    double value = 0;
-    static_cast<void>(absl::SimpleAtod(absl_view(text(name)), &value));
-    return value;
-  }
-  int32_t small_number(std::string_view name) const { return static_cast<int32_t>(number(name)); }
-  bool flag(std::string_view name) const {
-    return absl::EqualsIgnoreCase(absl_view(text(name)), "true");
-  }
-
- private:
-  const ConfigMap& own_;
-  const ConfigMap& defaults_;
-};
-
-int32_t broker_default(const Image& image, std::string_view name) {
-  const ConfigMap defaults = cluster_defaults(image.all_configs());
-  const auto found = defaults.find(std::string(name));
-  const std::string_view text =
-      found == defaults.end() ? find_broker_key(name)->default_value : found->second;
-  int32_t value = 1;
-  static_cast<void>(absl::SimpleAtoi(absl_view(text), &value));
-  return value;
+// Looks a topic setting up in the topic's own values, then the defaults, then the row. Values were
+// validated before they were committed.
+std::string_view topic_value(const ConfigKey& key, const ConfigMap& own,
+                             const ConfigMap& defaults) {
+  if (const auto found = own.find(std::string(key.name)); found != own.end()) return found->second;
+  const auto found = defaults.find(std::string(key.broker_key));
+  return found != defaults.end() ? found->second : key.default_value;
 }
 
 }  // namespace
@@ -253,7 +218,7 @@ std::string_view type_name(KeyType type) {
 std::string allowed_values(const ConfigKey& key) {
   if (key.type == KeyType::kBool) return key.allowed.empty() ? "true or false" : "only false";
   if (!key.allowed.empty()) {
-    const std::string choices = absl::StrJoin(split_list(key.allowed), ", ");
+    const std::string choices = absl::StrJoin(split_setting_list(key.allowed), ", ");
     return absl::StrCat(key.type == KeyType::kList ? "any of " : "one of ", choices);
   }
   const bool is_int = key.type == KeyType::kInt;
@@ -263,9 +228,34 @@ std::string allowed_values(const ConfigKey& key) {
   return absl::StrCat(min, " to ", key.max);
 }
 
+absl::Span<const ConfigKey> topic_keys() {
+  static const auto kKeys = sorted_table(resource_keys(declared_keys<TopicSettings>()));
+  return kKeys;
+}
+
+absl::Span<const ConfigKey> group_keys() {
+  static const auto kKeys = sorted_table(make_group_keys());
+  return kKeys;
+}
+
 absl::Span<const ConfigKey> broker_keys() {
-  static const std::vector<ConfigKey>& keys = *new std::vector<ConfigKey>(make_broker_keys());
-  return keys;
+  static const auto kKeys = sorted_table(make_broker_keys());
+  return kKeys;
+}
+
+absl::Span<const ConfigKey> static_broker_keys() {
+  static const auto kKeys =
+      sorted_table(declared_keys<BrokerSettings, ClientLimits, TransactionSettings, ShareSettings,
+                                 RemoteStorageSettings, AuthorizerConfig, AuditConfig, MemoryConfig,
+                                 KeyStore, TrustStore, TlsSettings, sasl::ServerSettings,
+                                 sasl::ListenerSettings, sasl::TokenSettings,
+                                 sasl::KerberosSettings, sasl::DelegationSettings, sasl::Login>());
+  return kKeys;
+}
+
+absl::Span<const ConfigKey> controller_keys() {
+  static const auto kKeys = sorted_table(declared_keys<ControllerSettings>());
+  return kKeys;
 }
 
 const ConfigKey* find_topic_key(std::string_view name) { return find(topic_keys(), name); }
@@ -282,7 +272,7 @@ const ConfigKey* find_controller_key(std::string_view name) {
 }
 
 std::string normalized_value(const ConfigKey& key, std::string_view value) {
-  if (key.type == KeyType::kList) return absl::StrJoin(split_list(value), ",");
+  if (key.type == KeyType::kList) return absl::StrJoin(split_setting_list(value), ",");
   const std::string text(absl::StripAsciiWhitespace(absl_view(value)));
   return key.type == KeyType::kBool ? absl::AsciiStrToLower(text) : text;
 }
@@ -301,7 +291,7 @@ absl::Status check_group_config(std::string_view key, std::string_view value) {
   if (value.size() > kMaxGroupSettingBytes) {
     return bad_value(*found, value, absl::StrCat("it exceeds ", kMaxGroupSettingBytes, " bytes"));
   }
-  if (std::vector<std::string> parts = split_list(value); found->type == KeyType::kList) {
+  if (std::vector<std::string> parts = split_setting_list(value); found->type == KeyType::kList) {
     std::ranges::sort(parts);
     if (std::ranges::adjacent_find(parts) != parts.end()) {
       return bad_value(*found, value, "a name is listed twice");
@@ -400,50 +390,23 @@ TopicSettings topic_settings(const Image& image, std::string_view topic, BrokerI
 }
 
 TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults) {
-  const SettingReader read(own, defaults);
+  const auto text = [&](const ConfigKey& key) { return topic_value(key, own, defaults); };
   TopicSettings settings;
-  settings.min_in_sync_replicas = read.small_number("min.insync.replicas");
-  settings.max_message_bytes = read.small_number("max.message.bytes");
-  settings.max_decompressed_bytes = read.small_number("max.decompressed.message.bytes");
-  settings.segment_bytes = read.number("segment.bytes");
-  settings.segment_ms = read.number("segment.ms");
-  settings.segment_jitter_ms = read.number("segment.jitter.ms");
-  settings.file_delete_delay_ms = read.number("file.delete.delay.ms");
-  settings.retention_ms = read.number("retention.ms");
-  settings.retention_bytes = read.number("retention.bytes");
-  settings.compacted = false;
-  settings.deletes = false;
-  for (const std::string& policy : split_list(read.text("cleanup.policy"))) {
-    settings.compacted |= policy == "compact";
-    settings.deletes |= policy == "delete";
+  for (const auto& [key, field] : declared_settings(settings)) {
+    if (field.has_value()) assign_setting(key, text(key), *field);
   }
-  settings.min_cleanable_dirty_ratio = read.share("min.cleanable.dirty.ratio");
-  settings.min_compaction_lag_ms = read.number("min.compaction.lag.ms");
-  settings.max_compaction_lag_ms = read.number("max.compaction.lag.ms");
-  settings.delete_retention_ms = read.number("delete.retention.ms");
-  settings.log_append_time = read.text("message.timestamp.type") == "LogAppendTime";
-  settings.timestamp_before_max_ms = read.number("message.timestamp.before.max.ms");
-  settings.timestamp_after_max_ms = read.number("message.timestamp.after.max.ms");
-  settings.compression_type = std::string(read.text("compression.type"));
+  const std::vector<std::string> policies = split_setting_list(text(TopicSettings::kCleanupPolicy));
+  settings.compacted = std::ranges::count(policies, "compact") > 0;
+  settings.deletes = std::ranges::count(policies, "delete") > 0;
+  settings.log_append_time = text(TopicSettings::kTimestampType) == "LogAppendTime";
   const ConfigKey* const level =
       find_topic_key(absl::StrCat("compression.", settings.compression_type, ".level"));
-  if (level != nullptr) settings.compression_level = read.small_number(level->name);
-  settings.unclean_leader_election = read.flag("unclean.leader.election.enable");
-  settings.flush_messages = read.number("flush.messages");
-  settings.flush_ms = read.number("flush.ms");
+  if (level != nullptr) assign_setting(*level, text(*level), &settings.compression_level.emplace());
   // In Kafka, flush.messages=1 makes every replica sync before it acknowledges: that is `durable`.
   const bool replicated =
-      read.text("acks.durability") == "replicated" && settings.flush_messages > 1;
+      text(TopicSettings::kAcksDurability) == "replicated" && settings.flush_messages > 1;
   settings.durability = replicated ? Durability::kReplicated : Durability::kDurable;
-  settings.strict_validation = read.text("produce.validation") == "strict";
-  settings.index_interval_bytes = read.small_number("index.interval.bytes");
-  settings.tiered = read.flag("remote.storage.enable");
-  settings.copy_disabled = read.flag("remote.log.copy.disable");
-  settings.delete_on_disable = read.flag("remote.log.delete.on.disable");
-  settings.local_retention_ms = read.number("local.retention.ms");
-  settings.local_retention_bytes = read.number("local.retention.bytes");
-  settings.copy_lag_ms = read.number("remote.copy.lag.ms");
-  settings.copy_lag_bytes = read.number("remote.copy.lag.bytes");
+  settings.strict_validation = text(TopicSettings::kProduceValidation) == "strict";
   // A tiered topic cannot set cleanup.policy=compact, but a default may.
   settings.compacted &= !settings.tiered;
   return settings;
@@ -453,9 +416,11 @@ int32_t effective_min_in_sync(const TopicSettings& settings, size_t replicas) {
   return std::min(settings.min_in_sync_replicas, static_cast<int32_t>(replicas));
 }
 
-int32_t default_partitions(const Image& image) { return broker_default(image, "num.partitions"); }
+int32_t default_partitions(const Image& image) {
+  return settings_from<NewTopicSettings>(cluster_defaults(image.all_configs())).partitions;
+}
 int32_t default_replication_factor(const Image& image) {
-  return broker_default(image, "default.replication.factor");
+  return settings_from<NewTopicSettings>(cluster_defaults(image.all_configs())).replication_factor;
 }
 
 }  // namespace barnabas::metadata

@@ -1,6 +1,5 @@
-// Every configuration key that exists, declared once (key_tables.h): parsing, validation,
-// documentation, DescribeConfigs and `barnabas config explain` all read it
-// (docs/guide/operations.md).
+// The tables of all configuration keys, sorted by name, and the checks of their values. The rows
+// come from the structs that declare them (common/setting.h).
 
 #pragma once
 
@@ -9,36 +8,18 @@
 #include <absl/types/span.h>
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "common/setting.h"
 #include "metadata/image.h"
+#include "metadata/topic_settings.h"
 
 namespace barnabas::metadata {
 
-enum class KeyType { kBool, kString, kInt, kLong, kDouble, kList, kPassword };  // kInt: 32 bits
-
-// The scope in which a key can be changed while brokers run.
-enum class KeyChange {
-  kFile,     // none: a broker reads the key from its file at startup
-  kCluster,  // for all brokers, or for a topic
-  kBroker,   // also for one broker; a key of the file only for one broker
-  kRuntime,  // a key of the file, for all brokers or for one (runtime_keys.h)
-};
-
-struct ConfigKey {
-  std::string_view name;
-  KeyType type;
-  std::string_view default_value;
-  std::string_view documentation;
-  std::string_view broker_key;  // topics, groups: broker-level synonym, empty: none
-  int64_t min = INT64_MIN;
-  int64_t max = INT64_MAX;
-  std::string_view allowed = {};  // comma separated, for enumerations; empty: any
-  bool has_effect = true;         // false: accepted, stored and shown, but otherwise ignored
-  KeyChange change = KeyChange::kCluster;
-};
+using barnabas::ConfigKey;
+using barnabas::KeyChange;
+using barnabas::KeyType;
 
 int32_t kafka_type(KeyType type);  // the config type code in DescribeConfigs
 std::string_view type_name(KeyType type);
@@ -82,47 +63,6 @@ const ConfigKey* find_static_broker_key(std::string_view name);
 absl::Span<const ConfigKey> controller_keys();
 const ConfigKey* find_controller_key(std::string_view name);
 
-inline constexpr int64_t kAsTotalRetention = -2;  // of local.retention.ms and .bytes
-inline constexpr int32_t kNoDecompressedLimit = 2'147'483'639;
-
-// The effective settings of a topic: its own, else the defaults that default_layers.h resolves.
-struct TopicSettings {
-  int32_t min_in_sync_replicas = 1;
-  int32_t max_message_bytes = 1'048'588;
-  int32_t max_decompressed_bytes = kNoDecompressedLimit;
-  int64_t segment_bytes = int64_t{1} << 30;
-  int64_t segment_ms = 604'800'000;
-  int64_t segment_jitter_ms = 0;
-  int64_t file_delete_delay_ms = 60'000;
-  int64_t retention_ms = 604'800'000;
-  int64_t retention_bytes = -1;
-  bool compacted = false;  // cleanup.policy has "compact"
-  bool deletes = true;     // cleanup.policy has "delete"
-  double min_cleanable_dirty_ratio = 0.5;
-  int64_t min_compaction_lag_ms = 0;
-  int64_t max_compaction_lag_ms = INT64_MAX;
-  int64_t delete_retention_ms = 86'400'000;
-  bool log_append_time = false;
-  int64_t timestamp_before_max_ms = INT64_MAX;
-  int64_t timestamp_after_max_ms = 3'600'000;
-  std::string compression_type = "producer";
-  std::optional<int32_t> compression_level;  // of a codec that has levels
-  bool unclean_leader_election = false;
-  Durability durability = Durability::kDurable;  // acks.durability
-  bool strict_validation = true;                 // produce.validation
-  int32_t index_interval_bytes = 4096;
-  int64_t flush_messages = INT64_MAX;
-  int64_t flush_ms = INT64_MAX;
-  bool tiered = false;             // remote.storage.enable
-  bool copy_disabled = false;      // remote.log.copy.disable
-  bool delete_on_disable = false;  // remote.log.delete.on.disable
-  int64_t local_retention_ms = kAsTotalRetention;
-  int64_t local_retention_bytes = kAsTotalRetention;
-  int64_t copy_lag_ms = 0;      // remote.copy.lag.ms
-  int64_t copy_lag_bytes = -1;  // remote.copy.lag.bytes
-
-  bool operator==(const TopicSettings&) const = default;
-};
 // The controllers' view: it takes only the shared keys from the brokers' files.
 TopicSettings topic_settings(const Image& image, std::string_view topic);
 // One broker's view, based on the file that it has published, or on the topic defaults in `file`.
@@ -137,6 +77,17 @@ TopicSettings topic_settings(const ConfigMap& own, const ConfigMap& defaults);
 absl::Status check_setting_conflicts(const TopicSettings& before, const TopicSettings& after);
 // min.insync.replicas, capped at the partition's replica count.
 int32_t effective_min_in_sync(const TopicSettings& settings, size_t replicas);
+
+// Stores the values in `defaults` of the broker keys that `Settings` declares.
+template <class Settings>
+Settings settings_from(const ConfigMap& defaults) {
+  Settings settings;
+  for (const auto& [key, field] : declared_settings(settings)) {
+    const auto found = defaults.find(std::string(key.name));
+    if (field.has_value() && found != defaults.end()) assign_setting(key, found->second, *field);
+  }
+  return settings;
+}
 
 // The defaults for new topics: num.partitions and default.replication.factor.
 int32_t default_partitions(const Image& image);

@@ -3,7 +3,6 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 #include <glog/logging.h>
 
 #include <algorithm>
@@ -21,8 +20,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int64_t kMaxResetDurationMs = int64_t{100} * 365 * 86'400'000;
-constexpr char kStandbysKey[] = "streams.num.standby.replicas";
-constexpr char kMaxStandbysKey[] = "group.streams.max.standby.replicas";
+constexpr const char* kStandbysKey = StreamsGroupSettings::standby_replicas_row.c_name();
+constexpr const char* kMaxStandbysKey = StreamsGroupSettings::kMaxStandbyReplicas.c_name();
 
 // "share.session.timeout.ms" has the bounds "group.share.min.session.timeout.ms" and "...max...".
 std::string bound_key(std::string_view key, const char* side) {
@@ -58,12 +57,6 @@ class GroupValues {
     if (!range.has_value()) return unclamped(name);
     return std::max(range->first, std::min(unclamped(name), range->second));
   }
-  milliseconds time(const std::string& name) const { return milliseconds(number(name)); }
-  double fraction(const std::string& name) const {
-    double value = 0;
-    static_cast<void>(absl::SimpleAtod(text(name), &value));
-    return value;
-  }
 
   std::optional<std::pair<int32_t, int32_t>> bounds(std::string_view name) const {
     const std::string min = bound_key(name, "min");
@@ -71,17 +64,32 @@ class GroupValues {
     return std::pair(broker_number(min), broker_number(bound_key(name, "max")));
   }
 
+  template <class Settings>
+  Settings read_rows() const {
+    Settings settings;
+    for (const auto& [key, field] : declared_settings(settings)) {
+      if (field.has_value()) assign_setting(key, effective_text(key), *field);
+    }
+    return settings;
+  }
+
   // Defaults and bounds can change after a group's values were checked.
   template <class Settings>
-  void read_timeouts(const std::string& protocol, Settings& settings) const {
-    settings.session_timeout = time(protocol + ".session.timeout.ms");
-    settings.heartbeat_interval = time(protocol + ".heartbeat.interval.ms");
+  Settings read_group() const {
+    Settings settings = read_rows<Settings>();
     if (settings.heartbeat_interval >= settings.session_timeout) {
       settings.heartbeat_interval = settings.session_timeout / 2;
     }
+    return settings;
   }
 
  private:
+  std::string effective_text(const ConfigKey& key) const {
+    const std::string name(key.name);
+    if (is_for_all_groups(key)) return broker_text(name);
+    return key.type == KeyType::kInt ? std::to_string(number(name)) : text(name);
+  }
+
   static int32_t number_of(const std::string& text) {
     int32_t value = 0;
     static_cast<void>(absl::SimpleAtoi(text, &value));
@@ -147,14 +155,9 @@ std::optional<ShareOffsetReset> parse_share_offset_reset(std::string_view text) 
 
 ConsumerGroupSettings consumer_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
   const GroupValues values(own, defaults);
-  ConsumerGroupSettings settings;
-  values.read_timeouts("consumer", settings);
-  settings.assignment_interval = values.time("consumer.assignment.interval.ms");
-  settings.max_size = values.broker_number("group.consumer.max.size");
-  std::vector<std::string> assignors =
-      absl::StrSplit(values.broker_text("group.consumer.assignors"), ',', absl::SkipEmpty());
-  if (!assignors.empty()) settings.assignors = std::move(assignors);
-  const std::string policy = values.broker_text("group.consumer.migration.policy");
+  auto settings = values.read_group<ConsumerGroupSettings>();
+  if (settings.assignors.empty()) settings.assignors = ConsumerGroupSettings().assignors;
+  const std::string policy = values.broker_text(ConsumerGroupSettings::kMigrationPolicy.c_name());
   settings.may_upgrade = policy == "bidirectional" || policy == "upgrade";
   settings.may_downgrade = policy == "bidirectional" || policy == "downgrade";
   return settings;
@@ -162,42 +165,21 @@ ConsumerGroupSettings consumer_group_settings(const ConfigMap& own, const Config
 
 ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
   const GroupValues values(own, defaults);
-  ShareGroupSettings settings;
-  values.read_timeouts("share", settings);
-  settings.record_lock_duration = values.time("share.record.lock.duration.ms");
-  settings.delivery_count_limit = values.number("share.delivery.count.limit");
-  settings.partition_max_record_locks = values.number("share.partition.max.record.locks");
-  settings.partition_max_waiting_records = values.number("share.partition.max.waiting.records");
+  auto settings = values.read_group<ShareGroupSettings>();
   settings.auto_offset_reset =
-      parse_share_offset_reset(values.text("share.auto.offset.reset")).value_or(ShareOffsetReset());
-  settings.read_committed = values.text("share.isolation.level") == "read_committed";
-  settings.renew_enabled = values.text("share.renew.acknowledge.enable") == "true";
-  settings.retry = {.initial = values.time("share.retry.backoff.ms"),
-                    .multiplier = values.fraction("share.retry.backoff.multiplier"),
-                    .max = values.time("share.retry.backoff.max.ms"),
-                    .jitter = values.fraction("share.retry.backoff.jitter")};
-  settings.dead_letter_topic = values.text(kDeadLetterTopicKey);
-  settings.copy_dead_letters = values.text(kDeadLetterCopyKey) == "true";
-  settings.creates_dead_letter_topic = values.broker_text(kDeadLetterCreateKey) == "true";
-  settings.max_size = values.broker_number("group.share.max.size");
-  settings.max_share_sessions = values.broker_number("group.share.max.share.sessions");
+      parse_share_offset_reset(values.text(ShareGroupSettings::kOffsetReset.c_name()))
+          .value_or(ShareOffsetReset());
+  settings.read_committed =
+      values.text(ShareGroupSettings::kIsolationLevel.c_name()) == "read_committed";
+  settings.retry = values.read_rows<RetryBackoff>();
   return settings;
 }
 
 StreamsGroupSettings streams_group_settings(const ConfigMap& own, const ConfigMap& defaults) {
   const GroupValues values(own, defaults);
-  StreamsGroupSettings settings;
-  values.read_timeouts("streams", settings);
-  settings.assignment_interval = values.time("streams.assignment.interval.ms");
-  settings.initial_rebalance_delay = values.time("streams.initial.rebalance.delay.ms");
+  auto settings = values.read_group<StreamsGroupSettings>();
   settings.standby_replicas =
-      std::min(values.number(kStandbysKey), values.broker_number(kMaxStandbysKey));
-  settings.task_offset_interval = values.time("streams.task.offset.interval.ms");
-  static_cast<void>(absl::SimpleAtoi(values.text("streams.acceptable.recovery.lag"),
-                                     &settings.acceptable_recovery_lag));
-  settings.rack_tags =
-      absl::StrSplit(values.text("streams.rack.aware.assignment.tags"), ',', absl::SkipEmpty());
-  settings.max_size = values.broker_number("group.streams.max.size");
+      std::min(settings.standby_replicas, values.broker_number(kMaxStandbysKey));
   return settings;
 }
 

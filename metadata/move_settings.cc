@@ -30,16 +30,6 @@ std::optional<std::pair<int32_t, int32_t>> parse_replica(absl::string_view entry
   return out;
 }
 
-std::string broker_setting(const ConfigMap& settings, const char* key) {
-  const auto found = settings.find(key);
-  return found == settings.end() ? std::string(find_broker_key(key)->default_value) : found->second;
-}
-
-int64_t broker_number(const ConfigMap& settings, const char* key) {
-  int64_t value = 0;
-  return absl::SimpleAtoi(broker_setting(settings, key), &value) ? value : 0;
-}
-
 }  // namespace
 
 absl::Status check_throttled_replicas(std::string_view key, std::string_view value) {
@@ -65,21 +55,16 @@ ThrottledPartitions::ThrottledPartitions(std::string_view list, BrokerId broker)
 }
 
 int64_t throttled_rate(const ConfigMap& settings, const char* key) {
-  const int64_t rate = broker_number(settings, key);
+  const ConfigKey& row = *find_broker_key(key);
+  const auto found = settings.find(key);
+  int64_t rate = 0;
+  assign_setting(row, found == settings.end() ? row.default_value : found->second, &rate);
   // A configured 0 becomes 1 byte/s, not "no limit": Kafka accepts 0 and copies almost nothing.
   return rate == INT64_MAX ? 0 : std::max<int64_t>(rate, 1);
 }
 
 BalanceSettings balance_settings(const Image& image) {
-  const ConfigMap settings = cluster_defaults(image.all_configs());
-  return {
-      .continuous = broker_setting(settings, "balance.continuous.enable") == "true",
-      .interval =
-          std::chrono::milliseconds(broker_number(settings, "balance.continuous.interval.ms")),
-      .continuous_throttle = broker_number(settings, "balance.continuous.throttled.rate"),
-      .max_moves_per_broker = broker_number(settings, "balance.max.moves.per.broker"),
-      .disk_reserve_bytes = broker_number(settings, "balance.disk.reserve.bytes"),
-  };
+  return settings_from<BalanceSettings>(cluster_defaults(image.all_configs()));
 }
 
 bool is_balance_key(std::string_view key) { return key.starts_with("balance."); }

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <vector>
 
 #include "common/config/host_limits.h"
 #include "common/config/listener_keys.h"
@@ -12,8 +13,6 @@
 namespace barnabas::metadata {
 namespace {
 
-constexpr std::string_view kFixedThreads =
-    "threads are started once: write the key into the broker's file, and restart it";
 constexpr std::string_view kNotNeededHere = "it tunes a part that only Apache Kafka has";
 constexpr std::string_view kNoNodeTickets = "nodes log in to each other with PLAIN or SCRAM";
 constexpr std::string_view kNoJava = "Barnabas loads no Java classes";
@@ -23,6 +22,7 @@ constexpr ConfigKey ignored(std::string_view name, KeyType type, std::string_vie
   return {name, type, "", why, "", min, max, "", /*has_effect=*/false, KeyChange::kRuntime};
 }
 
+// Keys that only Apache Kafka has.
 constexpr ConfigKey kIgnoredAtRuntime[] = {
     ignored("background.threads", KeyType::kInt, kNotNeededHere, 1),
     ignored("config.providers", KeyType::kList, "providers are resolved only in files"),
@@ -33,18 +33,15 @@ constexpr ConfigKey kIgnoredAtRuntime[] = {
     ignored("log.cleaner.threads", KeyType::kInt, kNotNeededHere, 0),
     ignored("metric.reporters", KeyType::kList, kNoJava),
     ignored("num.io.threads", KeyType::kInt, kNotNeededHere, 1),
-    ignored("num.network.threads", KeyType::kInt, kFixedThreads, 1),
     ignored("num.recovery.threads.per.data.dir", KeyType::kInt, kNotNeededHere, 1),
     ignored("num.replica.fetchers", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.fetch.max.wait.ms", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.list.offsets.request.timeout.ms", KeyType::kLong, kNotNeededHere, 1),
     ignored("remote.log.index.file.cache.total.size.bytes", KeyType::kLong, kNotNeededHere, 1),
-    ignored("remote.log.manager.copier.thread.pool.size", KeyType::kInt, kFixedThreads, 1),
     ignored("remote.log.manager.expiration.thread.pool.size", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.log.manager.fetch.max.bytes.per.second", KeyType::kLong,
             "NOT ENFORCED: limit consumers with barnabas quota set", 1),
     ignored("remote.log.manager.follower.thread.pool.size", KeyType::kInt, kNotNeededHere, 1),
-    ignored("remote.log.reader.threads", KeyType::kInt, kFixedThreads, 1),
     ignored("sasl.kerberos.kinit.cmd", KeyType::kString, kNoNodeTickets),
     ignored("sasl.kerberos.min.time.before.relogin", KeyType::kLong, kNoNodeTickets),
     ignored("sasl.kerberos.ticket.renew.jitter", KeyType::kDouble, kNoNodeTickets, 0, 1),
@@ -62,6 +59,15 @@ constexpr ConfigKey kIgnoredAtRuntime[] = {
             "partitions are always verified"),
 };
 
+std::vector<ConfigKey> make_ignored_keys() {
+  std::vector<ConfigKey> keys(std::begin(kIgnoredAtRuntime), std::end(kIgnoredAtRuntime));
+  for (const ConfigKey& key : static_broker_keys()) {
+    if (key.ignored_at_runtime.empty()) continue;
+    keys.push_back(ignored(key.name, key.type, key.ignored_at_runtime, key.min));
+  }
+  return keys;
+}
+
 bool is_store_key(std::string_view base) {
   return base.starts_with("ssl.keystore.") || base.starts_with("ssl.truststore.") ||
          base == "ssl.key.password";
@@ -71,8 +77,9 @@ bool is_store_key(std::string_view base) {
 
 const ConfigKey* find_runtime_key(std::string_view name) {
   const std::string_view base = without_listener_prefix(name);
-  const auto* found = std::ranges::find(kIgnoredAtRuntime, base, &ConfigKey::name);
-  if (found != std::end(kIgnoredAtRuntime)) return found;
+  static const auto& ignored_keys = *new std::vector<ConfigKey>(make_ignored_keys());
+  const auto found = std::ranges::find(ignored_keys, base, &ConfigKey::name);
+  if (found != ignored_keys.end()) return &*found;
   const ConfigKey* const key = find_static_broker_key(base);
   if (key == nullptr) return nullptr;
   if (base != name) return is_store_key(base) ? key : nullptr;

@@ -7,17 +7,9 @@
 #include "common/config/host_limits.h"
 
 namespace barnabas::broker {
-namespace {
 
-void read_deadline(ConfigReader& reader, std::string_view key, Duration& timeout) {
-  reader.read_ms(key, timeout, -1, INT32_MAX);
-  timeout = std::max(timeout, Duration::zero());
-}
-
-}  // namespace
-
-ClientLimits read_client_limits(ConfigReader& reader, size_t connections_per_ip) {
-  ClientLimits limits;
+metadata::ClientLimits read_client_limits(ConfigReader& reader, size_t connections_per_ip) {
+  metadata::ClientLimits limits;
   const auto by_host = parse_host_limits(reader.text(kHostLimitsKey, ""));
   if (by_host.ok()) {
     limits.connections_by_host = *by_host;
@@ -29,9 +21,9 @@ ClientLimits read_client_limits(ConfigReader& reader, size_t connections_per_ip)
         "max.connections.per.ip",
         absl::StrCat("no client could connect; list the allowed hosts in ", kHostLimitsKey));
   }
-  limits.request_bytes_per_ip = reader.number("queued.max.request.bytes.per.ip", -1, -1, INT64_MAX);
-  read_deadline(reader, "socket.request.receive.timeout.ms", limits.receive_timeout);
-  read_deadline(reader, "socket.response.send.timeout.ms", limits.send_timeout);
+  reader.read_all(limits);
+  limits.receive_timeout = std::max(limits.receive_timeout, Duration::zero());
+  limits.send_timeout = std::max(limits.send_timeout, Duration::zero());
   return limits;
 }
 

@@ -9,11 +9,11 @@
 namespace barnabas::broker {
 namespace {
 
-ClientLimits limits_from(const std::string& text, size_t per_ip, size_t expected_errors) {
+metadata::ClientLimits limits_from(const std::string& text, size_t per_ip, size_t expected_errors) {
   std::vector<ConfigFinding> findings;
   const Properties properties = Properties::parse_all(text + "\n", "file", findings);
   ConfigReader reader(properties);
-  ClientLimits limits = read_client_limits(reader, per_ip);
+  metadata::ClientLimits limits = read_client_limits(reader, per_ip);
   EXPECT_EQ(reader.findings().size(), expected_errors) << text;
   return limits;
 }

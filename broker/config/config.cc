@@ -5,10 +5,10 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "broker/config/access_warnings.h"
 #include "broker/config/broker_login.h"
+#include "broker/config/client_limits.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/listener_settings.h"
 #include "broker/config/log_dirs.h"
@@ -22,8 +22,6 @@
 
 namespace barnabas::broker {
 namespace {
-
-constexpr int64_t kMillisecondsMax = int64_t{365} * 24 * 3600 * 1000;
 
 void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig& out) {
   std::vector<std::string> not_needed;
@@ -55,8 +53,8 @@ void check_keys(const Properties& properties, ConfigReader& reader, BrokerConfig
 }
 
 void read_identity(ConfigReader& reader, BrokerConfig& out) {
-  const int64_t node = reader.number("node.id", -1, 0, INT32_MAX);
-  const int64_t broker = reader.number("broker.id", node, 0, INT32_MAX);
+  const int64_t node = reader.number("node.id", -1, 0, BrokerConfig::kNodeId.max);
+  const int64_t broker = reader.number("broker.id", node, 0, BrokerConfig::kBrokerId.max);
   if (!reader.has("node.id") && !reader.has("broker.id")) {
     reader.fail_whole("node.id is missing: give each broker a number of its own, as in node.id=1");
   }
@@ -91,11 +89,9 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
     out.directory = directories[0];
     out.more_directories.assign(directories.begin() + 1, directories.end());
   }
-  out.cordoned_directories = reader.text("cordoned.log.dirs", "");
   for (const std::string& entry : parse_cordons(out.cordoned_directories, directories).unknown) {
     reader.warn("cordoned.log.dirs", absl::StrCat("NOT ENFORCED: ", entry, " is not in log.dirs"));
   }
-  out.rack = reader.text("broker.rack", "");
 }
 
 void read_controllers(ConfigReader& reader, BrokerConfig& out) {
@@ -131,7 +127,7 @@ void read_controllers(ConfigReader& reader, BrokerConfig& out) {
 
 // Accepts the class names of Kafka's two built-in replica selectors.
 void read_selector(ConfigReader& reader, BrokerConfig& out) {
-  const std::string full = reader.text("replica.selector.class", "");
+  const std::string full = reader.text(BrokerConfig::kReplicaSelector);
   const std::string name = full.substr(full.rfind('.') + 1);
   out.rack_aware_fetch = name == "RackAwareReplicaSelector";
   if (!full.empty() && name != "RackAwareReplicaSelector" && name != "LeaderSelector") {
@@ -141,63 +137,17 @@ void read_selector(ConfigReader& reader, BrokerConfig& out) {
   }
 }
 
-// In Kafka this key is a double, and defaults to the largest double.
-void read_cleaner_rate(ConfigReader& reader, BrokerConfig& out) {
-  constexpr std::string_view kKey = "log.cleaner.io.max.bytes.per.second";
-  if (!reader.has(kKey)) return;
-  double rate = 0;
-  if (!absl::SimpleAtod(reader.text(kKey, ""), &rate) || std::isnan(rate) || rate < 1) {
-    return reader.fail(kKey, "must be a number of 1 or more");
+// Values that depend on the machine or on other settings.
+void derive_values(const ConfigReader& reader, int cores, BrokerConfig& out) {
+  if (!reader.has(BrokerConfig::network_threads_row.name)) {
+    out.network_threads = cores <= 2 ? 1 : std::min(cores / 2, 8);
   }
-  if (rate < static_cast<double>(INT64_MAX))
-    out.compaction_bytes_per_second = static_cast<int64_t>(rate);
+  out.quota_burst = (out.quota_windows - 1) * out.quota_window;
+  if (!out.controlled_shutdown) out.controlled_shutdown_limit = Duration::zero();
+  out.transactions.skip_bad_records = out.shares.skip_bad_records = out.skip_bad_records;
 }
 
-void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
-  const int by_cores = cores <= 2 ? 1 : std::min(cores / 2, 8);
-  out.network_threads = static_cast<int>(reader.number("num.network.threads", by_cores, 1, 64));
-  out.auto_create_topics = reader.boolean("auto.create.topics.enable", true);
-  out.delete_topics = reader.boolean("delete.topic.enable", true);
-  reader.read_number("socket.request.max.bytes", out.request_max_bytes, 1024, INT32_MAX);
-  reader.read_number("queued.max.request.bytes", out.queued_request_bytes, -1, INT64_MAX);
-  reader.read_number("max.connections", out.max_connections, 1, INT32_MAX);
-  reader.read_number("max.connections.per.ip", out.max_connections_per_ip, 0, INT32_MAX);
-  out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
-  out.quota_burst = std::chrono::seconds((reader.number("quota.window.num", 11, 2, 1000) - 1) *
-                                         reader.number("quota.window.size.seconds", 1, 1, 3600));
-  reader.read_ms("connections.max.idle.ms", out.connections_idle, -1, kMillisecondsMax);
-  out.send_buffer_bytes =
-      static_cast<int>(reader.number("socket.send.buffer.bytes", -1, -1, INT32_MAX));
-  out.receive_buffer_bytes =
-      static_cast<int>(reader.number("socket.receive.buffer.bytes", -1, -1, INT32_MAX));
-  reader.read_number("fetch.max.bytes", out.fetch_max_bytes, 1024, INT32_MAX);
-  reader.read_number("telemetry.max.bytes", out.telemetry_max_bytes, 1, INT32_MAX);
-  reader.read_number("max.incremental.fetch.session.cache.slots", out.fetch_session_slots, 0,
-                     1'000'000);
-  reader.read_ms("replica.lag.time.max.ms", out.replica_lag_max, 100, kMillisecondsMax);
-  reader.read_ms("replica.fetch.wait.max.ms", out.replica_fetch_wait, 1, 60'000);
-  reader.read_number("replica.fetch.max.bytes", out.replica_fetch_bytes, 1024, INT32_MAX);
-  reader.read_number("replica.fetch.response.max.bytes", out.replica_fetch_response_bytes, 1024,
-                     INT32_MAX);
-  reader.read_ms("flush.lag.max.ms", out.flush_lag_max, 100, kMillisecondsMax);
-  reader.read_number("unflushed.bytes.max", out.unflushed_bytes_max, 1 << 20, int64_t{1} << 40);
-  reader.read_ms("producer.id.expiration.ms", out.producer_expiry, 1000, kMillisecondsMax);
-  reader.read_ms("log.retention.check.interval.ms", out.retention_check, 1, kMillisecondsMax);
-  out.compaction = reader.boolean("log.cleaner.enable", true);
-  reader.read_ms("log.cleaner.backoff.ms", out.compaction_pause, 1, kMillisecondsMax);
-  reader.read_number("log.cleaner.dedupe.buffer.size", out.compaction_keys_bytes, 1 << 20,
-                     int64_t{1} << 40);
-  out.isolate_hangs = reader.boolean("log.dirs.isolate.hangs", true);
-  reader.read_ms("log.dirs.stray.retention.ms", out.stray_keep, 0, kMillisecondsMax);
-  reader.read_number("log.scrub.bytes.per.second", out.scrub_bytes_per_second, 0, int64_t{1} << 40);
-  reader.read_ms("log.scrub.interval.ms", out.scrub_interval, 100, kMillisecondsMax);
-  read_selector(reader, out);
-  read_cleaner_rate(reader, out);
-  out.free_bytes_min = reader.number("log.dirs.free.min.bytes", -1, -1, INT64_MAX / 2);
-  if (!reader.boolean("controlled.shutdown.enable", true)) {
-    out.controlled_shutdown_limit = Duration::zero();
-  }
-  reader.read_number("flush.journal.bytes", out.journal_bytes, 0, int64_t{1} << 30);
+void check_lag_limits(ConfigReader& reader, BrokerConfig& out) {
   // A stuck flush must take a replica out before the lag limit does (S20).
   if (out.flush_lag_max > out.replica_lag_max) {
     if (reader.has("flush.lag.max.ms") && reader.has("replica.lag.time.max.ms")) {
@@ -217,24 +167,7 @@ void read_limits(ConfigReader& reader, int cores, BrokerConfig& out) {
   }
 }
 
-void read_groups(ConfigReader& reader, BrokerConfig& out) {
-  // The controller creates at most this many partitions at once.
-  constexpr int64_t kPartitionsMax = 10'000;
-  reader.read_number("offsets.topic.num.partitions", out.offsets_partitions, 1, kPartitionsMax);
-  reader.read_number("offsets.topic.replication.factor", out.offsets_replication, 1, INT16_MAX);
-  reader.read_number("offsets.topic.segment.bytes", out.offsets_segment_bytes, 1 << 20, INT32_MAX);
-  out.offsets_retention =
-      std::chrono::minutes(reader.number("offsets.retention.minutes", 7 * 24 * 60, 1, INT32_MAX));
-  reader.read_ms("offsets.retention.check.interval.ms", out.offsets_retention_check, 1,
-                 kMillisecondsMax);
-  reader.read_ms("offsets.commit.timeout.ms", out.offsets_commit_timeout, 1, kMillisecondsMax);
-  reader.read_number("offset.metadata.max.bytes", out.offset_metadata_max_bytes, 0, INT32_MAX);
-  reader.read_ms("group.initial.rebalance.delay.ms", out.group_initial_rebalance_delay, 0,
-                 kMillisecondsMax);
-  // Clients send session timeouts in 32 bits.
-  reader.read_ms("group.min.session.timeout.ms", out.group_min_session_timeout, 1, INT32_MAX);
-  reader.read_ms("group.max.session.timeout.ms", out.group_max_session_timeout, 1, INT32_MAX);
-  reader.read_number("group.max.size", out.group_max_size, 1, INT32_MAX);
+void check_session_timeouts(ConfigReader& reader, const BrokerConfig& out) {
   if (out.group_min_session_timeout > out.group_max_session_timeout) {
     if (reader.has("group.min.session.timeout.ms") && reader.has("group.max.session.timeout.ms")) {
       return reader.contradict("group.min.session.timeout.ms", "group.max.session.timeout.ms",
@@ -242,8 +175,11 @@ void read_groups(ConfigReader& reader, BrokerConfig& out) {
     }
     const bool low = reader.has("group.max.session.timeout.ms");
     reader.fail(low ? "group.max.session.timeout.ms" : "group.min.session.timeout.ms",
-                "group.min.session.timeout.ms (6000 if not set) must not be longer than "
-                "group.max.session.timeout.ms (1800000 if not set)");
+                absl::StrCat("group.min.session.timeout.ms (",
+                             std::string(BrokerConfig::group_min_session_timeout_row.default_value),
+                             " if not set) must not be longer than group.max.session.timeout.ms (",
+                             std::string(BrokerConfig::group_max_session_timeout_row.default_value),
+                             " if not set)"));
   }
 }
 
@@ -271,23 +207,25 @@ BrokerConfig check_config(const Properties& properties, int cores,
   BrokerConfig out;
   ConfigReader reader(properties);
   check_keys(properties, reader, out);
+  reader.read_all<metadata::BrokerSettings>(out);
   read_identity(reader, out);
   warn_about_shell_paths(reader);
   read_listener_settings(reader, out);
   read_controllers(reader, out);
-  read_limits(reader, cores, out);
-  read_groups(reader, out);
+  out.client_limits = read_client_limits(reader, out.max_connections_per_ip);
+  read_selector(reader, out);
+  check_lag_limits(reader, out);
+  check_session_timeouts(reader, out);
   read_sasl(reader, out);
   read_broker_login(reader, out);
   out.authorizer = read_authorizer_config(reader);
   out.audit = read_audit_config(reader);
   out.memory = read_memory_config(reader);
   warn_if_replication_is_denied(reader, out);
-  out.transactions = read_transaction_settings(reader);
-  out.shares = read_share_settings(reader);
+  reader.read_all(out.transactions);
+  reader.read_all(out.shares);
   out.tier = read_tier_settings(reader);
-  out.skip_bad_records = out.transactions.skip_bad_records = out.shares.skip_bad_records =
-      reader.boolean("coordinator.skip.bad.records", false);
+  derive_values(reader, cores, out);
   out.topic_defaults = metadata::read_topic_defaults(reader, out.topic_default_lines);
   check_topic_defaults(reader, out);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());

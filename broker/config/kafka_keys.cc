@@ -1,8 +1,10 @@
 #include "broker/config/kafka_keys.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "common/config/listener_keys.h"
+#include "metadata/config_keys.h"
 
 namespace barnabas::broker {
 namespace {
@@ -15,27 +17,21 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"alter.config.policy.class.name", kClass},
     {"alter.log.dirs.replication.quota.window.num", kInt, "11"},
     {"alter.log.dirs.replication.quota.window.size.seconds", kInt, "1"},
-    {"authorizer.class.name", kString, ""},
     {"background.threads", kInt, "10"},
     {"broker.heartbeat.interval.ms", kInt, "2000"},
-    {"broker.session.timeout.ms", kInt},
     {"client.quota.callback.class", kClass},
     {"config.providers", kList, ""},
     {"controller.quorum.append.linger.ms", kInt, "25"},
     {"controller.quorum.auto.join.enable", kBoolean, "false"},
-    {"controller.quorum.bootstrap.servers", kList, ""},
     {"controller.quorum.election.backoff.max.ms", kInt, "1000"},
-    {"controller.quorum.election.timeout.ms", kInt},
     {"controller.quorum.fetch.max.bytes", kInt, "1048576"},
     {"controller.quorum.fetch.snapshot.max.bytes", kInt, "1048576"},
     {"controller.quorum.fetch.timeout.ms", kInt, "2000"},
     {"controller.quorum.request.timeout.ms", kInt, "2000"},
     {"controller.quorum.retry.backoff.ms", kInt, "20"},
-    {"controller.quorum.voters", kList, ""},
     {"controller.quota.window.num", kInt, "11"},
     {"controller.quota.window.size.seconds", kInt, "1"},
     {"controller.socket.timeout.ms", kInt, "30000"},
-    {"cordoned.log.dirs", kList, ""},
     {"create.topic.policy.class.name", kClass},
     {"delegation.token.expiry.check.interval.ms", kLong, "3600000"},
     {"delete.records.purgatory.purge.interval.requests", kInt, "1"},
@@ -55,11 +51,9 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"kafka.metrics.polling.interval.secs", kInt, "10"},
     {"kafka.metrics.reporters", kList, ""},
     {"leader.imbalance.check.interval.seconds", kLong, "300"},
-    {"listener.security.protocol.map", kString},
     {"log.cleaner.io.buffer.load.factor", kDouble, "0.9"},
     {"log.cleaner.io.buffer.size", kInt, "524288"},
     {"log.cleaner.threads", kInt, "1"},
-    {"log.dir", kList},
     {"log.dir.failure.timeout.ms", kLong, "30000"},
     {"log.flush.offset.checkpoint.interval.ms", kInt, "60000"},
     {"log.flush.scheduler.interval.ms", kLong, "9223372036854775807"},
@@ -69,7 +63,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"log.roll.hours", kInt, "168"},
     {"log.roll.jitter.hours", kInt, "0"},
     {"max.connection.creation.rate", kInt, "2147483647"},
-    {"max.connections.per.ip.overrides", kString, ""},
     {"max.request.partition.size.limit", kInt, "2000"},
     {"metadata.log.max.snapshot.interval.ms", kLong, "3600000"},
     {"metadata.log.segment.bytes", kInt, "1073741824"},
@@ -87,7 +80,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"num.replica.fetchers", kInt, "1"},
     {"offsets.load.buffer.size", kInt, "5242880"},
     {"offsets.topic.compression.codec", kInt, "0"},
-    {"offsets.topic.replication.factor", kShort},
     {"principal.builder.class", kClass,
      "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder"},
     {"producer.purgatory.purge.interval.requests", kInt, "1000"},
@@ -152,7 +144,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"sasl.oauthbearer.assertion.template.file", kString},
     {"sasl.oauthbearer.client.credentials.client.id", kString},
     {"sasl.oauthbearer.client.credentials.client.secret", kPassword},
-    {"sasl.oauthbearer.expected.audience", kList, ""},
     {"sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", kLong, "10000"},
     {"sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", kLong, "100"},
     {"sasl.oauthbearer.jwt.retriever.class", kClass,
@@ -169,8 +160,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"share.coordinator.load.buffer.size", kInt, "5242880"},
     {"share.coordinator.snapshot.update.records.per.snapshot", kInt, "500"},
     {"share.coordinator.state.topic.compression.codec", kInt, "0"},
-    {"share.coordinator.state.topic.min.isr", kShort},
-    {"share.coordinator.state.topic.replication.factor", kShort},
     {"share.coordinator.threads", kInt, "1"},
     {"share.fetch.purgatory.purge.interval.requests", kInt, "1000"},
     {"socket.connection.setup.timeout.max.ms", kLong, "30000"},
@@ -178,7 +167,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"socket.listen.backlog.size", kInt, "50"},
     {"ssl.allow.dn.changes", kBoolean, "false"},
     {"ssl.allow.san.changes", kBoolean, "false"},
-    {"ssl.cipher.suites", kList, ""},
     {"ssl.endpoint.identification.algorithm", kString, "https"},
     {"ssl.engine.factory.class", kClass},
     {"ssl.keymanager.algorithm", kString, "SunX509"},
@@ -189,18 +177,48 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms", kInt, "10000"},
     {"transaction.partition.verification.enable", kBoolean, "true"},
     {"transaction.state.log.load.buffer.size", kInt, "5242880"},
-    {"transaction.state.log.replication.factor", kShort},
     {"transaction.two.phase.commit.enable", kBoolean, "false"},
 };
-static_assert(std::ranges::is_sorted(kKafkaKeys, {}, &KafkaKey::name));
+
+KafkaKey as_kafka_describes(const ConfigKey& key) {
+  switch (key.described) {
+    case Described::kAsShort:
+      return {key.name, kShort};
+    case Described::kAsString:
+      return {key.name, kString};
+    case Described::kAsList:
+      return {key.name, kList};
+    case Described::kAsInt:
+      return {key.name, kInt};
+    case Described::kAsDeclared:
+    case Described::kWithEmptyDefault:
+      break;
+  }
+  return {key.name, static_cast<KafkaType>(metadata::kafka_type(key.type)), key.default_value};
+}
+
+std::vector<KafkaKey> make_kafka_keys() {
+  std::vector<KafkaKey> keys(std::begin(kKafkaKeys), std::end(kKafkaKeys));
+  for (const auto& table : {metadata::static_broker_keys(), metadata::controller_keys()}) {
+    for (const ConfigKey& key : table) {
+      if (key.described != Described::kAsDeclared) keys.push_back(as_kafka_describes(key));
+    }
+  }
+  std::ranges::sort(keys, {}, &KafkaKey::name);
+  return keys;
+}
 
 }  // namespace
 
-absl::Span<const KafkaKey> kafka_keys() { return kKafkaKeys; }
+absl::Span<const KafkaKey> kafka_keys() {
+  static const auto& keys = *new std::vector<KafkaKey>(make_kafka_keys());
+  return keys;
+}
 
 const KafkaKey* find_kafka_key(std::string_view name) {
-  const auto found = std::ranges::lower_bound(kKafkaKeys, name, {}, &KafkaKey::name);
-  return found != std::end(kKafkaKeys) && found->name == name ? found : nullptr;
+  const absl::Span<const KafkaKey> keys = kafka_keys();
+  const auto found = std::ranges::lower_bound(keys, name, {}, &KafkaKey::name);
+  return found != keys.end() && found->name == name ? found : nullptr;
 }
 
 std::string_view unprefixed_key(std::string_view key) {

@@ -12,13 +12,13 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr char kInterBrokerNameKey[] = "inter.broker.listener.name";
-constexpr char kInterBrokerProtocolKey[] = "security.inter.broker.protocol";
+constexpr std::string_view kInterBrokerNameKey = BrokerConfig::kInterBrokerListener.name;
+constexpr std::string_view kInterBrokerProtocolKey = BrokerConfig::kInterBrokerProtocol.name;
 
 // nullptr after an error.
 const ListenerConfig* choose_inter_broker_listener(ConfigReader& reader,
                                                    const std::vector<ListenerConfig>& listeners) {
-  const auto protocol = parse_security_protocol(reader.text(kInterBrokerProtocolKey, "PLAINTEXT"));
+  const auto protocol = parse_security_protocol(reader.text(BrokerConfig::kInterBrokerProtocol));
   if (!protocol.has_value()) {
     reader.fail(kInterBrokerProtocolKey, "must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
     return nullptr;
@@ -77,9 +77,6 @@ void read_listener_security(ConfigReader& reader, BrokerConfig& config) {
   read_registry_settings(reader, config);
   if (uses_tls(config.registry.protocol)) tls_listeners.emplace_back(kRegistryListener);
   tls::check_config_keys(reader, tls_listeners);
-  config.max_unauthenticated_connections = static_cast<size_t>(
-      reader.number("max.unauthenticated.connections",
-                    static_cast<int64_t>(config.max_unauthenticated_connections), 4, INT32_MAX));
   if (config.listeners.empty()) return;
   if (const ListenerConfig* chosen = choose_inter_broker_listener(reader, config.listeners)) {
     config.inter_broker_listener = chosen->name;

@@ -50,7 +50,9 @@ std::optional<NamedEndpoint> parse_listener(const std::string& text) {
 
 std::map<std::string, std::string> protocol_map(ConfigReader& reader) {
   std::map<std::string, std::string> out;
-  for (const char* own : {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}) out[own] = own;
+  for (const ProtocolMapping& own : parse_protocol_map(BrokerConfig::kProtocolMap.default_value)) {
+    out[own.listener] = own.protocol;
+  }
   std::set<std::string> seen;
   for (const ProtocolMapping& mapping : parse_protocol_map(reader.text(kProtocolMapKey, ""))) {
     if (!mapping.well_formed) {
@@ -69,12 +71,11 @@ std::map<std::string, std::string> protocol_map(ConfigReader& reader) {
 
 void read_listeners(ConfigReader& reader, BrokerConfig& out) {
   const std::map<std::string, std::string> protocols = protocol_map(reader);
-  std::vector<std::string> texts = reader.list("listeners");
-  if (!reader.has("listeners")) texts = {"PLAINTEXT://127.0.0.1:9092"};
+  const std::vector<std::string> texts = reader.list(BrokerConfig::kListeners);
   if (texts.empty())
     reader.fail("listeners", "there must be one, as in PLAINTEXT://127.0.0.1:9092");
-  out.allow_insecure_listener = reader.boolean("allow.insecure.listener", false);
-  const std::vector<std::string> of_controllers = reader.list("controller.listener.names");
+  const std::vector<std::string> of_controllers =
+      reader.list(BrokerConfig::kControllerListenerNames);
   std::set<std::string> names;
   std::set<std::pair<uint16_t, bool>> ports;  // an IPv4 and an IPv6 address may share a port
   for (const std::string& text : texts) {
@@ -136,7 +137,7 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
 
 // The endpoint exposes topic and group names, so it needs allow.insecure.listener like a listener.
 void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
-  const std::string text = reader.text("metrics.address", "");
+  const std::string text = reader.text(BrokerConfig::kMetricsAddress);
   if (text.empty()) return;
   const auto endpoint = parse_endpoint(text);
   if (!endpoint.ok()) {
@@ -159,7 +160,7 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
 }
 
 void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {
-  auto rules = parse_advertised_map(reader.text("advertised.map", ""));
+  auto rules = parse_advertised_map(reader.text(BrokerConfig::kAdvertisedMap));
   if (!rules.ok()) return reader.fail("advertised.map", std::string(rules.status().message()));
   out.advertised_map = *std::move(rules);
   if (!out.advertised_map.empty() && !out.advertised.empty()) {
@@ -179,7 +180,7 @@ std::string default_host(const BrokerConfig& config, const std::string& name) {
 }
 
 void read_advertised(ConfigReader& reader, BrokerConfig& out) {
-  const std::vector<std::string> texts = reader.list("advertised.listeners");
+  const std::vector<std::string> texts = reader.list(BrokerConfig::kAdvertisedListeners);
   if (texts.empty() || (texts.size() == 1 && texts[0] == "auto")) return;
   std::set<std::string> names;
   for (const std::string& text : texts) {

@@ -11,7 +11,7 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr char kRegistryListenerKey[] = "schema.registry.listener";
+constexpr std::string_view kRegistryListenerKey = BrokerConfig::kRegistryAddress.name;
 
 // The registry is by default as hard to reach as the best protected Kafka listener.
 SecurityProtocol protocol_like(const std::vector<ListenerConfig>& listeners) {
@@ -53,8 +53,7 @@ void check_unencrypted_registry(ConfigReader& reader, BrokerConfig& config) {
 
 void read_registry_settings(ConfigReader& reader, BrokerConfig& config) {
   RegistrySettings& registry = config.registry;
-  reader.read_number("schema.registry.topic.replication.factor", registry.replication, 1,
-                     INT16_MAX);
+  registry.replication = config.schemas_replication;
   const auto protocol = parse_security_protocol(
       reader.text(kRegistryProtocolKey, to_string(protocol_like(config.listeners))));
   if (!protocol.has_value()) {
@@ -64,7 +63,7 @@ void read_registry_settings(ConfigReader& reader, BrokerConfig& config) {
   if (text.empty()) {
     if (reader.has(kRegistryProtocolKey)) {
       reader.warn(kRegistryProtocolKey,
-                  absl::StrCat("has no effect without ", kRegistryListenerKey));
+                  absl::StrCat("has no effect without ", std::string(kRegistryListenerKey)));
     }
     return;
   }

@@ -8,6 +8,7 @@
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas {
 class ConfigReader;
@@ -19,14 +20,15 @@ struct BrokerConfig;
 
 // In listener.name.NAME.*, in metrics and in the audit log.
 inline constexpr char kRegistryListener[] = "REGISTRY";
-inline constexpr char kRegistryProtocolKey[] = "schema.registry.security.protocol";
+inline constexpr const char* kRegistryProtocolKey =
+    metadata::BrokerSettings::kRegistryProtocol.c_name();
 
 struct RegistrySettings {
   std::optional<Endpoint> listener;  // nullopt: this broker serves no HTTP
   // With SASL, a request needs an `authorization` header or a client certificate.
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;
   TlsSettings tls = {};
-  int32_t replication = 3;  // of _schemas
+  int32_t replication = default_of<int32_t, metadata::BrokerSettings::schemas_replication_row>();
 
   bool reads_logins() const { return listener && protocol != SecurityProtocol::kPlaintext; }
   friend bool operator==(const RegistrySettings&, const RegistrySettings&) = default;

@@ -1,6 +1,5 @@
 #include "broker/config/runtime_config.h"
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <map>
@@ -14,22 +13,12 @@
 namespace barnabas::broker {
 namespace {
 
-void apply_runtime_number(const std::string& key, const std::string& text, BrokerConfig& config) {
-  double real = 0;
-  if (!absl::SimpleAtod(text, &real)) return;
-  const int64_t number =
-      real < static_cast<double>(INT64_MAX) ? static_cast<int64_t>(real) : INT64_MAX;
-  const auto size = static_cast<size_t>(number);
-  if (key == "log.cleaner.backoff.ms") config.compaction_pause = std::chrono::milliseconds(number);
-  if (key == "log.cleaner.dedupe.buffer.size") config.compaction_keys_bytes = size;
-  if (key == "log.cleaner.io.max.bytes.per.second") config.compaction_bytes_per_second = number;
-  if (key == "max.connections") config.max_connections = size;
-  if (key == "max.connections.per.ip") config.max_connections_per_ip = size;
-  if (key == "producer.id.expiration.ms")
-    config.producer_expiry = std::chrono::milliseconds(number);
-  if (key == "remote.log.manager.copy.max.bytes.per.second") {
-    config.tier.copy_bytes_per_second = number;
-  }
+void assign_runtime_value(std::string_view key, std::string_view value, BrokerConfig& config) {
+  assign_declared<metadata::BrokerSettings>(config, key, value);
+  assign_declared<metadata::RemoteStorageSettings>(config.tier, key, value);
+  assign_declared(config.client_limits, key, value);
+  assign_declared(config.transactions, key, value);
+  assign_declared(config.shares, key, value);
 }
 
 // By the prefix of their keys.
@@ -77,7 +66,7 @@ absl::Status apply_runtime_values(const metadata::ConfigMap& values, BrokerConfi
       const auto limits = parse_host_limits(value);
       if (limits.ok()) config.client_limits.connections_by_host = *limits;
     } else if (key->name == name) {
-      apply_runtime_number(name, value, config);
+      assign_runtime_value(name, value, config);
     } else if (const auto listener = listeners.find(name.substr(0, name.size() - key->name.size()));
                listener != listeners.end()) {
       status.Update(annotate(apply_tls_setting(key->name, value, *listener->second), name));

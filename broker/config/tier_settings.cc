@@ -7,41 +7,30 @@
 namespace barnabas::broker {
 namespace {
 
-constexpr char kTierEnableKey[] = "remote.log.storage.system.enable";
-constexpr char kTierUrlKey[] = "remote.storage.url";
+constexpr std::string_view kTierEnableKey = TierSettings::kEnable.name;
 
-void read_s3_settings(ConfigReader& reader, TierSettings& out) {
-  constexpr char kAccessKey[] = "remote.storage.s3.access.key.id";
-  constexpr char kSecretKey[] = "remote.storage.s3.secret.access.key";
-  constexpr char kPathStyle[] = "remote.storage.s3.path.style";
-  const auto text = [&](const char* key) {
-    if (reader.has(key) && out.url.starts_with("file:")) {
-      reader.warn(key, "has no effect: remote.storage.url is a directory");
+void check_s3_settings(ConfigReader& reader, const TierSettings& out) {
+  for (const ConfigKey& key : declared_keys<metadata::RemoteStorageSettings>()) {
+    if (key.name.starts_with("remote.storage.s3.") && reader.has(key.name) &&
+        out.url.starts_with("file:")) {
+      reader.warn(key.name, "has no effect: remote.storage.url is a directory");
     }
-    return reader.text(key, "");
-  };
-  out.endpoint = text("remote.storage.s3.endpoint");
-  out.region = text("remote.storage.s3.region");
-  out.encryption = text("remote.storage.s3.encryption");
-  out.kms_key = text("remote.storage.s3.kms.key.id");
-  out.truststore = text("remote.storage.s3.truststore.location");
-  out.access_key = text(kAccessKey);
-  out.secret_key = text(kSecretKey);
-  if (!text(kPathStyle).empty()) out.path_style = reader.boolean(kPathStyle, false);
+  }
   const bool is_http = out.endpoint.starts_with("http://") || out.endpoint.starts_with("https://");
   if (!out.endpoint.empty() && (!is_http || out.endpoint.find('@') != std::string::npos)) {
-    reader.fail_hidden("remote.storage.s3.endpoint",
+    reader.fail_hidden(TierSettings::endpoint_row.name,
                        "https://HOST[:PORT] or http://HOST[:PORT] is expected, without a user");
   }
   const bool uses_kms = out.encryption == "aws:kms" || out.encryption == "aws:kms:dsse";
   if (!out.encryption.empty() && out.encryption != "AES256" && !uses_kms) {
-    reader.fail("remote.storage.s3.encryption", "AES256, aws:kms or aws:kms:dsse is expected");
+    reader.fail(TierSettings::encryption_row.name, "AES256, aws:kms or aws:kms:dsse is expected");
   }
   if (!out.kms_key.empty() && !uses_kms) {
-    reader.fail("remote.storage.s3.kms.key.id", "it needs remote.storage.s3.encryption=aws:kms");
+    reader.fail(TierSettings::kms_key_row.name, "it needs remote.storage.s3.encryption=aws:kms");
   }
   if (out.access_key.empty() != out.secret_key.empty()) {
-    reader.fail_hidden(out.access_key.empty() ? kSecretKey : kAccessKey,
+    reader.fail_hidden(out.access_key.empty() ? TierSettings::secret_key_row.name
+                                              : TierSettings::access_key_row.name,
                        "set both the access key id and the secret access key, or neither");
   }
 }
@@ -67,10 +56,10 @@ void warn_tiering_is_disabled(ConfigReader& reader, bool lacks_only_url) {
 
 TierSettings read_tier_settings(ConfigReader& reader) {
   TierSettings out;
-  out.url = reader.text(kTierUrlKey, "");
+  out.url = reader.text(TierSettings::url_row);
   // Without a URL, any value is only a warning, as in the first releases.
   const bool enabled = out.url.empty()
-                           ? absl::AsciiStrToLower(reader.text(kTierEnableKey, "false")) != "false"
+                           ? absl::AsciiStrToLower(reader.text(TierSettings::kEnable)) != "false"
                            : reader.boolean(kTierEnableKey, false);
   if (!enabled || out.url.empty()) {
     warn_tiering_is_disabled(reader, enabled);
@@ -78,15 +67,13 @@ TierSettings read_tier_settings(ConfigReader& reader) {
   }
   if (out.url.starts_with("s3://") ? out.url.find('@') != std::string::npos
                                    : !out.url.starts_with("file:///")) {
-    reader.fail_hidden(kTierUrlKey, "s3://BUCKET/PREFIX or file:///DIR is expected");
+    reader.fail_hidden(TierSettings::url_row.name, "s3://BUCKET/PREFIX or file:///DIR is expected");
   }
-  read_s3_settings(reader, out);
-  reader.read_number("remote.log.manager.copier.thread.pool.size", out.copier_threads, 1, 64);
-  reader.read_number("remote.log.reader.threads", out.reader_threads, 1, 256);
-  reader.read_number("remote.log.manager.copy.max.bytes.per.second", out.copy_bytes_per_second, 1,
-                     INT64_MAX);
-  reader.read_number("remote.storage.read.cache.bytes", out.cache_bytes, 16 << 20,
-                     int64_t{1} << 40);
+  reader.read_all<metadata::RemoteStorageSettings>(out);
+  if (const std::string_view key = TierSettings::kPathStyle.name; !reader.text(key, "").empty()) {
+    out.path_style = reader.boolean(key, false);
+  }
+  check_s3_settings(reader, out);
   return out;
 }
 

@@ -8,26 +8,12 @@
 
 #include "common/clock.h"
 #include "common/config/config_reader.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::broker {
 
-struct TierSettings {
-  std::string url;  // s3://BUCKET/PREFIX or file:///DIR; empty: tiered storage is disabled
-  // As in storage::s3::Settings.
-  std::string endpoint;
-  std::string region;  // empty: the environment's, or us-east-1
-  std::optional<bool> path_style;
-  std::string encryption;
-  std::string kms_key;
-  // Empty: the credentials come from the sources of the AWS SDKs.
-  std::string access_key;
-  std::string secret_key;
-  std::string truststore;  // a PEM file; empty: the system's CAs
-
-  int copier_threads = 4;
-  int reader_threads = 8;
-  int64_t copy_bytes_per_second = INT64_MAX;
-  size_t cache_bytes = size_t{64} << 20;
+struct TierSettings : metadata::RemoteStorageSettings {
+  std::optional<bool> path_style;  // nullopt: by the endpoint and the bucket
 
   // No setting changes these named limits. The simulator lowers them.
   size_t object_bytes = size_t{32} << 20;  // each copier thread holds one object in memory

@@ -9,7 +9,8 @@
 
 namespace barnabas::broker {
 
-void apply_client_limits(const ClientLimits& limits, TcpOptions& tcp, Conditions& conditions) {
+void apply_client_limits(const metadata::ClientLimits& limits, TcpOptions& tcp,
+                         Conditions& conditions) {
   tcp.max_unfinished_bytes_per_ip = limits.request_bytes_per_ip > 0
                                         ? static_cast<size_t>(limits.request_bytes_per_ip)
                                         : tcp.max_unfinished_bytes / 2;

@@ -18,69 +18,18 @@ namespace {
 constexpr char kElectionTimeoutKey[] = "controller.quorum.election.timeout.ms";
 constexpr char kMinSessionKey[] = "group.min.session.timeout.ms";
 
-struct ClampedKey {
-  std::string_view name;
-  int64_t least = INT64_MIN;  // a lower value stays an error
-};
-
-// Kafka takes a wider range for these. Other keys are never clamped: offsets.retention.minutes=-1
-// must not become one minute. `least` is Kafka's minimum, except for the two marked keys.
-constexpr ClampedKey kClampedKeys[] = {
-    {"broker.session.timeout.ms"},
-    {"connection.failed.authentication.delay.ms", 0},
-    {"connections.max.idle.ms"},
-    {"connections.max.reauth.ms"},
-    {kElectionTimeoutKey, 0},
-    {"default.replication.factor", 1},  // one replica is no safe guess
-    {"group.initial.rebalance.delay.ms"},
-    {"group.max.session.timeout.ms"},
-    {kMinSessionKey},
-    {"log.cleaner.backoff.ms", 0},
-    {"log.cleaner.dedupe.buffer.size", 0},
-    {"log.flush.interval.ms"},
-    {"log.flush.scheduler.interval.ms"},
-    {"log.retention.bytes"},
-    {"log.retention.check.interval.ms", 1},
-    {"log.retention.hours"},
-    {"log.retention.minutes"},
-    {"log.retention.ms"},
-    {"max.connections", 0},
-    {"max.incremental.fetch.session.cache.slots", 0},
-    {"metadata.log.max.record.bytes.between.snapshots", 1},
-    {"num.network.threads", 1},
-    {"offset.metadata.max.bytes"},
-    {"offsets.retention.check.interval.ms", 1},
-    {"offsets.topic.num.partitions", 1},
-    {"offsets.topic.segment.bytes", 1},
-    {"producer.id.expiration.ms", 1},
-    {"queued.max.request.bytes"},
-    {"quota.window.num", 1},
-    {"quota.window.size.seconds", 1},
-    {"replica.fetch.max.bytes", 0},
-    {"replica.fetch.response.max.bytes", 0},
-    {"replica.fetch.wait.max.ms"},
-    {"replica.lag.time.max.ms", 0},
-    {"sasl.oauthbearer.clock.skew.seconds", 0},  // raising it would accept more tokens
-    {"sasl.oauthbearer.jwks.endpoint.refresh.ms"},
-    {"sasl.server.max.receive.size"},
-    {"share.coordinator.state.topic.num.partitions", 1},
-    {"share.coordinator.state.topic.segment.bytes", 1},
-    {"socket.receive.buffer.bytes"},
-    {"socket.request.max.bytes", 1},
-    {"socket.send.buffer.bytes"},
-    {"transaction.state.log.min.isr", 1},
-    {"transaction.state.log.num.partitions", 1},
-    {"transaction.state.log.segment.bytes", 1},
-};
-
-// The row with the key's range. A key in another unit has the minimum of its key in milliseconds.
-const metadata::ConfigKey& row_of(std::string_view name) {
+// The row with the key's range, or null. A key in another unit has that of its key in milliseconds.
+const ConfigKey* find_range_row(std::string_view name) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == name) name = unit.into;
   }
-  const metadata::ConfigKey* row = metadata::find_broker_key(name);
+  const ConfigKey* row = metadata::find_broker_key(name);
   if (row == nullptr) row = metadata::find_static_broker_key(name);
-  if (row == nullptr) row = metadata::find_controller_key(name);
+  return row != nullptr ? row : metadata::find_controller_key(name);
+}
+
+const ConfigKey& row_of(std::string_view name) {
+  const ConfigKey* const row = find_range_row(name);
   CHECK(row != nullptr) << name;
   return *row;
 }
@@ -92,15 +41,16 @@ int64_t number_within_range(const ConfigReader& reader, std::string_view name) {
   return std::clamp(value, row.min, row.max);
 }
 
+// Only a key with a kafka_min is clamped: offsets.retention.minutes=-1 must not become one minute.
 void clamp_number(ConfigReader& reader, const std::string& key, Properties& out) {
-  const auto rule = std::ranges::find(kClampedKeys, broker::unprefixed_key(key), &ClampedKey::name);
+  const ConfigKey* const row = find_range_row(broker::unprefixed_key(key));
   int64_t value = 0;
-  if (rule == std::end(kClampedKeys) || !absl::SimpleAtoi(reader.text(key, ""), &value) ||
-      value < rule->least) {
+  if (row == nullptr || !row->kafka_min.has_value() ||
+      !absl::SimpleAtoi(reader.text(key, ""), &value) || value < *row->kafka_min) {
     return;
   }
-  int64_t min = row_of(rule->name).min;
-  int64_t max = row_of(rule->name).max;
+  int64_t min = row->min;
+  int64_t max = row->max;
   if (key == kElectionTimeoutKey) {
     min = 2 * number_within_range(reader, "controller.quorum.heartbeat.interval.ms");
   }

@@ -9,11 +9,10 @@
 namespace barnabas {
 namespace {
 
-constexpr char kAuthorizerKey[] = "authorizer.class.name";
-constexpr char kSuperUsersKey[] = "super.users";
-constexpr char kAllowEveryoneKey[] = "allow.everyone.if.no.acl.found";
-constexpr char kAuditEnableKey[] = "audit.log.enable";
-constexpr char kAuditFileKey[] = "audit.log.file";
+constexpr std::string_view kAuthorizerKey = AuthorizerConfig::kClassName.name;
+constexpr std::string_view kSuperUsersKey = AuthorizerConfig::kSuperUsers.name;
+constexpr std::string_view kAllowEveryoneKey =
+    AuthorizerConfig::allow_everyone_if_no_acl_found_row.name;
 
 void check_super_users(ConfigReader& reader, const AuthorizerConfig& config) {
   for (const std::string& user : config.super_users) {
@@ -32,8 +31,7 @@ void check_super_users(ConfigReader& reader, const AuthorizerConfig& config) {
 }  // namespace
 
 bool is_access_key(std::string_view key) {
-  return key == kAuthorizerKey || key == kSuperUsersKey || key == kAllowEveryoneKey ||
-         key == kAuditEnableKey || key == kAuditFileKey || key == kStrictSecurityKey;
+  return declares_key<AuthorizerConfig, AuditConfig>(key);
 }
 
 std::set<std::string, std::less<>> split_super_users(std::string_view value) {
@@ -52,13 +50,13 @@ AuthorizerConfig read_authorizer_config(ConfigReader& reader) {
   // The last is the authorizer of ZooKeeper clusters, which decides the same way.
   if (config.enabled && name != kStandardAuthorizer && name != "StandardAuthorizer" &&
       name != "kafka.security.authorizer.AclAuthorizer") {
-    reader.fail(kAuthorizerKey, absl::StrCat("Barnabas cannot load Java plugins. To use ACLs, set ",
-                                             kAuthorizerKey, "=", kStandardAuthorizer));
+    reader.fail(kAuthorizerKey,
+                absl::StrCat("Barnabas cannot load Java plugins. To use ACLs, set ",
+                             std::string(kAuthorizerKey), "=", kStandardAuthorizer));
   }
   config.super_users = split_super_users(reader.text(kSuperUsersKey, ""));
   check_super_users(reader, config);
-  config.allow_everyone_if_no_acl_found = reader.boolean(kAllowEveryoneKey, false);
-  config.strict = reader.boolean(kStrictSecurityKey, false);
+  reader.read_all(config);
   const bool nodes_log_in = reader.has("sasl.mechanism.controller.protocol") ||
                             reader.has("sasl.mechanism.inter.broker.protocol");
   for (const std::string_view key : {kSuperUsersKey, kAllowEveryoneKey}) {
@@ -70,7 +68,9 @@ AuthorizerConfig read_authorizer_config(ConfigReader& reader) {
 }
 
 AuditConfig read_audit_config(ConfigReader& reader) {
-  return {.enabled = reader.boolean(kAuditEnableKey, true), .file = reader.text(kAuditFileKey, "")};
+  AuditConfig config;
+  reader.read_all(config);
+  return config;
 }
 
 }  // namespace barnabas

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "common/setting.h"
+
 namespace barnabas {
 
 class ConfigReader;
@@ -14,21 +16,34 @@ class ConfigReader;
 inline constexpr char kStandardAuthorizer[] =
     "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-inline constexpr char kStrictSecurityKey[] = "security.strict";
-
 struct AuthorizerConfig {
-  bool enabled = false;  // authorizer.class.name
+  SETTING_KEY(kClassName, "authorizer.class.name", kString, "",
+              "org.apache.kafka.metadata.authorizer.StandardAuthorizer enforces ACLs. On a "
+              "controller it protects the admin API.",
+              .described = Described::kWithEmptyDefault);
+  bool enabled = false;
+  SETTING_KEY(kSuperUsers, "super.users", kString, "",
+              "Principals that need no ACLs, separated by semicolons. Controllers read it too.");
   std::set<std::string, std::less<>> super_users;
-  bool allow_everyone_if_no_acl_found = false;
-  bool strict = false;  // security.strict; also without an authorizer
+  SETTING(bool, allow_everyone_if_no_acl_found, "allow.everyone.if.no.acl.found", kBool, "false",
+          "Allows every operation on a resource to which no ACL applies. Controllers read it too.");
+  // Also applies without an authorizer.
+  SETTING(
+      bool, strict, "security.strict", kBool, "false",
+      "Refuses broker requests on a leftover plaintext listener, sessions without ClusterAction, "
+      "and writes to internal topics by others than super.users. Controllers read it too.");
   friend bool operator==(const AuthorizerConfig&, const AuthorizerConfig&) = default;
 };
 
 struct AuditConfig {
-  bool enabled = true;
-  std::string file;  // empty: logs/audit.log in the data directory
+  SETTING(bool, enabled, "audit.log.enable", kBool, "true",
+          "Records failed logins, denials and administrative changes. Controllers read it too.");
+  SETTING(std::string, file, "audit.log.file", kString, "",
+          "Path of the audit log; by default logs/audit.log in log.dirs. Controllers read it too.");
   friend bool operator==(const AuditConfig&, const AuditConfig&) = default;
 };
+
+inline constexpr const char* kStrictSecurityKey = AuthorizerConfig::strict_row.c_name();
 
 bool is_access_key(std::string_view key);
 AuthorizerConfig read_authorizer_config(ConfigReader& reader);

@@ -3,7 +3,6 @@
 #include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
-#include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
 #include <algorithm>
@@ -24,12 +23,51 @@ std::string ConfigReader::text(std::string_view key, std::string_view otherwise)
 }
 
 std::vector<std::string> ConfigReader::list(std::string_view key) const {
-  std::vector<std::string> out;
-  for (absl::string_view part : absl::StrSplit(text(key, ""), ',')) {
-    part = absl::StripAsciiWhitespace(part);
-    if (!part.empty()) out.emplace_back(part);
+  return split_setting_list(text(key, ""));
+}
+
+std::vector<std::string> ConfigReader::list(const ConfigKey& key) const {
+  return split_setting_list(text(key));
+}
+
+void ConfigReader::read(const DeclaredSetting& setting, std::string_view name) {
+  if (!setting.field.has_value() || !has(name)) return;
+  const size_t before = findings_.size();
+  check(setting.key, name);
+  if (findings_.size() == before) assign_setting(setting.key, text(name, ""), *setting.field);
+}
+
+void ConfigReader::check(const ConfigKey& key, std::string_view name) {
+  switch (key.type) {
+    case KeyType::kBool:
+      boolean(name, false);
+      return;
+    case KeyType::kInt:
+      number(name, 0, std::max<int64_t>(key.min, INT32_MIN),
+             key.max == INT64_MAX ? INT32_MAX : key.max);
+      return;
+    case KeyType::kLong:
+      number(name, 0, key.min, key.max);
+      return;
+    case KeyType::kDouble:
+      if (double value = 0; !absl::SimpleAtod(text(name, ""), &value) || !key.is_in_range(value)) {
+        fail(name, key.max == INT64_MAX
+                       ? absl::StrCat("must be a number of ", key.min, " or more")
+                       : absl::StrCat("must be a number from ", key.min, " to ", key.max));
+      }
+      return;
+    case KeyType::kList:
+      if (!std::ranges::all_of(list(name), [&](const auto& item) { return key.allows(item); })) {
+        fail(name, absl::StrCat("each part must be one of ", absl_view(key.allowed)));
+      }
+      return;
+    case KeyType::kString:
+      if (!key.allows(text(name, "")))
+        fail(name, absl::StrCat("must be one of ", absl_view(key.allowed)));
+      return;
+    case KeyType::kPassword:
+      return;
   }
-  return out;
 }
 
 int64_t ConfigReader::number(std::string_view key, int64_t otherwise, int64_t min, int64_t max) {

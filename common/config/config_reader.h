@@ -3,7 +3,6 @@
 
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "common/config/properties.h"
+#include "common/setting.h"
 
 namespace barnabas {
 
@@ -26,14 +26,17 @@ class ConfigReader {
   std::string text(std::string_view key, std::string_view otherwise) const;
   int64_t number(std::string_view key, int64_t otherwise, int64_t min, int64_t max);
   bool boolean(std::string_view key, bool otherwise);
-  // These two keep `value` if the key is absent or invalid. `min` and `max` must fit its type.
-  template <class Integer>
-  void read_number(std::string_view key, Integer& value, int64_t min, int64_t max) {
-    value = static_cast<Integer>(number(key, static_cast<int64_t>(value), min, max));
-  }
-  template <class Time>
-  void read_ms(std::string_view key, Time& value, int64_t min, int64_t max) {
-    value = std::chrono::milliseconds(number(key, value / std::chrono::milliseconds(1), min, max));
+  // These take the name and the default from the row.
+  std::string text(const ConfigKey& key) const { return text(key.name, key.default_value); }
+  std::vector<std::string> list(const ConfigKey& key) const;
+  // Checks the line `name` against the row's type and range, and stores it in the row's field. The
+  // field keeps its value if the line is absent or invalid. `name` may have a listener's prefix.
+  void read(const DeclaredSetting& setting, std::string_view name);
+  // Reads each row of `settings` that has a field.
+  template <class Settings>
+  void read_all(Settings& settings) {
+    for (const DeclaredSetting& setting : declared_settings(settings))
+      read(setting, setting.key.name);
   }
   // A number that is given in another unit: times `factor`, where it is positive; nullopt if
   // absent.
@@ -59,6 +62,7 @@ class ConfigReader {
   void fail_whole(std::string_view why);
 
  private:
+  void check(const ConfigKey& key, std::string_view name);
   std::string place(std::string_view key) const;
   void add(std::string_view key, std::string text, bool is_error = true);
 

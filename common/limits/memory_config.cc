@@ -18,12 +18,11 @@ namespace {
 constexpr int64_t kLeastNodeBytes = int64_t{32} << 20;
 constexpr int64_t kLeastUserBytes = int64_t{8} << 20;
 
-int64_t read_memory_bytes(ConfigReader& reader, const char* key, int64_t least) {
-  const int64_t bytes = reader.number(key, -1, -1, int64_t{1} << 60);
+void check_memory_bytes(ConfigReader& reader, const ConfigKey& key, int64_t bytes, int64_t least) {
   if (bytes >= 0 && bytes < least) {
-    reader.fail(key, absl::StrCat(bytes, " bytes are too few; use -1, or ", least, " or more"));
+    reader.fail(key.name,
+                absl::StrCat(bytes, " bytes are too few; use -1, or ", least, " or more"));
   }
-  return bytes;
 }
 
 // In a container, the mount may begin anywhere on the way from `group` to the root.
@@ -41,9 +40,14 @@ size_t cgroup_limit(const std::string& mount, std::string group, const char* fil
 
 }  // namespace
 
+bool is_memory_key(std::string_view key) { return declares_key<MemoryConfig>(key); }
+
 MemoryConfig read_memory_config(ConfigReader& reader) {
-  return {read_memory_bytes(reader, kClientMemoryKey, kLeastNodeBytes),
-          read_memory_bytes(reader, kUserMemoryKey, kLeastUserBytes)};
+  MemoryConfig config;
+  reader.read_all(config);
+  check_memory_bytes(reader, MemoryConfig::node_bytes_row, config.node_bytes, kLeastNodeBytes);
+  check_memory_bytes(reader, MemoryConfig::user_bytes_row, config.user_bytes, kLeastUserBytes);
+  return config;
 }
 
 std::shared_ptr<MemoryBudget> make_memory_budget(const MemoryConfig& config,

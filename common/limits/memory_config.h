@@ -8,17 +8,22 @@
 #include <string>
 #include <string_view>
 
+#include "common/setting.h"
+
 namespace barnabas {
 
 class ConfigReader;
 class MemoryBudget;
 
-inline constexpr char kClientMemoryKey[] = "client.memory.max.bytes";
-inline constexpr char kUserMemoryKey[] = "client.memory.per.user.max.bytes";
-
 struct MemoryConfig {
-  int64_t node_bytes = -1;  // -1: half of process_memory_limit()
-  int64_t user_bytes = -1;  // -1: the default of the node's role
+  SETTING(int64_t, node_bytes, "client.memory.max.bytes", kLong, "-1",
+          "Memory that clients may make this node hold, at least 32 MiB; -1: half of its cgroup's "
+          "limit or of the machine. Controllers read it too.",
+          .min = -1, .max = int64_t{1} << 60);
+  SETTING(int64_t, user_bytes, "client.memory.per.user.max.bytes", kLong, "-1",
+          "One user's share of each part of client.memory.max.bytes, at least 8 MiB; -1: 256 MiB. "
+          "Controllers read it too, and default to 64 MiB.",
+          .min = -1, .max = int64_t{1} << 60);
   friend bool operator==(const MemoryConfig&, const MemoryConfig&) = default;
 };
 
@@ -26,9 +31,7 @@ struct MemoryConfig {
 inline constexpr size_t kBrokerUserBytes = size_t{256} << 20;
 inline constexpr size_t kControllerUserBytes = size_t{64} << 20;
 
-inline bool is_memory_key(std::string_view key) {
-  return key == kClientMemoryKey || key == kUserMemoryKey;
-}
+bool is_memory_key(std::string_view key);
 MemoryConfig read_memory_config(ConfigReader& reader);
 std::shared_ptr<MemoryBudget> make_memory_budget(const MemoryConfig& config,
                                                  size_t default_user_bytes);

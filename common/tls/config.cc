@@ -17,28 +17,14 @@ namespace {
 constexpr char kMetricsProtocolKey[] = "metrics.security.protocol";
 constexpr char kMixedKey[] = "controller.listener.mixed.protocols";
 constexpr char kPrincipalBuilderKey[] = "principal.builder.class";
-constexpr char kClientAuthKey[] = "ssl.client.auth";
+constexpr std::string_view kClientAuthKey = TlsSettings::kClientAuth.name;
 
 // A listener that has one of a group takes none of that group from the unprefixed keys.
-constexpr std::array<std::string_view, 4> kKeySources = {
-    "ssl.keystore.location", "ssl.keystore.certificate.chain", "ssl.keystore.key",
-    "ssl.keystore.key.location"};
-constexpr std::array<std::string_view, 2> kTrustSources = {"ssl.truststore.location",
-                                                           "ssl.truststore.certificates"};
-constexpr std::array<std::string_view, 14> kOtherTlsKeys = {"ssl.cipher.suites",
-                                                            kClientAuthKey,
-                                                            "ssl.crl.location",
-                                                            "ssl.enabled.protocols",
-                                                            "ssl.endpoint.identification.algorithm",
-                                                            "ssl.key.password",
-                                                            "ssl.keystore.password",
-                                                            "ssl.keystore.type",
-                                                            "ssl.node.mapping.rules",
-                                                            "ssl.principal.mapping.rules",
-                                                            "ssl.protocol",
-                                                            "ssl.reload.interval.ms",
-                                                            "ssl.truststore.password",
-                                                            "ssl.truststore.type"};
+constexpr std::array kKeySources = {KeyStore::location_row.name,
+                                    KeyStore::certificate_chain_row.name, KeyStore::key_row.name,
+                                    KeyStore::key_location_row.name};
+constexpr std::array kTrustSources = {TrustStore::location_row.name,
+                                      TrustStore::certificates_row.name};
 constexpr std::array<std::string_view, 6> kJavaOnlyKeys = {"ssl.allow.dn.changes",
                                                            "ssl.allow.san.changes",
                                                            "ssl.keymanager.algorithm",
@@ -47,9 +33,11 @@ constexpr std::array<std::string_view, 6> kJavaOnlyKeys = {"ssl.allow.dn.changes
                                                            "ssl.trustmanager.algorithm"};
 
 std::vector<std::string> tls_key_names() {
-  std::vector<std::string> names(kKeySources.begin(), kKeySources.end());
-  names.insert(names.end(), kTrustSources.begin(), kTrustSources.end());
-  names.insert(names.end(), kOtherTlsKeys.begin(), kOtherTlsKeys.end());
+  // These two are client settings, which Kafka also accepts in a node's file.
+  std::vector<std::string> names = {"ssl.endpoint.identification.algorithm", "ssl.protocol"};
+  for (const ConfigKey& key : declared_keys<KeyStore, TrustStore, TlsSettings>())
+    names.emplace_back(key.name);
+  std::ranges::sort(names);
   return names;
 }
 
@@ -146,7 +134,9 @@ TlsSettings read_listener_settings(ConfigReader& reader, const std::string& list
   TlsSettings settings;
   const std::string keystore_key = apply_group(reader, listener, kKeySources, settings);
   const std::string truststore_key = apply_group(reader, listener, kTrustSources, settings);
-  for (const std::string_view name : kOtherTlsKeys) {
+  for (const std::string& name : tls_key_names()) {
+    if (std::ranges::count(kKeySources, name) + std::ranges::count(kTrustSources, name) > 0)
+      continue;
     const std::string key = listener_key(reader, listener, name);
     if (key != kClientAuthKey || !uses_sasl(protocol)) apply_key(reader, key, settings);
   }
@@ -210,7 +200,7 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   }
   // Unless the file says otherwise, every caller must authenticate: by certificate, or by a login.
   const std::string auth_key = uses_sasl(protocol)
-                                   ? listener_prefix(listener.name) + kClientAuthKey
+                                   ? listener_prefix(listener.name).append(kClientAuthKey)
                                    : listener_key(reader, listener.name, kClientAuthKey);
   if (!reader.has(auth_key)) {
     settings.client_auth = uses_sasl(protocol) ? ClientAuth::kRequested : ClientAuth::kRequired;

@@ -22,27 +22,14 @@ namespace barnabas::controller {
 
 namespace {
 
-// Keys that controllers read besides controller_keys(). A broker's file has them too.
-constexpr std::string_view kSharedKeys[] = {
-    "allow.insecure.listener",
-    "controller.listener.names",
-    "controller.quorum.voters",
-    "listener.security.protocol.map",
-    "listeners",
-    "log.dir",
-    "log.dirs",
-    "metrics.address",
-    "node.id",
-    "process.roles",
-};
-
 bool is_own(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return true;
   }
+  const ConfigKey* const of_broker = metadata::find_static_broker_key(key);
   return is_access_key(key) || is_memory_key(key) || sasl::is_server_key(key) ||
          tls::is_config_key(key) || metadata::find_controller_key(key) != nullptr ||
-         std::find(std::begin(kSharedKeys), std::end(kSharedKeys), key) != std::end(kSharedKeys);
+         (of_broker != nullptr && of_broker->controllers_too);
 }
 
 void check_keys(const Properties& properties, ConfigReader& reader, ControllerConfig& config) {
@@ -59,7 +46,10 @@ void check_keys(const Properties& properties, ConfigReader& reader, ControllerCo
     } else if (foreign == ForeignKey::kRefused) {
       reader.fail_hidden(key, refusal_of(key));
     } else {
-      std::vector<std::string> known(std::begin(kSharedKeys), std::end(kSharedKeys));
+      std::vector<std::string> known;
+      for (const ConfigKey& one : metadata::static_broker_keys()) {
+        if (one.controllers_too) known.emplace_back(one.name);
+      }
       for (const auto& keys : {metadata::controller_keys(), metadata::broker_keys()}) {
         for (const metadata::ConfigKey& one : keys) known.emplace_back(one.name);
       }
@@ -240,18 +230,14 @@ void read_sasl(ConfigReader& reader, ControllerConfig& config) {
   }
 }
 
-void read_duration(ConfigReader& reader, std::string_view key, Duration& into,
-                   int64_t least_ms = 1) {
-  reader.read_ms(key, into, least_ms, 3'600'000);
-}
-
-void read_timers(ConfigReader& reader, ControllerConfig& config) {
-  // The minimum is over two broker heartbeat intervals: a lower value would fence healthy brokers.
-  read_duration(reader, "broker.session.timeout.ms", config.session_timeout, /*least_ms=*/1000);
-  read_duration(reader, "controller.quorum.heartbeat.interval.ms", config.quorum_heartbeat);
-  read_duration(reader, "controller.quorum.election.timeout.ms", config.election_timeout_min);
-  config.election_timeout_max = config.election_timeout_min * 7 / 4;
-  read_duration(reader, "controller.quorum.election.timeout.max.ms", config.election_timeout_max);
+void read_controller_settings(ConfigReader& reader, ControllerConfig& config) {
+  constexpr Duration kNotRead{0};
+  config.election_timeout_max = kNotRead;
+  reader.read_all<metadata::ControllerSettings>(config);
+  if (config.election_timeout_max == kNotRead) {
+    config.election_timeout_max =
+        std::chrono::floor<std::chrono::milliseconds>(config.election_timeout_min * 7 / 4);
+  }
   if (config.election_timeout_max <= config.election_timeout_min ||
       config.election_timeout_min < 2 * config.quorum_heartbeat) {
     reader.fail_whole(
@@ -261,10 +247,6 @@ void read_timers(ConfigReader& reader, ControllerConfig& config) {
                      " ms), which must lie below its maximum (",
                      config.election_timeout_max.count() / 1000, " ms)"));
   }
-  read_duration(reader, "leader.rebalance.delay.ms", config.balance_delay);
-  config.balance_leaders = reader.boolean("auto.leader.rebalance.enable", true);
-  config.snapshot_after_bytes = static_cast<uint64_t>(reader.number(
-      "metadata.log.max.record.bytes.between.snapshots", 20 << 20, 1 << 16, int64_t{1} << 40));
 }
 
 }  // namespace
@@ -281,7 +263,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_tls(reader, config);
   read_listener(reader, config);
   read_metrics_address(reader, config);
-  read_timers(reader, config);
+  read_controller_settings(reader, config);
   read_sasl(reader, config);
   config.audit = read_audit_config(reader);
   config.memory = read_memory_config(reader);

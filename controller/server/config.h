@@ -18,11 +18,14 @@
 #include "common/limits/memory_config.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
+#include "metadata/controller_settings.h"
 #include "security/sasl/settings.h"
 
 namespace barnabas::controller {
 
-struct ControllerConfig {
+// The rows of the base class, and the values that need a parser or come from elsewhere. Add a
+// setting to the base class, not here.
+struct ControllerConfig : metadata::ControllerSettings {
   ControllerId node;
   std::map<ControllerId, Endpoint> voters;  // controller.quorum.voters; this node among them
   Endpoint listen;                          // where this controller listens
@@ -40,13 +43,6 @@ struct ControllerConfig {
   AuthorizerConfig authorizer;
   AuditConfig audit;
   MemoryConfig memory;
-  Duration session_timeout{std::chrono::seconds(2)};
-  Duration quorum_heartbeat{std::chrono::milliseconds(200)};
-  Duration election_timeout_min{std::chrono::milliseconds(800)};
-  Duration election_timeout_max{std::chrono::milliseconds(1400)};
-  uint64_t snapshot_after_bytes = uint64_t{20} << 20;
-  bool balance_leaders = true;
-  Duration balance_delay{std::chrono::seconds(1)};
   std::map<std::string, std::string> broker_defaults;
   std::map<std::string, std::string> broker_default_lines;  // where each default is set
   std::vector<std::string> remarks;                         // logged once at startup

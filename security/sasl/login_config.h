@@ -13,8 +13,8 @@
 
 namespace barnabas::sasl {
 
-inline constexpr char kBrokerMechanismKey[] = "sasl.mechanism.inter.broker.protocol";
-inline constexpr char kControllerMechanismKey[] = "sasl.mechanism.controller.protocol";
+inline constexpr const char* kBrokerMechanismKey = Login::kAtBrokers.c_name();
+inline constexpr const char* kControllerMechanismKey = Login::kAtControllers.c_name();
 
 // PLAIN or SCRAM.
 absl::StatusOr<Mechanism> read_login_mechanism(const ConfigReader& reader, const char* key);

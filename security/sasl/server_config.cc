@@ -18,32 +18,20 @@
 namespace barnabas::sasl {
 namespace {
 
-constexpr char kMechanismsKey[] = "sasl.enabled.mechanisms";
-constexpr char kJaasKey[] = "sasl.jaas.config";
-constexpr char kReauthKey[] = "connections.max.reauth.ms";
-constexpr char kFailureDelayKey[] = "connection.failed.authentication.delay.ms";
-constexpr char kLoginTimeoutKey[] = "sasl.server.login.timeout.ms";
-constexpr char kReceiveSizeKey[] = "sasl.server.max.receive.size";
+constexpr const char* kJaasKey = ListenerSettings::kJaas.c_name();
+constexpr const char* kJwksUrlKey = TokenSettings::jwks_url_row.c_name();
+constexpr const char* kJwksCaKey = TokenSettings::jwks_ca_file_row.c_name();
 constexpr char kHandlerKey[] = "sasl.server.callback.handler.class";
-constexpr char kJwksUrlKey[] = "sasl.oauthbearer.jwks.endpoint.url";
-constexpr char kJwksCaKey[] = "sasl.oauthbearer.jwks.endpoint.ca.location";
-constexpr char kJwksRefreshKey[] = "sasl.oauthbearer.jwks.endpoint.refresh.ms";
-constexpr char kIssuerKey[] = "sasl.oauthbearer.expected.issuer";
-constexpr char kAudienceKey[] = "sasl.oauthbearer.expected.audience";
-constexpr char kSubjectKey[] = "sasl.oauthbearer.sub.claim.name";
-constexpr char kClockSkewKey[] = "sasl.oauthbearer.clock.skew.seconds";
-constexpr char kNameRulesKey[] = "sasl.kerberos.principal.to.local.rules";
-constexpr char kServiceKey[] = "sasl.kerberos.service.name";
-constexpr char kTokenSecretKey[] = "delegation.token.secret.key";
-constexpr char kTokenExpiryKey[] = "delegation.token.expiry.time.ms";
-constexpr char kTokenLifetimeKey[] = "delegation.token.max.lifetime.ms";
 
 const std::vector<std::string>& effective_server_keys() {
-  static const std::vector<std::string> kKeys = {
-      kMechanismsKey,  kJaasKey,        kReauthKey,      kFailureDelayKey,  kLoginTimeoutKey,
-      kReceiveSizeKey, kHandlerKey,     kJwksUrlKey,     kJwksCaKey,        kJwksRefreshKey,
-      kIssuerKey,      kAudienceKey,    kSubjectKey,     kClockSkewKey,     kNameRulesKey,
-      kServiceKey,     kTokenSecretKey, kTokenExpiryKey, kTokenLifetimeKey, kKerberosJaasKey};
+  static const std::vector<std::string> kKeys = [] {
+    std::vector<std::string> names = {kHandlerKey, kKerberosJaasKey};
+    for (const ConfigKey& key : declared_keys<ListenerSettings, ServerSettings, TokenSettings,
+                                              KerberosSettings, DelegationSettings>()) {
+      names.emplace_back(key.name);
+    }
+    return names;
+  }();
   return kKeys;
 }
 
@@ -76,8 +64,6 @@ constexpr IgnoredKey kIgnoredKeys[] = {
     {"sasl.oauthbearer.scope", "has no effect: ACLs, not scopes, decide what a user may do"},
 };
 
-constexpr int64_t kYearMs = int64_t{365} * 24 * 3600 * 1000;
-
 std::string mechanism_prefix(Mechanism mechanism) {
   return absl::AsciiStrToLower(name_of(mechanism)) + ".";
 }
@@ -97,27 +83,19 @@ class ServerReader {
  public:
   explicit ServerReader(ConfigReader& reader) : reader_(reader) {}
 
-  void read_limits(ServerSettings& out) {
-    out.failure_delay = read_ms(use(kFailureDelayKey), out.failure_delay, 0, 60'000);
-    out.login_timeout = read_ms(use(kLoginTimeoutKey), out.login_timeout, 100, 600'000);
-    reader_.read_number(use(kReceiveSizeKey), out.max_request_bytes, 1024, INT32_MAX);
-  }
-
-  // Only brokers use them. A controller may share its file with one.
-  DelegationSettings read_delegation() {
-    DelegationSettings out;
-    out.secret_key = reader_.text(use(kTokenSecretKey), "");
-    reader_.read_number(use(kTokenExpiryKey), out.expiry_ms, 1, INT64_MAX);
-    reader_.read_number(use(kTokenLifetimeKey), out.max_lifetime_ms, 1, INT64_MAX);
-    return out;
+  template <class Settings>
+  void read_all(Settings& out) {
+    for (const DeclaredSetting& setting : declared_settings(out)) {
+      reader_.read(setting, use(std::string(setting.key.name)));
+    }
   }
 
   ListenerSettings read_listener(const std::string& name) {
     listener_ = name;
     ListenerSettings out;
-    const std::string key = use(listener_key(reader_, name, kMechanismsKey));
-    if (!reader_.has(key)) out.mechanisms = {Mechanism::kScramSha256, Mechanism::kScramSha512};
-    for (const std::string& text : reader_.list(key)) {
+    const ConfigKey& row = ListenerSettings::kEnabledMechanisms;
+    const std::string key = use(listener_key(reader_, name, row.name));
+    for (const std::string& text : split_setting_list(reader_.text(key, row.default_value))) {
       const absl::StatusOr<Mechanism> mechanism = parse_mechanism(absl::AsciiStrToUpper(text));
       if (!mechanism.ok()) {
         fail(key, std::string(mechanism.status().message()));
@@ -130,7 +108,7 @@ class ServerReader {
       mechanism == Mechanism::kGssapi ? read_kerberos(key, out.kerberos)
                                       : read_jaas(mechanism, out);
       check_handler(mechanism);
-      const Duration limit = read_ms(find(mechanism, kReauthKey), Duration::zero(), 0, INT64_MAX);
+      const Duration limit = read_max_session(mechanism);
       if (limit > Duration::zero()) out.max_session[mechanism] = limit;
       if (mechanism != Mechanism::kOAuthBearer) continue;
       out.tokens = read_tokens();
@@ -163,7 +141,8 @@ class ServerReader {
  private:
   std::string use(std::string key) { return *used_.insert(std::move(key)).first; }
 
-  std::string find(Mechanism mechanism, const char* key) {
+  std::string find(Mechanism mechanism, std::string_view name) {
+    const std::string key(name);
     if (listener_.empty()) return use(key);
     const std::string own = listener_prefix(listener_) + mechanism_prefix(mechanism) + key;
     return use(reader_.has(own) ? own : listener_key(reader_, listener_, key));
@@ -174,9 +153,11 @@ class ServerReader {
     if (failed_.insert(key).second) reader_.fail_hidden(key, why);
   }
 
-  Duration read_ms(const std::string& key, Duration otherwise, int64_t min, int64_t max) {
-    const int64_t value = reader_.number(key, otherwise / std::chrono::milliseconds(1), min, max);
-    return std::chrono::milliseconds(std::min(value, 10 * kYearMs));
+  Duration read_max_session(Mechanism mechanism) {
+    const ConfigKey& row = ListenerSettings::kMaxReauth;
+    Duration limit = default_of<Duration, ListenerSettings::kMaxReauth>();
+    reader_.read({row, &limit}, find(mechanism, row.name));
+    return std::min<Duration>(limit, std::chrono::milliseconds(10 * kYearInMs));
   }
 
   void read_jaas(Mechanism mechanism, ListenerSettings& out) {
@@ -218,12 +199,12 @@ class ServerReader {
     }
     out.keytab = entry->option("keyTab");
     out.principal = entry->option("principal") == "*" ? "" : entry->option("principal");
-    const std::string service_key = find(kGssapi, kServiceKey);
+    const std::string service_key = find(kGssapi, KerberosSettings::kServiceName.name);
     const std::string service = reader_.text(service_key, "");
     if (!service.empty() && !out.principal.empty() && !out.principal.starts_with(service + "/")) {
       fail(service_key, absl::StrCat("the principal ", out.principal, " is not of this service"));
     }
-    const std::string rules_key = find(kGssapi, kNameRulesKey);
+    const std::string rules_key = find(kGssapi, KerberosSettings::name_rules_row.name);
     out.name_rules = reader_.text(rules_key, out.name_rules);
     if (const auto rules = KerberosRules::parse(out.name_rules); !rules.ok()) {
       fail(rules_key, std::string(rules.status().message()));
@@ -244,16 +225,11 @@ class ServerReader {
   }
 
   TokenSettings read_tokens() {
-    const auto key = [this](const char* name) { return find(Mechanism::kOAuthBearer, name); };
+    const auto key = [this](std::string_view name) { return find(Mechanism::kOAuthBearer, name); };
     TokenSettings out;
-    out.jwks_url = reader_.text(key(kJwksUrlKey), "");
-    out.jwks_ca_file = reader_.text(key(kJwksCaKey), "");
-    out.jwks_refresh = read_ms(key(kJwksRefreshKey), out.jwks_refresh, 1000, kYearMs);
-    out.issuer = reader_.text(key(kIssuerKey), "");
-    out.audiences = reader_.list(key(kAudienceKey));
-    out.subject_claim = reader_.text(key(kSubjectKey), out.subject_claim);
-    out.clock_skew = std::chrono::seconds(
-        reader_.number(key(kClockSkewKey), out.clock_skew / std::chrono::seconds(1), 0, 86'400));
+    for (const DeclaredSetting& setting : declared_settings(out)) {
+      reader_.read(setting, key(setting.key.name));
+    }
     if (out.jwks_url.empty()) return out;
     if (const std::string any_issuer = key("sasl.oauthbearer.allow.unverified.issuer");
         out.issuer.empty() && reader_.has(any_issuer) &&
@@ -306,15 +282,17 @@ std::string jaas_key(const std::string& listener, Mechanism mechanism) {
 bool is_server_key(std::string_view key) {
   const std::string_view base = base_key(key);
   return base.starts_with("sasl.") || base.starts_with("gssapi.") ||
-         base.starts_with("delegation.token.") || base == kReauthKey || base == kFailureDelayKey;
+         base.starts_with("delegation.token.") ||
+         std::ranges::count(effective_server_keys(), base) > 0;
 }
 
 ServerSettings read_server_settings(ConfigReader& reader, const std::vector<std::string>& listeners,
                                     bool reads_header, const std::string& logs_in_at) {
   ServerReader server(reader);
   ServerSettings out;
-  if (reads_header || !listeners.empty()) server.read_limits(out);
-  out.delegation = server.read_delegation();
+  if (reads_header || !listeners.empty()) server.read_all(out);
+  // Only brokers use these. A controller may share its file with one.
+  server.read_all(out.delegation);
   if (reads_header && listeners.empty()) out.header = server.read_header_only();
   for (const std::string& name : listeners) {
     const ListenerSettings& listener = out.listeners[name] = server.read_listener(name);
