@@ -112,6 +112,8 @@ class RetentionTest(harness.ClusterTest):
             self.cluster.kill(node)
         self.cluster.up()
         self.cluster.wait_led("trimmed")
+        # This call of librdkafka never refreshes a cached partition without a leader.
+        self.watcher = self.consumer({})
         wait_until("the same records are there again",
                    lambda: self.first_and_end("trimmed") == (60, 100))
 
