@@ -1,6 +1,6 @@
-// The executor seam: a single-threaded loop of tasks and timers, and the only door between
-// threads. The daemons bring event loops (common/net/event_loop.h); the simulator brings one
-// executor per node on one virtual clock (common/sim/).
+// The executor interface: a single-threaded loop of tasks and timers, and the only way to pass work
+// between threads. The daemons use event loops (common/net/event_loop.h). The simulator uses one
+// executor per node, on one virtual clock (common/sim/).
 
 #pragma once
 
@@ -13,7 +13,7 @@
 namespace barnabas {
 
 using Task = absl::AnyInvocable<void()>;
-using TimerId = uint64_t;  // 0 is never given out: "no timer"
+using TimerId = uint64_t;  // 0 means no timer
 
 class Executor {
  public:
@@ -23,9 +23,9 @@ class Executor {
   // runs it from inside post(). Thread-safe. After the loop has stopped, tasks are dropped unrun.
   virtual void post(Task task) = 0;
 
-  // Runs `task` once at or after `when`. To be called on this loop's own thread only (or before
-  // the loop runs); so is cancel(). A cancelled task never runs; cancelling one that has run, or
-  // 0, does nothing. Prefer a Timer (common/timer.h) to keeping the id.
+  // Runs `task` once, at or after `when`. Call this and cancel() only on the loop's thread, or
+  // before the loop runs. A cancelled task never runs. Cancelling 0, or a task that has run, does
+  // nothing.
   virtual TimerId at(Instant when, Task task) = 0;
   virtual void cancel(TimerId timer) = 0;
 

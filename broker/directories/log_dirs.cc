@@ -205,7 +205,7 @@ void LogDirs::apply_to_replicas(const metadata::Image& image, const metadata::De
   if (ReplicaMove* move = moves_->running()) move->check();
   update_proposers();
   unplaced_.update(image, delta, first || delta.whole || delta.brokers.contains(config_.node));
-  pass_on_settle_waiters();
+  forward_apply_waiters();
 }
 
 void LogDirs::update_proposers() {
@@ -238,17 +238,17 @@ void LogDirs::read_settings(const metadata::Image& image) {
 
 void LogDirs::when_settled(Task then) {
   if (!several_) return entries_.front().replicas().when_settled(std::move(then));
-  settle_waiters_.emplace_back(context_.image == nullptr ? LogIndex{0} : context_.image->index(),
-                               std::move(then));
-  pass_on_settle_waiters();
+  apply_waiters_.emplace_back(context_.image == nullptr ? LogIndex{0} : context_.image->index(),
+                              std::move(then));
+  forward_apply_waiters();
 }
 
 // A waiter first waits for the placement of its image's replicas, and then for every directory.
-void LogDirs::pass_on_settle_waiters() {
-  while (!settle_waiters_.empty() && unplaced_.are_placed_up_to(settle_waiters_.front().first)) {
+void LogDirs::forward_apply_waiters() {
+  while (!apply_waiters_.empty() && unplaced_.are_placed_up_to(apply_waiters_.front().first)) {
     const auto waiter = std::make_shared<std::pair<size_t, Task>>(
-        online_.size(), std::move(settle_waiters_.front().second));
-    settle_waiters_.pop_front();
+        online_.size(), std::move(apply_waiters_.front().second));
+    apply_waiters_.pop_front();
     // Posted, as reports of offline replicas are: they must precede the request to be unfenced.
     const auto settled = [this, waiter] {
       if (--waiter->first > 0) return;
@@ -421,7 +421,7 @@ void LogDirs::stop_compaction() {
 
 void LogDirs::drop_replicas() {
   tasks_.close();
-  settle_waiters_.clear();
+  apply_waiters_.clear();
   moves_.reset();
   for (LogDir& dir : entries_) dir.drop_replicas();
 }

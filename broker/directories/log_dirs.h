@@ -98,7 +98,7 @@ class LogDirs final : public partition::Partitions, public partition::LogDirAcce
                          BrokerEpoch own_epoch, bool registered);
   void read_settings(const metadata::Image& image);
   void update_proposers();
-  void pass_on_settle_waiters();
+  void forward_apply_waiters();
   bool is_cordoned() const;
   void combine_states();
 
@@ -121,7 +121,7 @@ class LogDirs final : public partition::Partitions, public partition::LogDirAcce
   MoveContext context_;             // its image is set once one includes this broker's registration
   std::optional<MoveQueue> moves_;  // as long as the replicas exist
   UnplacedReplicas unplaced_{config_.node};
-  std::deque<std::pair<LogIndex, Task>> settle_waiters_;
+  std::deque<std::pair<LogIndex, Task>> apply_waiters_;
   TaskScope tasks_{context_.loop};
 };
 

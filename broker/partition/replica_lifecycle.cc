@@ -88,7 +88,7 @@ ReplicaLifecycle::Assignment ReplicaLifecycle::assignment_of(const TopicPartitio
 }
 
 void ReplicaLifecycle::when_settled(Task then) {
-  settle_waiters_.emplace_back(queued_, std::move(then));
+  apply_waiters_.emplace_back(queued_, std::move(then));
   run_apply_waiters();
 }
 
@@ -97,9 +97,9 @@ void ReplicaLifecycle::run_apply_waiters() {
     return (!to_create_.empty() && to_create_.front().number <= queued) ||
            (!to_retire_.empty() && to_retire_.front().number <= queued);
   };
-  while (!settle_waiters_.empty() && !pending(settle_waiters_.front().first)) {
-    Task then = std::move(settle_waiters_.front().second);
-    settle_waiters_.pop_front();
+  while (!apply_waiters_.empty() && !pending(apply_waiters_.front().first)) {
+    Task then = std::move(apply_waiters_.front().second);
+    apply_waiters_.pop_front();
     then();
   }
 }

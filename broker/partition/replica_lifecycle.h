@@ -86,7 +86,7 @@ class ReplicaLifecycle {
   std::deque<Retirement> to_retire_;
   std::map<TopicPartition, Assignment> creating_;  // the ids in to_create_
   std::set<TopicPartition> awaited_;
-  std::deque<std::pair<uint64_t, Task>> settle_waiters_;
+  std::deque<std::pair<uint64_t, Task>> apply_waiters_;
   storage::TopicCheckpoint topics_;
   bool topics_stale_ = false;         // `topics_` is to be written before the next creation
   bool topics_write_failed_ = false;  // the last write failed

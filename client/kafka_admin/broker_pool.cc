@@ -247,7 +247,7 @@ std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
       const auto found = topics_.find(topic);
       return found != topics_.end() && found->second.code == 0;
     });
-    // What was learned a moment ago serves as long as nobody says that it has changed.
+    // Reuse the cached result until an error shows that it is stale.
     if (!known || !first) {
       if (auto problem = refresh(topics, tried)) return problem;
     }

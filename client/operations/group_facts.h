@@ -1,6 +1,5 @@
-// All there is to know about groups, gathered once for the verbs that show it: the coordinators'
-// view, what was committed, where the partitions begin and end, and how old the first record is
-// that nobody has read yet.
+// Gathers the data of groups once, for the subcommands that show it: the coordinators' view, the
+// committed offsets, the partitions' offset ranges, and the age of the first unconsumed record.
 
 #pragma once
 

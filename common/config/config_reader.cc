@@ -144,7 +144,7 @@ std::optional<std::string> ConfigReader::unknown(std::string_view key,
   const size_t slips = std::max<size_t>(1, key.size() / 10);
   if (entry != nullptr && entry->origin == "environment" &&
       (!near.has_value() || edit_distance(key, *near) > slips)) {
-    // Without its value: nobody knows what other programs keep there.
+    // Omit the value: it may be another program's secret.
     return absl::StrCat("ignored, no setting of this program: ",
                         entry->text.substr(0, entry->text.find('=')), " (environment)");
   }

@@ -1,5 +1,5 @@
-// Typed access to settings, for the daemons' parse_config: everything that is wrong is kept, as a
-// sentence with the line, what is allowed, and what to do.
+// Typed access to settings, for the daemons' parse_config. It collects all errors, each with its
+// line, the allowed values and a fix.
 
 #pragma once
 
@@ -44,7 +44,7 @@ class ConfigReader {
   // Separated by commas, without blanks and empty ones.
   std::vector<std::string> list(std::string_view key) const;
 
-  // Something worth knowing, which stops nothing.
+  // A remark that does not prevent the start.
   void remark(std::string_view key, std::string why);
   // "FILE:LINE: KEY: why", for a line that is accepted and does not do what it says.
   void warn(std::string_view key, std::string_view why);
@@ -53,9 +53,9 @@ class ConfigReader {
   void fail(std::string_view key, std::string_view why);
   // Likewise, for settings that may be secrets: their values are not shown.
   void fail_hidden(std::string_view key, std::string_view why);
-  // A key that no setting has: refused with the nearest of `known`. The environment is shared with
-  // programs that have KAFKA_ variables of their own: there only a slip of the pen is refused, and
-  // for others a remark is returned.
+  // Refuses an unknown key, and suggests the nearest of `known`. Other programs have KAFKA_
+  // variables too, so in the environment only a probable typo is refused. For other variables it
+  // returns a remark.
   std::optional<std::string> unknown(std::string_view key, const std::vector<std::string>& known);
   // Quotes both lines.
   void contradict(std::string_view one, std::string_view other, std::string_view why);

@@ -11,8 +11,8 @@
 
 namespace barnabas {
 
-// `play` returns what went wrong with a seed. Returns a line for each bug that seeds 1 to `seeds`
-// miss, and for each whose first failing seed also fails without the bug.
+// `play` returns the failure of a seed. Returns a line for each bug that seeds 1 to `seeds` miss,
+// and for each whose first failing seed also fails without the bug.
 inline std::string missed_bugs(const std::function<std::string(uint64_t)>& play, uint64_t seeds,
                                std::initializer_list<const char*> bugs) {
   std::string missed;

@@ -102,23 +102,23 @@ AdminAnswer Admin::failed(const Failure& failure) const {
   return answer;
 }
 
-AdminAnswer Admin::without(Fate fate) const {
-  if (fate == Fate::kBusy) {
+AdminAnswer Admin::without(CommitResult commit_result) const {
+  if (commit_result == CommitResult::kBusy) {
     return failed({ErrorCode::kThrottlingQuotaExceeded,
                    "The active controller has too many uncommitted changes. Try again."});
   }
-  if (fate == Fate::kTooLarge) {
+  if (commit_result == CommitResult::kTooLarge) {
     return failed({ErrorCode::kPolicyViolation,
                    "This request needs a larger metadata entry than the quorum accepts. Usual "
                    "cause: very many topics or long settings in one request. Send fewer at a time; "
                    "topics of this request may have been created already."});
   }
-  if (fate == Fate::kInvalid) {
+  if (commit_result == CommitResult::kInvalid) {
     return failed({ErrorCode::kUnknownServerError,
                    "The controller refused this change, because it would break an invariant of the "
                    "metadata. This is a bug; the controller's log has the details."});
   }
-  if (fate == Fate::kUnknown) {
+  if (commit_result == CommitResult::kUnknown) {
     return failed({ErrorCode::kRequestTimedOut,
                    "The active controller has changed, and the outcome is unknown. Retry with the "
                    "same client and sequence."});
@@ -143,7 +143,8 @@ void Admin::call(AdminRequest request, Answered answered) {
 }
 
 void Admin::authorize(const AdminRequest& request, Answered answered) {
-  if (!guard_.can_decide(request, ledger_.is_active())) return answered(without(Fate::kNotActive));
+  if (!guard_.can_decide(request, ledger_.is_active()))
+    return answered(without(CommitResult::kNotActive));
   // Authorize on the image that a change will see, because the guard lets unknown topic ids pass.
   guard_.call(
       request, ledger_.is_active() ? ledger_.working() : ledger_.committed(), std::move(answered),
@@ -165,7 +166,7 @@ void Admin::execute(const AdminRequest& request, Answered answered) {
     }
     return answered(std::move(answer));
   }
-  if (!ledger_.is_active()) return answered(without(Fate::kNotActive));
+  if (!ledger_.is_active()) return answered(without(CommitResult::kNotActive));
   if (is_quorum_change(request)) return change_quorum(request, std::move(answered));
   if (is_change(request)) return change(request, std::move(answered));
   if (request.has_list_events()) return wait_for_events(request, std::move(answered));
@@ -192,7 +193,7 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
   }
   quorum_.call(request, [this, answered = std::move(answered)](AdminAnswer answer) mutable {
     if (code_of(answer.error()) == ErrorCode::kNotController) {
-      answer = without(Fate::kNotActive);
+      answer = without(CommitResult::kNotActive);
     }
     // Name the new leader after a transfer, or after the removal of the old leader.
     *answer.mutable_leader() = leader_hint();
@@ -201,13 +202,13 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
 }
 
 void Admin::question(const AdminRequest& request, Answered answered) {
-  ledger_.read([this, request, answered = std::move(answered)](Fate fate) mutable {
-    if (fate != Fate::kCommitted) return answered(without(fate));
+  ledger_.read([this, request, answered = std::move(answered)](CommitResult commit_result) mutable {
+    if (commit_result != CommitResult::kCommitted) return answered(without(commit_result));
     std::string user = user_of(request.principal(), request.client_host());
-    runner_->run(std::move(user),
-                 [this, request = std::move(request), answered = std::move(answered)]() mutable {
-                   answered(ledger_.is_active() ? look_up(request) : without(Fate::kNotActive));
-                 });
+    runner_->run(std::move(user), [this, request = std::move(request),
+                                   answered = std::move(answered)]() mutable {
+      answered(ledger_.is_active() ? look_up(request) : without(CommitResult::kNotActive));
+    });
   });
 }
 
@@ -254,10 +255,11 @@ void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered ans
   const bool complete = without_answered(request, answer).create_topics().topics().empty();
   ledger_.commit(decision,
                  [this, complete, request = std::move(request), answer = std::move(answer),
-                  answered = std::move(answered)](Fate fate) mutable {
-                   if (fate != Fate::kCommitted) return answered(without(fate));
+                  answered = std::move(answered)](CommitResult commit_result) mutable {
+                   if (commit_result != CommitResult::kCommitted)
+                     return answered(without(commit_result));
                    if (complete) return answered(std::move(answer));
-                   if (!ledger_.is_active()) return answered(without(Fate::kNotActive));
+                   if (!ledger_.is_active()) return answered(without(CommitResult::kNotActive));
                    // A retry over another connection may have advanced the request meanwhile.
                    if (!request.client().empty()) return change(request, std::move(answered));
                    create_topics(std::move(request), std::move(answer), std::move(answered));
@@ -283,8 +285,9 @@ void Admin::change(const AdminRequest& request, Answered answered) {
     }
   }
   ledger_.commit(decision, [this, answer = std::move(answer),
-                            answered = std::move(answered)](Fate fate) mutable {
-    answered(fate == Fate::kCommitted ? std::move(answer) : without(fate));
+                            answered = std::move(answered)](CommitResult commit_result) mutable {
+    answered(commit_result == CommitResult::kCommitted ? std::move(answer)
+                                                       : without(commit_result));
   });
 }
 

@@ -67,7 +67,7 @@ void Balance::elect() {
   for (const TopicPartition& id : ripe) due_[id] = loop_.now() + delay_;
   if (!decision.records().empty()) {
     LOG(INFO) << decision.records_size() << " partition(s) return to their preferred leaders";
-    ledger_.commit(decision, [](Fate) {});
+    ledger_.commit(decision, [](CommitResult) {});
   }
   for (auto at = due_.begin(); at != due_.end();) {
     at = prefers_another_leader(ledger_.working(), at->first) ? std::next(at) : due_.erase(at);

@@ -103,8 +103,8 @@ void Brokers::try_register(BrokerId broker) {
   outcome.failure = decided.failure;
   outcome.final = decided.failure.failed();
   if (decided.known) outcome.epoch = *decided.known;
-  ledger_.commit({}, [done = std::move(waiting.done), outcome](Fate fate) mutable {
-    done(fate == Fate::kCommitted ? std::optional(outcome) : std::nullopt);
+  ledger_.commit({}, [done = std::move(waiting.done), outcome](CommitResult commit_result) mutable {
+    done(commit_result == CommitResult::kCommitted ? std::optional(outcome) : std::nullopt);
   });
   waiting_.erase(found);
 }
@@ -115,7 +115,7 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
   if (decided.again) {
     // One decision per loop turn, because a returning broker may have very many partitions.
     found->second.probe_at = now() + options_.probe_again;
-    ledger_.commit(decided.decision, [](Fate) {});
+    ledger_.commit(decided.decision, [](CommitResult) {});
     // If Raft refused the decision because too much is in flight, retry after the next commit.
     if (!ledger_.is_active() || ledger_.working().index() < index) return;
     if (decided.registers) {
@@ -133,10 +133,10 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
   waiting_.erase(found);
   LOG(INFO) << "broker " << broker << " registers with epoch " << index;
   ledger_.commit(decided.decision, [this, alive = tasks_.token(), done = std::move(done), broker,
-                                    index](Fate fate) mutable {
+                                    index](CommitResult commit_result) mutable {
     Outcome outcome;
     outcome.epoch = BrokerEpoch{index.value()};
-    if (fate != Fate::kCommitted) return done(std::nullopt);
+    if (commit_result != CommitResult::kCommitted) return done(std::nullopt);
     // Track the broker even if its link has closed meanwhile, because it is still in ISRs.
     if (!alive.expired()) {
       liveness_.registered({broker, outcome.epoch}, now());
@@ -261,7 +261,8 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
     if (!broker->in_controlled_shutdown && !broker->fenced) {
       LOG(INFO) << "broker " << who.broker << " is shutting down; moving its partition leaders";
       stop_after_[who] = ledger_.next_index();
-      ledger_.commit(decide_controlled_shutdown(ledger_.working(), who, limits_), [](Fate) {});
+      ledger_.commit(decide_controlled_shutdown(ledger_.working(), who, limits_),
+                     [](CommitResult) {});
       if (!ledger_.is_active()) return;
     }
     stop_after_.try_emplace(who, ledger_.working().index());
@@ -271,7 +272,7 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
     const proto::Decision decision = decide_unfence(ledger_.working(), who, limits_);
     if (decision.records().empty()) return;
     LOG(INFO) << "broker " << who.broker << " is unfenced";
-    ledger_.commit(decision, [](Fate) {});
+    ledger_.commit(decision, [](CommitResult) {});
   }
 }
 
@@ -283,7 +284,7 @@ void Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& h
   LOG(WARNING) << "broker " << who.broker << " cannot serve " << decision.records_size()
                << " replica(s) that were in sync or eligible; one reports: "
                << heartbeat.offline_replicas(0).reason();
-  ledger_.commit(decision, [](Fate) {});
+  ledger_.commit(decision, [](CommitResult) {});
 }
 
 // False: a change was not appended. The broker must not be unfenced before it is, because a failed
@@ -292,7 +293,7 @@ bool Brokers::handle_directories(Incarnation who, const proto::Heartbeat& heartb
   const auto append = [this](const proto::Decision& decision) {
     if (decision.records().empty()) return true;
     const LogIndex index = ledger_.next_index();
-    ledger_.commit(decision, [](Fate) {});
+    ledger_.commit(decision, [](CommitResult) {});
     return ledger_.is_active() && ledger_.working().index() >= index;
   };
   return append(decide_directory_states(ledger_.working(), who, heartbeat, limits_)) &&
@@ -309,7 +310,7 @@ void Brokers::elect_best_copies() {
   LOG(INFO) << "electing the best copy of " << decision.records_size()
             << " partition(s) after unclean restarts";
   const LogIndex index = ledger_.next_index();
-  ledger_.commit(decision, [](Fate) {});
+  ledger_.commit(decision, [](CommitResult) {});
   // If Raft refused the decision because too much is in flight, retry at the next heartbeat.
   if (!ledger_.is_active() || ledger_.working().index() < index) return;
   tasks_.post([this] { elect_best_copies(); });
@@ -366,16 +367,19 @@ void Brokers::fence(const std::vector<Incarnation>& gone, const char* why) {
   }
   // Also retry on kNotActive: Raft appends nothing during a leadership transfer, and this
   // controller stays active if the transfer is abandoned.
-  ledger_.commit(decision, tasks_.guard([this, gone, why, since = now()](Fate fate) mutable {
-    if (fate != Fate::kBusy && fate != Fate::kNotActive && fate != Fate::kInvalid) return;
-    tasks_.after(
-        std::chrono::milliseconds(100), [this, gone = std::move(gone), why, since]() mutable {
+  ledger_.commit(
+      decision, tasks_.guard([this, gone, why, since = now()](CommitResult commit_result) mutable {
+        if (commit_result != CommitResult::kBusy && commit_result != CommitResult::kNotActive &&
+            commit_result != CommitResult::kInvalid)
+          return;
+        tasks_.after(std::chrono::milliseconds(100), [this, gone = std::move(gone), why,
+                                                      since]() mutable {
           if (!ledger_.is_active()) return;
           // Skip brokers that were heard from since. They have a new session deadline.
           std::erase_if(gone, [&](Incarnation who) { return liveness_.last_heard(who) > since; });
           if (!gone.empty()) fence(gone, why);
         });
-  }));
+      }));
 }
 
 void Brokers::probe(Incarnation who, absl::AnyInvocable<void(Probe)> done) {

@@ -80,7 +80,7 @@ void Clocks::heartbeat(BrokerId broker, const proto::Heartbeat& heartbeat,
   LOG(WARNING) << "the clock of broker " << broker << " is "
                << (is_wrong ? describe_skew(offset - *agreed) + "; its leaderships move"
                             : "correct again");
-  ledger_.commit(decision, [](Fate) {});
+  ledger_.commit(decision, [](CommitResult) {});
 }
 
 void Clocks::check_own_clock(std::optional<WallTime> majority, const std::set<BrokerId>& voters) {

@@ -104,7 +104,7 @@ void Mover::step_at(Instant when) {
 }
 
 bool Mover::commit(const proto::Decision& decision) {
-  if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
+  if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
   return ledger_.is_active();
 }
 

@@ -165,7 +165,7 @@ void Controller::begin_tenure(int32_t level, proto::Decision decision) {
       ledger_.working().history().newest().id != tenure_) {
     decision.add_records()->mutable_tenure()->set_id(tenure_.bytes());
   }
-  if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
+  if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
 }
 
 // Warns if the file names voters that the quorum lacks: the file counts only when a cluster is
@@ -196,7 +196,7 @@ void Controller::publish_file() {
   for (const std::string& warning : change.warnings) LOG(WARNING) << warning;
   options_.conditions->set(Condition::kTopicDefaultOverridden, "",
                            absl::StrJoin(change.warnings, "; "));
-  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
+  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](CommitResult) {});
 }
 
 // Makes one decision per loop turn, so that heartbeats and responses can run in between.
@@ -217,7 +217,7 @@ void Controller::repair_next() {
   if (rest.records().empty()) return;
   LOG(INFO) << "completing the changes of an earlier decision: " << rest.records_size()
             << " partition(s)";
-  ledger_.commit(rest, [](Fate) {});
+  ledger_.commit(rest, [](CommitResult) {});
   if (!is_active()) return;
   if (ledger_.working().index() < index) {
     repair_.begin();

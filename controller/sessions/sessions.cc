@@ -162,10 +162,10 @@ bool Sessions::check_history(Session& session, const BrokerHistory& history) {
     refuse_after_rollback(session);
   } else if (is_ahead_of(ledger_.committed(), history)) {
     session.is_ahead = true;
-    ledger_.read([this, id = session.id, history](Fate fate) {
+    ledger_.read([this, id = session.id, history](CommitResult commit_result) {
       Session* found = find(id);
       if (found == nullptr) return;
-      const bool is_proven = fate == Fate::kCommitted && ledger_.is_active() &&
+      const bool is_proven = commit_result == CommitResult::kCommitted && ledger_.is_active() &&
                              is_ahead_of(ledger_.committed(), history);
       is_proven ? confirm_rollback(*found, history) : redirect(*found);
     });
@@ -407,10 +407,10 @@ void Sessions::notify_stoppable_brokers() {
 
 void Sessions::commit_and_send(SessionId id, const proto::Decision& decision,
                                ControllerMessage response) {
-  ledger_.commit(decision, [this, id, response = std::move(response)](Fate fate) {
+  ledger_.commit(decision, [this, id, response = std::move(response)](CommitResult commit_result) {
     Session* found = find(id);
     if (found == nullptr) return;
-    if (fate != Fate::kCommitted) return redirect(*found);
+    if (commit_result != CommitResult::kCommitted) return redirect(*found);
     send(*found, response);
   });
 }
@@ -438,7 +438,7 @@ void Sessions::change_tiers(const Session& session, const proto::ChangeTiers& co
   };
   const proto::Decision decision = decide_change_tiers(ledger_.working(), session.who->broker,
                                                        command, has_other_store, limits_);
-  if (!decision.records().empty()) ledger_.commit(decision, [](Fate) {});
+  if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
 }
 
 void Sessions::change_mirror(const Session& session, const proto::ChangeMirror& command) {
@@ -449,7 +449,7 @@ void Sessions::change_mirror(const Session& session, const proto::ChangeMirror& 
   if (!command.cluster_id().empty()) {
     brokers_.mirrors().set_refusals(command.name(), std::move(change.refusals));
   }
-  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](Fate) {});
+  if (!change.decision.records().empty()) ledger_.commit(change.decision, [](CommitResult) {});
 }
 
 void Sessions::forward_admin(Session& session, const proto::ForwardedAdmin& command) {

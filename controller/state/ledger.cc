@@ -27,9 +27,9 @@ class Completion {
  public:
   Completion(Ledger::Done done, Executor& loop) : done_(std::move(done)), loop_(loop) {}
   void left() { inside_ = false; }
-  void complete(Fate fate) {
-    if (!inside_) return done_(fate);
-    loop_.post([done = std::move(done_), fate]() mutable { done(fate); });
+  void complete(CommitResult commit_result) {
+    if (!inside_) return done_(commit_result);
+    loop_.post([done = std::move(done_), commit_result]() mutable { done(commit_result); });
   }
 
  private:
@@ -38,18 +38,18 @@ class Completion {
   bool inside_ = true;
 };
 
-Fate commit_result_of(const absl::Status& status) {
+CommitResult commit_result_of(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kOk:
-      return Fate::kCommitted;
+      return CommitResult::kCommitted;
     case absl::StatusCode::kUnavailable:
-      return Fate::kNotActive;
+      return CommitResult::kNotActive;
     case absl::StatusCode::kResourceExhausted:
-      return Fate::kBusy;
+      return CommitResult::kBusy;
     case absl::StatusCode::kInvalidArgument:
-      return Fate::kTooLarge;
+      return CommitResult::kTooLarge;
     default:
-      return Fate::kUnknown;
+      return CommitResult::kUnknown;
   }
 }
 
@@ -65,7 +65,7 @@ void Ledger::commit(const proto::Decision& decision, Done done) {
   CHECK(is_active()) << "a decision of a controller that is not active";
   if (decision.records().empty()) {
     INJECTED_BUG("controller: answers before what it saw is committed", {
-      loop_.post([done = std::move(done)]() mutable { done(Fate::kCommitted); });
+      loop_.post([done = std::move(done)]() mutable { done(CommitResult::kCommitted); });
       return;
     });
     waiting_.push_back({node_->last_index(), std::move(done)});
@@ -73,7 +73,7 @@ void Ledger::commit(const proto::Decision& decision, Done done) {
     return;
   }
   if (!check_decision(*working_, decision)) {
-    loop_.post([done = std::move(done)]() mutable { done(Fate::kInvalid); });
+    loop_.post([done = std::move(done)]() mutable { done(CommitResult::kInvalid); });
     return;
   }
   const LogIndex index = next_index();
@@ -95,8 +95,9 @@ void Ledger::commit(const proto::Decision& decision, Done done) {
 void Ledger::read(Done done) {
   auto once = std::make_shared<Completion>(std::move(done), loop_);
   node_->read_index([once](const absl::Status& status) {
-    const Fate fate = commit_result_of(status);
-    once->complete(fate == Fate::kUnknown ? Fate::kNotActive : fate);
+    const CommitResult commit_result = commit_result_of(status);
+    once->complete(commit_result == CommitResult::kUnknown ? CommitResult::kNotActive
+                                                           : commit_result);
   });
   once->left();
 }
@@ -198,7 +199,7 @@ void Ledger::following(Term term, std::optional<ControllerId>) {
   working_.reset();
   std::deque<Waiting> waiting = std::exchange(waiting_, {});
   watcher_.passive();
-  for (Waiting& one : waiting) one.done(Fate::kNotActive);
+  for (Waiting& one : waiting) one.done(CommitResult::kNotActive);
 }
 
 std::string Ledger::snapshot() { return committed_.serialized(committed_term_); }

@@ -31,7 +31,7 @@
 
 namespace barnabas::controller {
 
-enum class Fate {
+enum class CommitResult {
   kCommitted,  // and applied here
   kNotActive,  // nothing was appended
   kBusy,       // nothing was appended: the limit of uncommitted bytes is reached
@@ -82,7 +82,7 @@ class Ledger final : public raft::StateMachine {
   bool take_unfinished() { return std::exchange(unfinished_, false); }
   void mark_unfinished() { unfinished_ = true; }
 
-  using Done = absl::AnyInvocable<void(Fate)>;
+  using Done = absl::AnyInvocable<void(CommitResult)>;
   // An empty decision appends nothing (S3). `done` never runs before this call returns.
   void commit(const proto::Decision& decision, Done done);
   // When `done` says kCommitted, committed() holds everything that was committed when read()

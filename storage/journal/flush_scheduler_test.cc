@@ -182,7 +182,7 @@ TEST_F(FlushScheduling, EachRoundIsCountedWithItsTimeItsBytesAndItsClients) {
   EXPECT_EQ(counted.failures.value(), 0);
 }
 
-TEST_F(FlushScheduling, WhatComesDuringARoundIsTheNextRound) {
+TEST_F(FlushScheduling, AppendsDuringARoundGoIntoTheNextRound) {
   const auto one = client("one");
   one->append("a");
   scheduler_.dirty(one);

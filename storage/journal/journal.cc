@@ -46,7 +46,7 @@ std::string Journal::path(const JournalUse& use) const {
 
 std::optional<Journal::NewFile> Journal::wanted(Instant now) {
   const size_t there = spares_.size() + (current_.has_value() ? 1 : 0) + (old_.has_value() ? 1 : 0);
-  if (given_up_ || making_ || there >= 2 || now < not_before_) return std::nullopt;
+  if (is_disabled_ || making_ || there >= 2 || now < not_before_) return std::nullopt;
   making_ = true;
   return NewFile{path({next_number_++, 0}), options_.file_bytes};
 }
@@ -78,7 +78,7 @@ void Journal::add(const NewFile& wanted, absl::StatusOr<FilePtr> made, Instant n
 
 // Files are used in the order of their numbers, so a file gets its final number only now.
 void Journal::add_spare(const std::string& name, FilePtr file) {
-  if (given_up_) return;
+  if (is_disabled_) return;
   const JournalUse use{next_number_++, random_->next()};
   const absl::Status renamed = disk_.rename(name, path(use));
   if (!renamed.ok()) return disable(renamed);
@@ -86,7 +86,7 @@ void Journal::add_spare(const std::string& name, FilePtr file) {
 }
 
 size_t Journal::room(Instant now) {
-  if (given_up_) return 0;
+  if (is_disabled_) return 0;
   reuse();
   const auto is_full = [&] {
     // A round with its headers and the padding.
@@ -134,7 +134,7 @@ BlockWrite Journal::write(absl::Span<const JournalEntry> entries,
 const char* Journal::check_invariants() {
   const size_t files = spares_.size() + (current_ ? 1 : 0) + (old_ ? 1 : 0) + (making_ ? 1 : 0);
   invariants_.require(files <= 2, "the journal has more than two files");
-  invariants_.require(!given_up_ || (!current_ && spares_.empty()),
+  invariants_.require(!is_disabled_ || (!current_ && spares_.empty()),
                       "a disabled journal has a file to write to");
   if (!current_.has_value()) return invariants_.broken();
   invariants_.require(current_->position <= options_.file_bytes,
@@ -215,7 +215,7 @@ void Journal::disable(const absl::Status& why) {
                << "next start: " << why.message()
                << ". Each log is synced separately instead, which "
                << "is slower with many partitions";
-  given_up_ = true;
+  is_disabled_ = true;
   spares_.clear();
   if (!current_.has_value()) return;
   if (!old_.has_value()) return set_old(Instant{});

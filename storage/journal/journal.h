@@ -132,7 +132,7 @@ class Journal {
   Invariants invariants_;
   bool making_ = false;
   Instant not_before_;  // when to retry creating a file after the disk was full
-  bool given_up_ = false;
+  bool is_disabled_ = false;
 };
 
 }  // namespace barnabas::storage

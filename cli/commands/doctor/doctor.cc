@@ -48,7 +48,7 @@ namespace {
 
 int code(ExitCode exit) { return static_cast<int>(exit); }
 
-// What a TLS client says first, cut short: enough to make a TLS listener show itself.
+// A truncated ClientHello: enough to make a TLS listener respond.
 constexpr std::string_view kClientHello(
     "\x16\x03\x01\x00\x2f\x01\x00\x00\x2b\x03\x03"
     "0123456789abcdef0123456789abcdef"

@@ -1,5 +1,5 @@
-// What all tools have in common: --bootstrap-server, --command-config, --help, --version, and how
-// they fail.
+// The parts that all tools share: --bootstrap-server, --command-config, --help, --version and error
+// reporting.
 
 #pragma once
 
@@ -64,7 +64,7 @@ absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(
 absl::StatusOr<Settings> read_settings(const std::string& file);
 absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_view word);
 
-// What went wrong on the wire, as one sentence: the broker's own, else the meaning of the code.
+// An error as one sentence: the broker's message, or else the meaning of the code.
 std::string sentence(int code, std::optional<std::string_view> message);
 // The Java class that Kafka's tools name for the code.
 std::string exception_class(int code);

@@ -272,6 +272,11 @@ class Builder {
     return intent_.min_in_sync_changed && next_.leader != kNoBroker;
   }
 
+  // KIP-966. Suppose the replicas are {1, 2, 3} and min ISR is 2. Broker 3 leaves the ISR first.
+  // The high watermark keeps advancing without it, so it becomes a plain replica. Then 2 leaves,
+  // and the ISR {1} is too small for the high watermark to advance. So 2 keeps every committed
+  // record, and joins the ELR. If 1 now fails, 2 can lead without loss, and 3 only by an unclean
+  // election.
   void keep_eligible() {
     // While an election waits, every member that leaves the ISR may have the second log.
     const bool enough = static_cast<int32_t>(next_.in_sync.size()) >= rules_.min_in_sync &&

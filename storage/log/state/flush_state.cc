@@ -30,7 +30,7 @@ void FlushState::truncated(Offset end) {
   last_.reset();
   if (durable_end_ > end) last_durable_.reset();
   durable_end_ = std::min(durable_end_, end);
-  settled_end_ = std::min(settled_end_, end);
+  file_synced_end_ = std::min(file_synced_end_, end);
   void_journal_from(end);
 }
 
@@ -73,7 +73,7 @@ FlushWork FlushState::begin_sync_round(Offset to, Offset end, bool has_journal) 
 bool FlushState::complete(const FlushTicket& ticket) {
   const bool current = ticket.generation == generation_;
   if (current && !ticket.journaled) {
-    settled_end_ = std::max(settled_end_, ticket.end);
+    file_synced_end_ = std::max(file_synced_end_, ticket.end);
     advance_early_name(Name::kInFlight, Name::kDurable);
   }
   if (predates_truncation(ticket, generation_)) {

@@ -1,4 +1,4 @@
-// What the flush rounds of one log have achieved: the durable end, and the page cache's state.
+// The results of one log's flush rounds: the durable end, and the page cache's state.
 
 #pragma once
 
@@ -10,14 +10,19 @@
 namespace barnabas::storage {
 
 // Issues flush tickets and moves the durable end when they come back.
+//
+// A flush runs without the partition's lock, so the log can change under it. Suppose a round begins
+// with the log end at 100. The follower truncates to 80 and appends other records up to 100, and
+// then the round completes. The new records 80-99 were not part of it, so its ticket must not count
+// (S17). Each truncation starts a new generation, and a ticket names the one that issued it.
 class FlushState {
  public:
   FlushState();
   Offset durable_end() const { return durable_end_; }
-  Offset file_synced_end() const { return settled_end_; }
+  Offset file_synced_end() const { return file_synced_end_; }
   uint64_t generation() const { return generation_; }  // counts truncations
 
-  void set_synced_end(Offset end) { durable_end_ = settled_end_ = end; }
+  void set_synced_end(Offset end) { durable_end_ = file_synced_end_ = end; }
   void appended(BatchLink last) { last_ = last; }
   void truncated(Offset end);  // invalidates all tickets (S17)
   // From `offset` on, the journal may hold batches that are no longer part of this log.
@@ -52,7 +57,7 @@ class FlushState {
   uint64_t incarnation_;
   uint64_t generation_ = 0;
   Offset durable_end_{0};
-  Offset settled_end_{0};
+  Offset file_synced_end_{0};
   // The batches that end at the log end and at durable_end_, if this process appended them.
   std::optional<BatchLink> last_;
   std::optional<BatchLink> last_durable_;
