@@ -112,7 +112,7 @@ struct TopicSettings {
   std::optional<int32_t> compression_level;  // of a codec that has levels
   SETTING(bool, unclean_leader_election, "unclean.leader.election.enable", kBool, "false",
           "Whether a replica that may lack acknowledged records becomes leader when no other is "
-          "left: availability bought with lost records.",
+          "left. This trades records for availability.",
           .broker_key = "unclean.leader.election.enable", .change = KeyChange::kCluster);
   SETTING_KEY(kAcksDurability, "acks.durability", kString, "durable",
               "Meaning of acks=all: durable = on disk on every in-sync replica, replicated = "

@@ -59,7 +59,7 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
     reader.fail_whole("node.id is missing: give each broker a number of its own, as in node.id=1");
   }
   if (reader.has("node.id") && broker != node) {
-    reader.contradict("broker.id", "node.id", "they are two names of the same number");
+    reader.contradict("broker.id", "node.id", "they are two names for the same setting");
   }
   out.node = BrokerId{static_cast<int32_t>(broker)};
   for (const std::string& role : reader.list("process.roles")) {
@@ -152,7 +152,7 @@ void check_lag_limits(ConfigReader& reader, BrokerConfig& out) {
   if (out.flush_lag_max > out.replica_lag_max) {
     if (reader.has("flush.lag.max.ms") && reader.has("replica.lag.time.max.ms")) {
       reader.contradict("flush.lag.max.ms", "replica.lag.time.max.ms",
-                        "the time for a flush must not be longer than the time for a lag");
+                        "the flush lag limit must not exceed the replica lag limit");
     }
     if (reader.has("flush.lag.max.ms") && !reader.has("replica.lag.time.max.ms")) {
       reader.warn("flush.lag.max.ms", "is capped at replica.lag.time.max.ms; raise that too");
@@ -171,7 +171,7 @@ void check_session_timeouts(ConfigReader& reader, const BrokerConfig& out) {
   if (out.group_min_session_timeout > out.group_max_session_timeout) {
     if (reader.has("group.min.session.timeout.ms") && reader.has("group.max.session.timeout.ms")) {
       return reader.contradict("group.min.session.timeout.ms", "group.max.session.timeout.ms",
-                               "the least session timeout is longer than the longest");
+                               "the minimum session timeout exceeds the maximum");
     }
     const bool low = reader.has("group.max.session.timeout.ms");
     reader.fail(low ? "group.max.session.timeout.ms" : "group.min.session.timeout.ms",
@@ -189,7 +189,7 @@ void check_topic_defaults(ConfigReader& reader, const BrokerConfig& out) {
     const std::string low = "log.cleaner.min.compaction.lag.ms";
     const std::string high = "log.cleaner.max.compaction.lag.ms";
     if (reader.has(low) && reader.has(high)) {
-      reader.contradict(low, high, "the least lag is longer than the longest");
+      reader.contradict(low, high, "the minimum lag exceeds the maximum");
     }
   }
   if (reader.has("message.max.bytes") &&

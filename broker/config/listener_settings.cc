@@ -62,7 +62,7 @@ std::map<std::string, std::string> protocol_map(ConfigReader& reader) {
     }
     if (!seen.insert(mapping.listener).second) {
       reader.fail(kProtocolMapKey,
-                  absl::StrCat("the listener ", mapping.listener, " is there twice"));
+                  absl::StrCat("the listener ", mapping.listener, " is listed twice"));
     }
     out[mapping.listener] = mapping.protocol;
   }
@@ -90,19 +90,19 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
     listener.bind = parsed->endpoint;
     const std::string host = listener.bind.host.empty() ? "*" : listener.bind.host;
     if (!names.insert(listener.name).second) {
-      reader.fail("listeners", absl::StrCat("the name ", listener.name, " is there twice"));
+      reader.fail("listeners", absl::StrCat("the name ", listener.name, " is listed twice"));
     }
     if (std::find(of_controllers.begin(), of_controllers.end(), listener.name) !=
         of_controllers.end()) {
       reader.contradict("listeners", "controller.listener.names",
                         absl::StrCat("the listener ", listener.name,
-                                     " is that of a controller, which does not speak to Kafka's "
-                                     "clients. Leave it to the file of barnabas-controller"));
+                                     " is a controller listener, which does not serve Kafka "
+                                     "clients. Move it to the file of barnabas-controller"));
       continue;
     }
     const bool is_ipv6 = host.find(':') != std::string::npos && host != "::";
     if (listener.bind.port != 0 && !ports.emplace(listener.bind.port, is_ipv6).second) {
-      reader.fail("listeners", absl::StrCat("the port ", listener.bind.port, " is there twice"));
+      reader.fail("listeners", absl::StrCat("the port ", listener.bind.port, " is listed twice"));
     }
     const auto protocol = protocols.find(listener.name);
     if (protocol == protocols.end()) {
@@ -122,16 +122,16 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
       continue;
     if (!out.allow_insecure_listener) {
       reader.fail("listeners",
-                  absl::StrCat("whoever reaches ", host, ":", listener.bind.port,
+                  absl::StrCat("any client that reaches ", host, ":", listener.bind.port,
                                " can read, write and delete everything, as there is no encryption "
                                "and no password. If that network is yours alone, write "
                                "allow.insecure.listener=true; else use SSL or bind to 127.0.0.1"));
       continue;
     }
-    out.remarks.push_back(
-        absl::StrCat("the listener ", listener.name, " on ", host, ":", listener.bind.port,
-                     " is open to everybody who reaches it, without encryption or password "
-                     "(allow.insecure.listener=true)"));
+    out.remarks.push_back(absl::StrCat("the listener ", listener.name, " on ", host, ":",
+                                       listener.bind.port,
+                                       " is open to any client that reaches it, without encryption "
+                                       "or password (allow.insecure.listener=true)"));
   }
 }
 
@@ -149,7 +149,7 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
   if (is_loopback_address(endpoint->host) || out.metrics_tls.has_value()) return;
   if (!out.allow_insecure_listener) {
     return reader.fail("metrics.address",
-                       absl::StrCat("whoever reaches ", text,
+                       absl::StrCat("any client that reaches ", text,
                                     " sees the names of topics and "
                                     "groups, without a password. If that network is yours alone, "
                                     "write allow.insecure.listener=true; else use 127.0.0.1"));
@@ -165,7 +165,7 @@ void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {
   out.advertised_map = *std::move(rules);
   if (!out.advertised_map.empty() && !out.advertised.empty()) {
     reader.contradict("advertised.map", "advertised.listeners",
-                      "both say what clients are told; the map may name auto for some networks");
+                      "both set the advertised addresses; the map may name auto for some networks");
   }
 }
 

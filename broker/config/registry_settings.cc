@@ -40,7 +40,7 @@ void check_unencrypted_registry(ConfigReader& reader, BrokerConfig& config) {
   const std::string risk =
       absl::StrCat("the schema registry at ", to_string(*registry.listener),
                    uses_sasl(registry.protocol) ? " takes passwords without encryption"
-                                                : " is open to everybody who reaches it");
+                                                : " is open to any client that reaches it");
   if (config.allow_insecure_listener) {
     return config.remarks.push_back(risk + " (allow.insecure.listener=true)");
   }

@@ -40,7 +40,7 @@ TEST(RegistrySettings, TheRegistryIsAsProtectedAsTheKafkaListeners) {
 TEST(RegistrySettings, NothingFailsOpen) {
   using testing::HasSubstr;
   const std::string sasl = "listeners=SASL_PLAINTEXT://127.0.0.1:1\n";
-  EXPECT_THAT(registry_protocol(":8081", ""), HasSubstr("open to everybody"));
+  EXPECT_THAT(registry_protocol(":8081", ""), HasSubstr("open to any client"));
   EXPECT_EQ(registry_protocol(":8081", "allow.insecure.listener=true"), "PLAINTEXT");
   EXPECT_THAT(registry_protocol(":8081", sasl), HasSubstr("has no key store"));
   EXPECT_THAT(registry_protocol(":8081", sasl + "schema.registry.security.protocol=SASL_PLAINTEXT"),

@@ -139,8 +139,8 @@ void Broker::fenced(bool fenced) {
     listeners_.check_advertised_addresses(session().image());
     events_.serving();
   } else if (phase_ == Phase::kServing) {
-    LOG(WARNING) << (fenced ? "this broker was fenced: the controller had not heard of it in time; "
-                              "its leaderships have moved"
+    LOG(WARNING) << (fenced ? "this broker was fenced: the controller received no heartbeat in "
+                              "time; its partitions have new leaders"
                             : "this broker is no longer fenced");
   }
 }
@@ -156,7 +156,7 @@ void Broker::refused(absl::Status why) {
     // Nothing was served or replicated. Stop cleanly, so that the start after a configuration fix
     // need not scan the logs.
     const absl::Status kept = log_dirs().close();
-    LOG_IF(WARNING, !kept.ok()) << "the next start looks through all logs: " << kept.message();
+    LOG_IF(WARNING, !kept.ok()) << "the next start will recover all logs: " << kept.message();
   }
   end(std::move(why));
 }
@@ -181,10 +181,10 @@ void Broker::stop() {
   if (is_stopping()) return;
   const bool relieve = phase_ == Phase::kServing;
   phase_ = Phase::kStopping;
-  LOG(INFO) << "stopping" << (relieve ? ": asking the controller to move leaderships away" : "");
+  LOG(INFO) << "stopping" << (relieve ? ": requesting a controlled shutdown" : "");
   if (!relieve) return close_connections();
   const auto give_up = [this] {
-    LOG(WARNING) << "the controller has not let this broker go in time; stopping all the same";
+    LOG(WARNING) << "controlled shutdown timed out; stopping anyway";
     close_connections();
   };
   const Duration limit = config_.controlled_shutdown_limit;

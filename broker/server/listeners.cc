@@ -92,7 +92,7 @@ void Listeners::check_advertised_addresses(const metadata::Image& image) {
   advertised_ = setting == nullptr ? std::string() : *setting;
   if (setting != nullptr) {
     LOG(INFO) << "clients are told that this broker is at " << *setting
-              << ", which was set while it ran and goes before its file";
+              << ", which was set at runtime and overrides its file";
     told.advertised = metadata::read_advertised(*setting);
   }
   check_advertised(told, seams_.transport, seams_.metadata_loop);
@@ -104,7 +104,7 @@ void Listeners::image_changed(const metadata::Image& image, const metadata::Delt
   if (!delta.whole && !delta.configs.contains(own_settings)) return;
   const std::string* setting = metadata::advertised_setting(image, config_.node);
   if (advertised_ == (setting == nullptr ? "" : *setting)) return;
-  LOG_IF(INFO, setting == nullptr) << "clients are told again what the file says, or auto finds";
+  LOG_IF(INFO, setting == nullptr) << "advertising the address from the properties file again";
   check_advertised_addresses(image);
 }
 

@@ -149,7 +149,7 @@ std::optional<std::string> ConfigReader::unknown(std::string_view key,
                         entry->text.substr(0, entry->text.find('=')), " (environment)");
   }
   fail(key, near.has_value() ? absl::StrCat("there is no such key; is ", *near, " meant?")
-                             : "there is no such key, nor one like it");
+                             : "there is no such key, and no similar one");
   return std::nullopt;
 }
 

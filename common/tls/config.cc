@@ -116,7 +116,7 @@ void check_config_keys(ConfigReader& reader, const std::vector<std::string>& tls
       const auto near = nearest_match(name, known);
       reader.fail_hidden(key, near.has_value()
                                   ? absl::StrCat("there is no such key; is ", *near, " meant?")
-                                  : "there is no such key, nor one like it");
+                                  : "there is no such key, and no similar one");
     } else if (!used && !restates_default(name, reader.text(key, ""))) {
       if (tls_listeners.empty()) {
         reader.fail_hidden(key,

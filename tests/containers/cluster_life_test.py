@@ -82,7 +82,7 @@ class ClusterLife(KubernetesTest):
         self.assertTrue(all(pod.ended.is_set() for pod in before))
         for pod in before:
             if pod.spec["name"] == "broker":
-                self.assertIn("asking the controller to move leaderships away", pod.container.log())
+                self.assertIn("requesting a controlled shutdown", pod.container.log())
 
     def scale(self):
         brokers, kept = self.values["brokers"], self.nodes()

@@ -309,7 +309,7 @@ class Shape(CliTest):
                        "default": "false", "allowed": "true or false", "has_effect": True,
                        "change": "barnabas config set --topic NAME unclean.leader.election.enable=VALUE",
                        "documentation": "Whether a replica that may lack acknowledged records becomes "
-                       "leader when no other is left: availability bought with lost records."}, keys)
+                       "leader when no other is left. This trades records for availability."}, keys)
         for key in keys:
             self.assertEqual(list(key), ["key", "of", "type", "default", "allowed", "has_effect",
                                          "change", "documentation"])

@@ -149,7 +149,7 @@ class Advertised(harness.ClusterTest):
         self.cluster.down()
         self.cluster.up()
         self.wait_said(self.told)
-        self.assertIn(f"PLAINTEXT://{self.told}, which was set while it ran",
+        self.assertIn(f"PLAINTEXT://{self.told}, which was set at runtime",
                       self.cluster.log_of(self.node))
         self.set("--unset", "advertised")
         self.wait_said(self.address(2))

@@ -57,7 +57,7 @@ class Refusals(harness.ClusterTest):
             self.run_daemon(broker, {**self.spare(), "group.min.session.timeout.ms": 5000,
                                      "group.max.session.timeout.ms": 1000}),
             "group.min.session.timeout.ms=5000 contradicts ", "group.max.session.timeout.ms=1000: ",
-            "the least session timeout is longer than the longest; change one of the two")
+            "the minimum session timeout exceeds the maximum; change one of the two")
 
     def test_a_bad_value_is_refused(self):
         broker, controller = self.nodes()

@@ -37,7 +37,7 @@ class Service(ServerTest):
     def assert_stopped_cleanly(self, server, code):
         self.assertEqual(code, 0, server.log())
         self.assertTrue(os.path.exists(self.path("data-1/.kafka_cleanshutdown")))
-        self.assertNotIn("the controller has not let this broker go", server.log())
+        self.assertNotIn("controlled shutdown timed out", server.log())
 
     def test_each_stop_signal_stops_it_cleanly_and_the_data_stays(self):
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
