@@ -122,20 +122,24 @@ struct Services {
   RequestMetrics& metrics;
   replication::LostLeaders& lost_leaders;
   group::Coordinator& groups;
-  ReaderPool* readers = nullptr;            // nullptr: handlers wait for uncached reads themselves
-  TransactionVerifier* verifier = nullptr;  // nullptr: no coordinator can be reached
-  transaction::Service* transactions = nullptr;  // nullptr: this broker coordinates none
-  sasl::Authenticator* authenticator = nullptr;  // nullptr: no listener requires SASL
-  acl::Authorizer* authorizer = nullptr;         // nullptr: every request is allowed
-  AuditLog* audit = &no_audit_log();             // never null
-  quota::Quotas* quotas = nullptr;               // nullptr: no client is throttled
-  share::Service* shares = nullptr;              // nullptr: this broker serves no share groups
-  share::StateAdmin* share_states = nullptr;     // set together with `shares`
+  registry::Service& registry;
+  quota::Quotas& quotas;
+  clients::ClientTable& client_table;
+  clients::Telemetry& telemetry;
+
+  // The transaction and share services are built on this struct, and then enter themselves. These
+  // are nullptr only in tests that do without them.
+  TransactionVerifier* verifier = nullptr;
+  transaction::Service* transactions = nullptr;
+  share::Service* shares = nullptr;
+  share::StateAdmin* share_states = nullptr;
+
+  ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
+  sasl::Authenticator* authenticator = nullptr;          // nullptr: no listener requires SASL
+  acl::Authorizer* authorizer = nullptr;                 // nullptr: every request is allowed
+  AuditLog* audit = &no_audit_log();                     // never null
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
   FairRunner* worker = nullptr;  // for long work; nullptr: network threads do it themselves
-  registry::Service* registry = nullptr;         // nullptr: no topic validates schemas
-  clients::ClientTable* client_table = nullptr;  // nullptr: requests are not counted by client
-  clients::Telemetry* telemetry = nullptr;       // set together with `client_table`
   std::shared_ptr<LogLevels> log_levels = std::make_shared<LogLevels>();
   // Whether this broker could use these metadata::runtime_values(). It may read key stores.
   std::function<absl::Status(const metadata::ConfigMap&)> check_runtime_values =

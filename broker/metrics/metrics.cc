@@ -28,15 +28,11 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
   groups_.collect(groups, partitions, sources_.partitions, remote, system_clock().wall(), query,
                   into);
   shares.collect(partitions, remote, into);
-  if (sources_.transactions != nullptr) {
-    collect_transactions(sources_.transactions->facts(), system_clock().wall(), into);
-  }
+  collect_transactions(sources_.transactions.facts(), system_clock().wall(), into);
   show_disk(into);
   show_log_dirs(into);
-  if (sources_.quotas != nullptr) show_quotas(*sources_.quotas, into);
-  if (sources_.client_table != nullptr) {
-    clients::collect_clients(*sources_.client_table, *sources_.telemetry, into);
-  }
+  show_quotas(sources_.quotas, into);
+  clients::collect_clients(sources_.client_table, sources_.telemetry, into);
 }
 
 void BrokerMetrics::show_session(const SessionFacts& facts, Exposition& into) const {

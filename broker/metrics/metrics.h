@@ -31,11 +31,11 @@ struct MetricsSources {
   std::vector<const storage::FlushStatistics*> flushes;  // of each log directory; not empty
   group::Coordinator& groups;
   RemoteOffsets& remote_offsets;
-  const quota::Quotas* quotas = nullptr;
-  transaction::Coordinator* transactions = nullptr;
-  share::Service* shares = nullptr;
-  clients::ClientTable* client_table = nullptr;
-  const clients::Telemetry* telemetry = nullptr;  // set together with `client_table`
+  const quota::Quotas& quotas;
+  transaction::Coordinator& transactions;
+  share::Service* shares;
+  clients::ClientTable& client_table;
+  const clients::Telemetry& telemetry;
 };
 
 // A copy of state that only the metadata loop may access, from the last BrokerObservation::look().

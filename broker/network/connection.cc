@@ -96,9 +96,9 @@ void Connection::identify(const api::Request& request) {
   if (facts_->is_broker) return facts_->account.reset();
   const std::string_view client_id = request.client_id.substr(0, clients::kMaxClientTextBytes);
   if (facts_->account != nullptr && client_id == client_id_) return;
-  if (services_.client_table == nullptr || request.api_key == api::kApiVersionsKey) return;
+  if (request.api_key == api::kApiVersionsKey) return;
   client_id_ = client_id;
-  facts_->account = services_.client_table->open(api::identity_of(request), facts_->listener);
+  facts_->account = services_.client_table.open(api::identity_of(request), facts_->listener);
 }
 
 void Connection::frame(Buffer bytes) {

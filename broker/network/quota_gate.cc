@@ -9,9 +9,8 @@
 namespace barnabas::network {
 
 quota::ClientThrottle* QuotaGate::throttle() {
-  if (facts_.throttle == nullptr && quotas_ != nullptr && quotas_->version() != 0 &&
-      !facts_.principal.node.has_value()) {
-    facts_.throttle = std::make_shared<quota::ClientThrottle>(*quotas_);
+  if (facts_.throttle == nullptr && quotas_.version() != 0 && !facts_.principal.node.has_value()) {
+    facts_.throttle = std::make_shared<quota::ClientThrottle>(quotas_);
   }
   return facts_.throttle.get();
 }

@@ -11,8 +11,8 @@ namespace barnabas::network {
 
 class QuotaGate {
  public:
-  // `quotas` may be null. `unthrottled` runs when a throttle time has ended.
-  QuotaGate(quota::Quotas* quotas, const api::ConnectionFacts& facts, Task unthrottled)
+  // `unthrottled` runs when a throttle time has ended.
+  QuotaGate(quota::Quotas& quotas, const api::ConnectionFacts& facts, Task unthrottled)
       : quotas_(quotas), facts_(facts), unthrottled_(std::move(unthrottled)) {}
   QuotaGate(const QuotaGate&) = delete;
   QuotaGate& operator=(const QuotaGate&) = delete;
@@ -32,7 +32,7 @@ class QuotaGate {
  private:
   quota::ClientThrottle* throttle();
 
-  quota::Quotas* const quotas_;
+  quota::Quotas& quotas_;
   const api::ConnectionFacts& facts_;
   Task unthrottled_;
   Timer timer_{*facts_.loop};

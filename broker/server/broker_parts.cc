@@ -15,6 +15,7 @@
 #include "broker/mirror/service.h"
 #include "broker/quota/quotas.h"
 #include "broker/registry/service/service.h"
+#include "broker/server/listener_conditions.h"
 #include "broker/server/log_reporter.h"
 #include "broker/share/service/service.h"
 #include "broker/transaction/service/service.h"
@@ -372,17 +373,14 @@ void add_request_services(BrokerParts& broker) {
   auto& auto_creation = list.make<api::AutoCreation>(session);
   auto& services = list.make<api::Services>(api::Services{
       broker.options, session, dirs, *session.checked_clock(), fetch_sessions, producer_ids,
-      auto_creation, dirs.state(), dirs, broker.metrics, broker.lost_leaders, *broker.groups});
+      auto_creation, dirs.state(), dirs, broker.metrics, broker.lost_leaders, *broker.groups,
+      *broker.registry, *broker.quotas, *broker.client_table, *broker.telemetry});
   broker.services = &services;
   services.authorizer = seams.authorizer;
   services.authenticator = seams.authenticator;
-  services.registry = broker.registry;
   services.audit = seams.audit;
   services.memory = seams.memory;
   services.check_runtime_values = std::bind_front(&RuntimeSettings::check, broker.runtime);
-  services.client_table = broker.client_table;
-  services.telemetry = broker.telemetry;
-  services.quotas = broker.quotas;
   if (!seams.read_loops.empty()) services.readers = &list.make<api::ReaderPool>(seams.read_loops);
   if (seams.worker_loop != nullptr) {
     services.worker = &list.make<FairRunner>(*seams.worker_loop, FairRunner::Pace::kAllOfTheLoop);
@@ -486,7 +484,6 @@ absl::Status make_parts(BrokerParts& broker) {
   if (broker.config.broker_login.has_value()) {
     broker.dialer.login = std::make_shared<sasl::Login>(*broker.config.broker_login);
   }
-  // First: a request that waits in a replica keeps its client's account open.
   add_clients(broker);
   // Early: tiering holds replicas until it is destroyed, and they use their directory's flusher.
   RETURN_IF_ERROR(add_log_dirs(broker));

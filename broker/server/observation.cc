@@ -27,8 +27,8 @@ void BrokerObservation::show(Broker& broker) {
         MetricsSources{
             self_, parts.metrics, parts.log_dirs->state(), *parts.session, *parts.log_dirs,
             *parts.log_dirs, directories::flush_statistics(*parts.log_dirs), *parts.groups,
-            *parts.remote_offsets, parts.quotas, &parts.services->transactions->coordinator(),
-            parts.services->shares, parts.client_table, parts.telemetry},
+            *parts.remote_offsets, *parts.quotas, parts.services->transactions->coordinator(),
+            parts.services->shares, *parts.client_table, *parts.telemetry},
         std::move(io_threads));
   }
   look();

@@ -16,9 +16,13 @@
 #include "broker/api/fetch_session.h"
 #include "broker/api/producer_ids.h"
 #include "broker/api/services.h"
+#include "broker/clients/client_table.h"
+#include "broker/clients/telemetry.h"
 #include "broker/group/coordinator.h"
 #include "broker/network/server.h"
 #include "broker/partition/shell/partition_shell.h"
+#include "broker/quota/quotas.h"
+#include "broker/registry/service/service.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
 #include "kafka/api_table.h"
@@ -191,8 +195,10 @@ class KafkaPort {
         producer_ids(session),
         auto_creation(session),
         groups(group_options(), session, partitions, {&broker}, *random),
-        services{options_,      session,    partitions, broker.clock(), sessions,     producer_ids,
-                 auto_creation, disk_state, log_dirs,   metrics,        lost_leaders, groups},
+        services{options_,        session,      partitions,    broker.clock(),
+                 sessions,        producer_ids, auto_creation, disk_state,
+                 log_dirs,        metrics,      lost_leaders,  groups,
+                 schema_registry, quotas,       *client_table, telemetry},
         server(broker_transport, {&broker}, services, limits) {
     options_.self = BrokerId{1};
     options_.cluster_id = "castle";
@@ -388,6 +394,24 @@ class KafkaPort {
   OneLogDir log_dirs{partitions, disk_state};
   api::RequestMetrics metrics;
   replication::LostLeaders lost_leaders;
+  // It sees no image, so it validates no topic.
+  registry::Service schema_registry{{.self = BrokerId{1},
+                                     .settings = {},
+                                     .inter_broker_listener = "PLAINTEXT",
+                                     .skips_bad_records = false,
+                                     .session = session,
+                                     .partitions = partitions,
+                                     .groups = groups,
+                                     .dialer = broker_transport,
+                                     .conditions = std::make_shared<Conditions>(),
+                                     .guards = {nullptr, no_audit_log()},
+                                     .clock = broker.clock(),
+                                     .start_loop = [this]() -> Executor& { return broker; }},
+                                    *random};
+  quota::Quotas quotas{std::chrono::seconds(10)};
+  const std::shared_ptr<clients::ClientTable> client_table =
+      std::make_shared<clients::ClientTable>(broker.clock());
+  clients::Telemetry telemetry{size_t{1} << 20, random->fork("telemetry")};
   api::Services services;
   network::Server server;
   int32_t correlation = 0;

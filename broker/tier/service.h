@@ -51,7 +51,7 @@ class Service final : public partition::LogStarts {
   std::string found_owner() const { return keeper_.has_value() ? keeper_->found_owner() : ""; }
   const Health& health() const { return health_; }
 
-  // Call after Partitions::apply(), once the image has this broker's registration. `image` must
+  // Call after LogDirs::apply(), once the image has this broker's registration. `image` must
   // stay in place.
   void image_changed(partition::Partitions& partitions, const metadata::Image& image,
                      const metadata::Delta& delta);

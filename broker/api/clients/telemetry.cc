@@ -24,10 +24,7 @@ void handle_get_telemetry_subscriptions(Services& services, Request request, Res
   using Response = kafka::GetTelemetrySubscriptionsResponse;
   kafka::GetTelemetrySubscriptionsRequest message;
   if (!decode(request, message, responder)) return;
-  if (services.telemetry == nullptr) {
-    return responder.send_error<Response>(kafka::ErrorCode::kUnsupportedVersion);
-  }
-  const clients::TelemetryTerms terms = services.telemetry->subscribe(
+  const clients::TelemetryTerms terms = services.telemetry.subscribe(
       telemetry_sender(request, message.client_instance_id), request.received);
   if (terms.error != kafka::ErrorCode::kNone) return responder.send_error<Response>(terms.error);
   Response response;
@@ -38,7 +35,7 @@ void handle_get_telemetry_subscriptions(Services& services, Request request, Res
     response.accepted_compression_types.push_back(static_cast<int8_t>(codec));
   }
   response.push_interval_ms = terms.interval_ms;
-  response.telemetry_max_bytes = static_cast<int32_t>(services.telemetry->max_bytes());
+  response.telemetry_max_bytes = static_cast<int32_t>(services.telemetry.max_bytes());
   // Only the latest push is kept, so counters must be totals.
   response.delta_temporality = false;
   response.requested_metrics.assign(terms.metrics.begin(), terms.metrics.end());
@@ -50,11 +47,8 @@ void handle_push_telemetry(Services& services, Request request, Responder respon
   if (!decode(request, message, responder)) return;
   const clients::TelemetryPush push{message.subscription_id, message.terminating,
                                     message.compression_type, message.metrics};
-  responder.send_error<kafka::PushTelemetryResponse>(
-      services.telemetry == nullptr
-          ? kafka::ErrorCode::kUnsupportedVersion
-          : services.telemetry->push(telemetry_sender(request, message.client_instance_id), push,
-                                     request.received));
+  responder.send_error<kafka::PushTelemetryResponse>(services.telemetry.push(
+      telemetry_sender(request, message.client_instance_id), push, request.received));
 }
 
 }  // namespace barnabas::api

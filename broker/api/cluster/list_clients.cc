@@ -41,7 +41,7 @@ class ClientLister {
   ClientLister(const Services& services, const acl::Access& access,
                const proto::ListClientsRequest& query)
       : services_(services), access_(access), query_(query), now_(services.clock.now()) {
-    for (const auto& report : services.telemetry->reports()) {
+    for (const auto& report : services.telemetry.reports()) {
       reports_.emplace(report->identity, report);
     }
   }
@@ -49,7 +49,7 @@ class ClientLister {
   void list(proto::ListClientsAnswer& answer) {
     std::vector<std::pair<int64_t, clients::ClientTable::Row>> rows;
     const std::optional<Uuid> topic = wanted_topic();
-    for (clients::ClientTable::Row& row : services_.client_table->rows()) {
+    for (clients::ClientTable::Row& row : services_.client_table.rows()) {
       if (!matches(*row.account, topic)) continue;
       const int64_t rank = -row.account->recent_bytes(now_);
       rows.emplace_back(rank, std::move(row));
@@ -197,8 +197,8 @@ std::string list_clients(const Services& services, const Request& request, std::
              asked.metric_prefixes_size() > kMaxPrefixes) {
     answer.set_error_code(code(kafka::ErrorCode::kInvalidRequest));
     answer.set_error_message("The query is malformed, or exceeds 4096 bytes or 32 prefixes.");
-  } else if (services.client_table != nullptr) {
-    answer.set_subscriptions(static_cast<int32_t>(services.telemetry->subscriptions()));
+  } else {
+    answer.set_subscriptions(static_cast<int32_t>(services.telemetry.subscriptions()));
     ClientLister(services, access, asked).list(answer);
   }
   return answer.SerializeAsString();

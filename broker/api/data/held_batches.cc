@@ -250,7 +250,7 @@ void HeldBatches::append_on_worker() {
 void HeldBatches::wait_for_schemas() {
   reached("registry: a batch waited for its schemas");
   charge_memory();
-  services_.registry->complete(
+  services_.registry.complete(
       batches_[next_batch_].schemas, connection_->user(), *connection_->loop,
       [self = shared_from_this()](const absl::Status& status) {
         if (!status.ok()) {

@@ -189,8 +189,8 @@ ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& m
     std::string why = at.replica->why_read_only();
     if (!why.empty()) return refuse(ErrorCode::kPolicyViolation, std::move(why));
   }
-  if (topic.name == metadata::kSchemasTopic && services_.registry != nullptr) {
-    std::string why = services_.registry->why_schemas_topic_is_closed();
+  if (topic.name == metadata::kSchemasTopic) {
+    std::string why = services_.registry.why_schemas_topic_is_closed();
     if (!why.empty()) return refuse(ErrorCode::kInvalidTopicException, std::move(why));
   }
   if (!data.records.has_value() || data.records->empty()) {
@@ -337,8 +337,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
       auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
         self->answered(t, p, std::move(late));
       };
-      std::shared_ptr<registry::BatchCheck> schemas;
-      if (services_.registry != nullptr) schemas = services_.registry->check_for(name);
+      std::shared_ptr<registry::BatchCheck> schemas = services_.registry.check_for(name);
       if (held == nullptr && schemas != nullptr && schemas->decodes()) held = hold();
       if (held == nullptr) {
         std::optional<ProduceAnswer> answer =

@@ -17,10 +17,7 @@ void handle_schema_log(Services& services, Request request, Responder responder)
     return responder.send_error<kafka::SchemaLogResponse>(
         kafka::ErrorCode::kClusterAuthorizationFailed);
   }
-  if (services.registry == nullptr) {
-    return responder.send_error<kafka::SchemaLogResponse>(kafka::ErrorCode::kNotLeaderOrFollower);
-  }
-  services.registry->leader().serve(
+  services.registry.leader().serve(
       message, *request.connection->loop,
       [responder = std::move(responder)](const kafka::SchemaLogResponse& response) mutable {
         responder.send(response, response.error_code);

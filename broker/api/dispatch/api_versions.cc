@@ -74,8 +74,7 @@ void handle_api_versions(Services& services, Request request, Responder responde
   request.connection->software = clients::kept_text(message.client_software_name);
   request.connection->software_version = clients::kept_text(message.client_software_version);
   // Clients that see the telemetry APIs call them, and some write a log line about it.
-  const bool wants_metrics =
-      services.telemetry != nullptr && services.telemetry->subscriptions() > 0;
+  const bool wants_metrics = services.telemetry.subscriptions() > 0;
   for (const Api& api : all_apis()) {
     const auto key = static_cast<kafka::ApiKey>(api.key);
     const bool is_telemetry =
