@@ -18,7 +18,6 @@ inline constexpr size_t kMaxTokenRenewers = 32;
 ConfigMap token_values(const DelegationToken& token);
 // The inverse of token_values(). An unreadable time is 0, so a token without an expiry has expired.
 DelegationToken parse_token(const std::string& id, const ConfigMap& values);
-inline const DelegationTokens& all_tokens(const Image& image) { return image.tokens(); }
 std::optional<DelegationToken> find_token(const Image& image, const std::string& id);
 
 }  // namespace barnabas::metadata

@@ -201,7 +201,7 @@ void add_logins(BrokerParts& broker) {
     const metadata::Delta& delta = change.delta;
     if (delta.whole || !is_next) {
       authenticator.replace_users(image.users(), broker.options.cluster_id);
-      tokens.replace(metadata::all_tokens(image));
+      tokens.replace(image.tokens());
     } else {
       authenticator.update_users(image.users(), delta.users);
       for (const auto& [type, id] : delta.configs) {
