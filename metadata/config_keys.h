@@ -17,10 +17,6 @@
 
 namespace barnabas::metadata {
 
-using barnabas::ConfigKey;
-using barnabas::KeyChange;
-using barnabas::KeyType;
-
 int32_t kafka_type(KeyType type);  // the config type code in DescribeConfigs
 std::string_view type_name(KeyType type);
 // "0 or more", "1 to 100", "one of durable, replicated", "true or false", "any".

@@ -19,7 +19,6 @@
 namespace barnabas::api {
 namespace {
 
-using metadata::ConfigKey;
 using metadata::ConfigMap;
 using metadata::Image;
 using metadata::ResourceType;
@@ -168,8 +167,8 @@ void add_file_key_default(const ConfigKey& key, const Options& options, ConfigVi
 
 ConfigView file_view(const ConfigKey& key, const Image& image, const Options& options) {
   ConfigView view(key);
-  view.read_only = key.change == metadata::KeyChange::kFile;
-  if (key.change == metadata::KeyChange::kBroker) {
+  view.read_only = key.change == KeyChange::kFile;
+  if (key.change == KeyChange::kBroker) {
     const std::string self = std::to_string(options.self.value());
     add_if_set(image.configs(ResourceType::kBroker, self), key.name, ConfigSource::kBroker, view);
   }
@@ -304,7 +303,7 @@ std::vector<ConfigView> client_metrics_configs(const Image& image, std::string_v
 }
 
 std::vector<ConfigView> logger_configs(const LogLevels& levels) {
-  static constexpr ConfigKey kLogger = {"", metadata::KeyType::kString, "INFO",
+  static constexpr ConfigKey kLogger = {"", KeyType::kString, "INFO",
                                         "The level of this logger, until the broker restarts.", ""};
   std::vector<ConfigView> out;
   for (const auto& [name, level] : levels.list()) {

@@ -34,7 +34,7 @@ struct ConfigSynonym {
 };
 
 struct ConfigView {
-  explicit ConfigView(const metadata::ConfigKey& of)
+  explicit ConfigView(const ConfigKey& of)
       : key(&of),
         name(of.name),
         type(broker::KafkaType{static_cast<int8_t>(metadata::kafka_type(of.type))}) {}
@@ -46,7 +46,7 @@ struct ConfigView {
     return type == broker::KafkaType::kPassword || type == broker::KafkaType::kUnknown;
   }
 
-  const metadata::ConfigKey* key = nullptr;  // null only for a broker key that our tables lack
+  const ConfigKey* key = nullptr;  // null only for a broker key that our tables lack
   std::string_view name;
   broker::KafkaType type;
   std::optional<std::string> value;  // nullopt: not set, and there is no default

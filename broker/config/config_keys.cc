@@ -24,7 +24,7 @@ KeyKind kind_of(std::string_view key) {
   for (const OtherUnit& unit : kOtherUnits) {
     if (unit.key == key) return KeyKind::kTopicDefault;
   }
-  if (const metadata::ConfigKey* known = metadata::find_broker_key(key)) {
+  if (const ConfigKey* known = metadata::find_broker_key(key)) {
     return known->has_effect ? KeyKind::kTopicDefault : KeyKind::kWarned;
   }
   if (metadata::find_controller_key(key) != nullptr) return KeyKind::kWarned;
@@ -48,8 +48,8 @@ std::vector<std::string> all_key_names() {
   }
   for (const OtherUnit& unit : kOtherUnits) out.emplace_back(unit.key);
   for (std::string& name : foreign_key_names()) out.push_back(std::move(name));
-  for (const metadata::ConfigKey& key : metadata::broker_keys()) out.emplace_back(key.name);
-  for (const metadata::ConfigKey& key : metadata::controller_keys()) out.emplace_back(key.name);
+  for (const ConfigKey& key : metadata::broker_keys()) out.emplace_back(key.name);
+  for (const ConfigKey& key : metadata::controller_keys()) out.emplace_back(key.name);
   return out;
 }
 

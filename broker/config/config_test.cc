@@ -45,7 +45,7 @@ TEST(BrokerConfig, ThreeLinesAreEnough) {
 TEST(BrokerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
   const auto silent = parse(kMinimal);
   int compared = 0;
-  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
     const std::string name(key.name);
     // Two names of what must be said.
     if (key.default_value.empty() || name == "node.id" || name == "broker.id") continue;
@@ -61,9 +61,8 @@ TEST(BrokerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
 }
 
 TEST(BrokerConfig, TheBoundsThatAreShownAreInRange) {
-  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
-    const bool is_number =
-        key.type == metadata::KeyType::kInt || key.type == metadata::KeyType::kLong;
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
+    const bool is_number = key.type == KeyType::kInt || key.type == KeyType::kLong;
     if (!is_number || key.name.ends_with(".id")) continue;
     for (const int64_t bound : {key.min, key.max}) {
       const auto config = with(std::string(key.name) + "=" + std::to_string(bound) + "\n");
@@ -285,8 +284,8 @@ TEST(BrokerConfig, EachRuntimeKeyMeansWhatItMeansInTheFile) {
   const std::string tiered =
       "remote.log.storage.system.enable=true\nremote.storage.url=file:///t\n";
   int compared = 0;
-  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
-    if (key.change != metadata::KeyChange::kRuntime || !key.has_effect) continue;
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
+    if (key.change != KeyChange::kRuntime || !key.has_effect) continue;
     const std::string name(key.name);
     if (name.starts_with("ssl.")) continue;
     const std::string value = name.ends_with(".overrides") ? "10.0.0.1:7" : "2000000";

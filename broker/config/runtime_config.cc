@@ -60,7 +60,7 @@ absl::Status apply_runtime_values(const metadata::ConfigMap& values, BrokerConfi
     forget_replaced_stores(values, prefix, *settings);
   absl::Status status;
   for (const auto& [name, value] : values) {
-    const metadata::ConfigKey* const key = metadata::find_runtime_key(name);
+    const ConfigKey* const key = metadata::find_runtime_key(name);
     if (key == nullptr || !key->has_effect) continue;
     if (name == kHostLimitsKey) {
       const auto limits = parse_host_limits(value);

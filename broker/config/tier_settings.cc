@@ -42,7 +42,7 @@ void warn_tiering_is_disabled(ConfigReader& reader, bool lacks_only_url) {
                 "NOT ENFORCED: remote.storage.url is not set, so all records stay on the local "
                 "disk. Set it to s3://BUCKET/PREFIX or file:///DIR");
   }
-  for (const metadata::ConfigKey& key : metadata::static_broker_keys()) {
+  for (const ConfigKey& key : metadata::static_broker_keys()) {
     if (!key.name.starts_with("remote.") || key.name == kTierEnableKey || !reader.has(key.name)) {
       continue;
     }

@@ -35,7 +35,7 @@ bool has_looped(const std::string& name, const std::string& prefix) {
   return count > 1;
 }
 
-std::string inherited_value(const metadata::ConfigKey& key, const metadata::ConfigMap& defaults) {
+std::string inherited_value(const ConfigKey& key, const metadata::ConfigMap& defaults) {
   const auto found = defaults.find(std::string(key.broker_key));
   return found == defaults.end() ? std::string(key.default_value) : found->second;
 }
@@ -141,7 +141,7 @@ void Discovery::read_settings(const kafka::DescribeConfigsResponse& response) {
     if (result.error_code != 0) continue;
     auto& settings = found->second.settings.emplace();
     for (const auto& config : result.configs) {
-      const metadata::ConfigKey* key = metadata::find_topic_key(config.name);
+      const ConfigKey* key = metadata::find_topic_key(config.name);
       if (key == nullptr || !config.value.has_value() || !metadata::is_mirrored_key(key->name)) {
         continue;
       }

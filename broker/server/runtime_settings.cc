@@ -72,7 +72,7 @@ void RuntimeSettings::report_ignored() {
   for (const auto& [condition, key] : std::exchange(ignored_, {}))
     conditions_.set(condition, key, "");
   for (const auto& [name, value] : values_) {
-    const metadata::ConfigKey& key = *metadata::find_runtime_key(name);
+    const ConfigKey& key = *metadata::find_runtime_key(name);
     if (key.has_effect) continue;
     const Condition condition = key.documentation.starts_with("NOT ENFORCED")
                                     ? Condition::kSettingNotEnforced

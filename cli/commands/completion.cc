@@ -52,9 +52,9 @@ end
 complete -c barnabas -f -a '(__barnabas_complete)'
 )";
 
-std::vector<std::string> names_of(absl::Span<const metadata::ConfigKey> keys) {
+std::vector<std::string> names_of(absl::Span<const ConfigKey> keys) {
   std::vector<std::string> out;
-  for (const metadata::ConfigKey& key : keys) out.emplace_back(key.name);
+  for (const ConfigKey& key : keys) out.emplace_back(key.name);
   return out;
 }
 

@@ -35,7 +35,7 @@ const ConfigKey& row_of(std::string_view name) {
 }
 
 int64_t number_within_range(const ConfigReader& reader, std::string_view name) {
-  const metadata::ConfigKey& row = row_of(name);
+  const ConfigKey& row = row_of(name);
   int64_t value = 0;
   if (!absl::SimpleAtoi(reader.text(name, row.default_value), &value)) return row.min;
   return std::clamp(value, row.min, row.max);

@@ -164,7 +164,7 @@ Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTar
     for (const std::string& key : options.unset) {
       drop(key);
       if (assumes) {
-        const metadata::ConfigKey* const about = find_key(key);
+        const ConfigKey* const about = find_key(key);
         if (about == nullptr) continue;
         after.push_back(
             {key, std::string(about->default_value), "default", about, !about->broker_key.empty()});

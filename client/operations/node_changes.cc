@@ -36,7 +36,7 @@ Result<std::vector<Setting>> log_levels(WireCluster& brokers, const ConfigTarget
 
 bool needs_broker(WireCluster& brokers, const ConfigTarget& node, const ConfigOptions& options) {
   const auto is_store = [](const std::string& name) {
-    const metadata::ConfigKey* const key = metadata::find_runtime_key(name);
+    const ConfigKey* const key = metadata::find_runtime_key(name);
     return key != nullptr && key->has_effect && key->name != name;
   };
   return std::ranges::any_of(options.changes,

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int8_t kBuiltInSource = 5;  // as DescribeConfigs numbers it
 
-void fill_in_value(const metadata::ConfigKey& key, const std::vector<ConfigValue>& described,
+void fill_in_value(const ConfigKey& key, const std::vector<ConfigValue>& described,
                    ConfigValue& out) {
   out.key = key.name;
   out.value = key.default_value;
@@ -36,7 +36,7 @@ void fill_in_value(const metadata::ConfigKey& key, const std::vector<ConfigValue
 std::vector<ConfigValue> effective_node_values(const std::vector<ConfigValue>& described) {
   std::vector<ConfigValue> out;
   for (const ConfigValue& value : described) {
-    const metadata::ConfigKey* key = metadata::find_broker_key(value.key);
+    const ConfigKey* key = metadata::find_broker_key(value.key);
     if (key == nullptr) key = metadata::find_static_broker_key(value.key);
     if (key == nullptr && value.source == kBuiltInSource) continue;
     out.push_back(value);

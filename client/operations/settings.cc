@@ -12,8 +12,6 @@
 namespace barnabas::client {
 namespace {
 
-using metadata::ConfigKey;
-
 constexpr auto kFiles = static_cast<int32_t>(metadata::ResourceType::kBrokerFile);
 
 constexpr char kHiddenValue[] = "(hidden)";
@@ -91,7 +89,7 @@ std::vector<Setting> of_brokers(const Values& own, const Values& cluster, const 
   // The controllers do not know the file's values, only those that override them.
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     const auto set = own.find(std::string(key.name));
-    if (set != own.end() && key.change == metadata::KeyChange::kBroker) {
+    if (set != own.end() && key.change == KeyChange::kBroker) {
       out.push_back(setting_of(key, set->second, "node"));
     }
   }
@@ -138,7 +136,7 @@ const ConfigKey* find_key(const std::string& name) {
 
 Setting dynamic_setting(const std::string& key, const std::string& value, const char* source) {
   const ConfigKey* const about = metadata::find_runtime_key(key);
-  const bool hides = about != nullptr && about->type == metadata::KeyType::kPassword;
+  const bool hides = about != nullptr && about->type == KeyType::kPassword;
   return {key, hides ? kHiddenValue : value, source, about};
 }
 

@@ -27,9 +27,9 @@ inline constexpr int32_t kGroup = 32;
 
 struct Setting {
   std::string key;
-  std::string value;                           // "(hidden)" for a secret
-  std::string source;                          // topic, group, node, cluster, file or default
-  const metadata::ConfigKey* about = nullptr;  // nullptr: a key of a newer version
+  std::string value;                 // "(hidden)" for a secret
+  std::string source;                // topic, group, node, cluster, file or default
+  const ConfigKey* about = nullptr;  // nullptr: a key of a newer version
   // The cluster's defaults could not be read, and one of them may apply in place of `value`.
   bool assumed = false;
   bool at_default() const { return source == "default"; }
@@ -56,7 +56,7 @@ Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,
                                     const std::vector<std::string>& keys, const std::string& tried);
 
 // Of a topic, of all brokers, or of a broker's or controller's file; nullptr: no such key.
-const metadata::ConfigKey* find_key(const std::string& name);
+const ConfigKey* find_key(const std::string& name);
 std::vector<std::string> all_keys();
 // A value that is set for running brokers. A password is hidden.
 Setting dynamic_setting(const std::string& key, const std::string& value, const char* source);

@@ -77,12 +77,12 @@ client::Result<std::vector<client::Setting>> read_settings(Call& call,
 
 // Where a broker's setting can be changed.
 const char* scope_of(const client::Setting& setting) {
-  const metadata::ConfigKey* const about = setting.about;
+  const ConfigKey* const about = setting.about;
   if (about == nullptr) return "file";
   // The keys of a listener's store change together, and some are passwords.
   if (about->name != setting.key && about->has_effect) return "cli";
-  if (about->change == metadata::KeyChange::kFile) return "file";
-  return about->change == metadata::KeyChange::kCluster ? "cluster" : "node";
+  if (about->change == KeyChange::kFile) return "file";
+  return about->change == KeyChange::kCluster ? "cluster" : "node";
 }
 
 CommandResponse config_describe(Call& call, CommandOptions& given) {

@@ -22,13 +22,13 @@ bool is_public_setting(const Message& entry) {
   const FieldDescriptor* const field = entry.GetDescriptor()->FindFieldByName("key");
   if (field == nullptr || field->cpp_type() != FieldDescriptor::CPPTYPE_STRING) return false;
   const std::string name = entry.GetReflection()->GetString(entry, field);
-  const metadata::ConfigKey* key = metadata::find_topic_key(name);
+  const ConfigKey* key = metadata::find_topic_key(name);
   if (key == nullptr) key = metadata::find_group_key(name);
   if (key == nullptr) key = metadata::find_broker_key(name);
   if (key == nullptr) key = metadata::find_static_broker_key(name);
   if (key == nullptr) key = metadata::find_runtime_key(name);
   if (key == nullptr) key = metadata::find_client_metrics_key(name);
-  return key != nullptr && key->type != metadata::KeyType::kPassword;
+  return key != nullptr && key->type != KeyType::kPassword;
 }
 
 bool is_left_out(const FieldDescriptor& field) {

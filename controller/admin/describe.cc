@@ -30,9 +30,8 @@ void add_entries(const metadata::ConfigMap* values,
   for (const auto& [key, value] : *values) {
     proto::ConfigEntry* entry = to->Add();
     entry->set_key(key);
-    const metadata::ConfigKey* const runtime = metadata::find_runtime_key(key);
-    if (runtime == nullptr || runtime->type != metadata::KeyType::kPassword)
-      entry->set_value(value);
+    const ConfigKey* const runtime = metadata::find_runtime_key(key);
+    if (runtime == nullptr || runtime->type != KeyType::kPassword) entry->set_value(value);
   }
 }
 

@@ -281,7 +281,7 @@ TEST_F(ConfigsTest, WhatAcknowledgedRecordsDependOnIsOneForTheCluster) {
 }
 
 TEST_F(ConfigsTest, AnInheritedValueIsAcceptedWhereItCannotBeStored) {
-  for (const metadata::ConfigKey& key : metadata::topic_keys()) {
+  for (const ConfigKey& key : metadata::topic_keys()) {
     change(resource(2, "board"), std::string(key.name), std::string(key.default_value));
     EXPECT_EQ(code(), 0) << key.name;
   }

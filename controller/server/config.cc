@@ -51,7 +51,7 @@ void check_keys(const Properties& properties, ConfigReader& reader, ControllerCo
         if (one.controllers_too) known.emplace_back(one.name);
       }
       for (const auto& keys : {metadata::controller_keys(), metadata::broker_keys()}) {
-        for (const metadata::ConfigKey& one : keys) known.emplace_back(one.name);
+        for (const ConfigKey& one : keys) known.emplace_back(one.name);
       }
       if (auto remark = reader.unknown(key, known)) config.remarks.push_back(*remark);
     }

@@ -41,7 +41,7 @@ TEST(ControllerConfig, ThreeKeysAreEnough) {
 // `barnabas config explain` shows them.
 TEST(ControllerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
   const auto silent = parse("");
-  for (const metadata::ConfigKey& key : metadata::controller_keys()) {
+  for (const ConfigKey& key : metadata::controller_keys()) {
     if (key.default_value.empty()) continue;
     const auto said = parse(std::string(key.name) + "=" + std::string(key.default_value) + "\n");
     ASSERT_TRUE(said.ok()) << said.status();

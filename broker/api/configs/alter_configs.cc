@@ -182,7 +182,7 @@ void ConfigChanges::refuse_repeated() {
 // change.
 void ConfigChanges::check_stores(const Services& services, ResourceChange& entry) {
   const auto is_store = [](const Change& change) {
-    const metadata::ConfigKey* const key = metadata::find_runtime_key(change.key());
+    const ConfigKey* const key = metadata::find_runtime_key(change.key());
     return key != nullptr && key->has_effect && key->name != change.key();
   };
   if (entry.outcome.type != kBrokerResource || entry.outcome.name.empty() ||

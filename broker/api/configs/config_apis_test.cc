@@ -243,7 +243,7 @@ TEST_F(Configs, EveryKeyOfAFileThatHasAnEffectIsDescribed) {
   for (const Config& config : got.body.results.at(0).configs) described.emplace(config.name);
   for (const std::string& key : broker::all_key_names()) {
     if (broker::kind_of(key) != broker::KeyKind::kEffective) continue;
-    EXPECT_TRUE(described.contains(key)) << key << " has no row in metadata/static_key_table.cc";
+    EXPECT_TRUE(described.contains(key)) << key << " has no row in metadata/broker_settings.h";
   }
 }
 

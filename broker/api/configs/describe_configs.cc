@@ -184,7 +184,7 @@ class Description {
 
   std::string_view documentation(const ConfigView& view) {
     if (view.key == nullptr) return "Listed for Kafka's tools; Barnabas has no such setting.";
-    const metadata::ConfigKey& key = *view.key;
+    const ConfigKey& key = *view.key;
     if (key.has_effect) return key.documentation;
     return texts_.emplace_back(
         absl::StrCat(absl_view(key.documentation), " Accepted and kept; it has no effect here."));

@@ -13,7 +13,7 @@
 namespace barnabas::share {
 namespace {
 
-Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
+Coordinator::Options coordinator_options(const metadata::ShareSettings& settings,
                                          const api::Services& services) {
   Coordinator::Options out;
   out.self = services.options.self;
@@ -47,7 +47,7 @@ Coordinator::Options coordinator_options(const broker::ShareSettings& settings,
 
 }  // namespace
 
-Service::Service(const broker::ShareSettings& settings, api::Services& services,
+Service::Service(const metadata::ShareSettings& settings, api::Services& services,
                  const peer::Dialer& dialer, const std::string& listener,
                  const std::vector<Executor*>& loops, Random& random)
     : settings_(settings),

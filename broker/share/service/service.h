@@ -11,20 +11,20 @@
 #include <vector>
 
 #include "broker/api/services.h"
-#include "broker/config/share_settings.h"
 #include "broker/peer/dialer.h"
 #include "broker/share/service/admin.h"
 #include "broker/share/service/partition_runner.h"
 #include "broker/share/service/sessions.h"
 #include "broker/share/state/coordinator.h"
 #include "common/mutex.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::share {
 
 class Service {
  public:
   // Registers itself in `services`, which must outlive it. `listener`: the inter-broker listener.
-  Service(const broker::ShareSettings& settings, api::Services& services,
+  Service(const metadata::ShareSettings& settings, api::Services& services,
           const peer::Dialer& dialer, const std::string& listener,
           const std::vector<Executor*>& loops, Random& random);
   ~Service();
@@ -36,7 +36,7 @@ class Service {
   void stop();
 
   // ---- Thread-safe ----
-  const broker::ShareSettings& settings() const { return settings_; }
+  const metadata::ShareSettings& settings() const { return settings_; }
   Coordinator& coordinator() { return coordinator_; }
   const std::shared_ptr<Sessions>& sessions() const { return sessions_; }
   // Grows when the settings of a group may have changed. Never 0.
@@ -59,7 +59,7 @@ class Service {
   void load_unattended();
   Runners::iterator remove(Runners::iterator runner) REQUIRES(mutex_);
 
-  const broker::ShareSettings settings_;
+  const metadata::ShareSettings settings_;
   api::Services& services_;
   Coordinator coordinator_;
   std::vector<std::shared_ptr<Links>> links_;  // by I/O loop

@@ -19,7 +19,8 @@ namespace {
 
 using kafka::ErrorCode;
 
-CoordinatorOptions coordinator_options(const broker::TransactionSettings& settings, BrokerId self) {
+CoordinatorOptions coordinator_options(const metadata::TransactionSettings& settings,
+                                       BrokerId self) {
   CoordinatorOptions out;
   out.self = self;
   out.topic.partitions = settings.log_partitions;
@@ -81,7 +82,7 @@ Service::LoopParts& Service::parts_here(const AllLoops& loops) {
   return **found;
 }
 
-Service::Service(const broker::TransactionSettings& settings, api::Services& services,
+Service::Service(const metadata::TransactionSettings& settings, api::Services& services,
                  const peer::Dialer& dialer, const std::string& listener,
                  const std::vector<Executor*>& loops, Random& random)
     : services_(services), max_partitions_(static_cast<size_t>(settings.max_partitions)) {

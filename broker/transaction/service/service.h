@@ -12,16 +12,16 @@
 
 #include "broker/api/services.h"
 #include "broker/api/transaction_verifier.h"
-#include "broker/config/transaction_settings.h"
 #include "broker/peer/dialer.h"
 #include "broker/transaction/coordinator.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::transaction {
 
 class Service final : public api::TransactionVerifier {
  public:
   // Registers itself in `services`, which must outlive it. `listener`: the inter-broker listener.
-  Service(const broker::TransactionSettings& settings, api::Services& services,
+  Service(const metadata::TransactionSettings& settings, api::Services& services,
           const peer::Dialer& dialer, const std::string& listener,
           const std::vector<Executor*>& loops, Random& random);
 

@@ -35,7 +35,7 @@ void print(const Output& output, const ConfigTarget& target, const std::vector<S
   Table table(
       {{"key"}, {"value"}, {"source"}, {"default"}, {"type"}, {"allowed"}, {"note"}, {"meaning"}});
   for (const Setting& setting : settings) {
-    const metadata::ConfigKey* about = setting.about;
+    const ConfigKey* about = setting.about;
     const bool more = about != nullptr && (all || output.wide());
     table.add({setting.key, setting.value, setting.source, more ? text(about->default_value) : "",
                more ? text(metadata::type_name(about->type)) : "",
@@ -55,7 +55,7 @@ int show(AdminClient& client, ClusterPort& brokers, const Output& output,
   const bool of_brokers =
       target.kind == ConfigTarget::Kind::kNode || target.kind == ConfigTarget::Kind::kCluster;
   for (const std::string& key : options.keys) {
-    const metadata::ConfigKey* const about = metadata::find_runtime_key(key);
+    const ConfigKey* const about = metadata::find_runtime_key(key);
     if (!of_brokers || about == nullptr ||
         std::ranges::count(settings.value(), key, &Setting::key) > 0)
       continue;

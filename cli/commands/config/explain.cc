@@ -19,8 +19,6 @@
 namespace barnabas::cli {
 namespace {
 
-using metadata::ConfigKey;
-
 struct ExitMeaning {
   int code;
   const char* meaning;
@@ -156,14 +154,14 @@ std::string how(const ConfigKey& key, bool of_topic) {
                         "=VALUE   (or in the broker's properties file, then restart it)");
   }
   switch (key.change) {
-    case metadata::KeyChange::kRuntime:
+    case KeyChange::kRuntime:
       return absl::StrCat("barnabas config set --cluster ", std::string(key.name),
                           "=VALUE   (or --node ID, or in the broker's properties file)");
-    case metadata::KeyChange::kFile:
+    case KeyChange::kFile:
       return metadata::find_controller_key(key.name) != nullptr
                  ? "in the controllers' properties files, then restart them one at a time"
                  : "in the broker's properties file, then restart it";
-    case metadata::KeyChange::kBroker:
+    case KeyChange::kBroker:
       if (metadata::find_static_broker_key(key.name) != nullptr) {
         return absl::StrCat("barnabas config set --node ID ", std::string(key.name),
                             "=VALUE   (or in the broker's properties file, then restart it)");
@@ -269,7 +267,7 @@ int config_list(const Output& output, const ConfigOptions& options) {
 
     bool is_dynamic_file_key() const {
       return std::string_view(of) == "file" &&
-             (key->change != metadata::KeyChange::kFile || is_listener_store_key(*key));
+             (key->change != KeyChange::kFile || is_listener_store_key(*key));
     }
   };
   std::vector<Row> rows;
@@ -284,7 +282,7 @@ int config_list(const Output& output, const ConfigOptions& options) {
   }
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     if (asked(ConfigTarget::Kind::kNode) ||
-        (asked(ConfigTarget::Kind::kCluster) && key.change == metadata::KeyChange::kRuntime)) {
+        (asked(ConfigTarget::Kind::kCluster) && key.change == KeyChange::kRuntime)) {
       rows.push_back({&key, "file"});
     }
   }

@@ -47,7 +47,7 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
   resource.set_name(spec.name);
   std::vector<std::string> parts;
   for (const auto& [key, written] : spec.configs) {
-    const metadata::ConfigKey* known = metadata::find_topic_key(key);
+    const ConfigKey* known = metadata::find_topic_key(key);
     const std::string value =
         known == nullptr ? written : metadata::normalized_value(*known, written);
     const auto old = current.find(key);

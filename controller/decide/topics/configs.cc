@@ -30,10 +30,8 @@
 
 namespace barnabas::controller {
 
-using metadata::ConfigKey;
 using metadata::ConfigMap;
 using metadata::Image;
-using metadata::KeyType;
 using metadata::ResourceType;
 using metadata::TopicSettings;
 
@@ -56,7 +54,7 @@ const ConfigKey* find_key(const Resource& resource, const std::string& key) {
   if (const ConfigKey* known = metadata::find_broker_key(key)) return known;
   if (const ConfigKey* runtime = metadata::find_runtime_key(key)) return runtime;
   const ConfigKey* of_file = metadata::find_static_broker_key(key);
-  const bool can_be = of_file != nullptr && of_file->change == metadata::KeyChange::kBroker;
+  const bool can_be = of_file != nullptr && of_file->change == KeyChange::kBroker;
   return can_be && is_one_broker(resource) ? of_file : nullptr;
 }
 
@@ -194,7 +192,7 @@ Failure change_list(const ConfigKey& key, const proto::ConfigChange& change, Con
 // Whether the key is described for this resource, but only the cluster or a mirror may change it.
 bool is_set_elsewhere(const Image& image, const Resource& resource, const ConfigKey& key) {
   if (is_one_broker(resource)) {
-    return key.change == metadata::KeyChange::kCluster;
+    return key.change == KeyChange::kCluster;
   }
   const metadata::TopicImage* topic =
       resource.first == ResourceType::kTopic ? image.topic_by_name(resource.second) : nullptr;

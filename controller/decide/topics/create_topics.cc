@@ -86,7 +86,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
       return {ErrorCode::kInvalidConfig,
               absl::StrCat("Null value not supported for topic config '", entry.key(), "'.")};
     }
-    const metadata::ConfigKey* const key = metadata::find_topic_key(entry.key());
+    const ConfigKey* const key = metadata::find_topic_key(entry.key());
     const std::string value = key == nullptr ? "" : metadata::normalized_value(*key, entry.value());
     absl::Status status = metadata::check_topic_config(entry.key(), value);
     if (status.ok()) {

@@ -20,7 +20,7 @@ namespace barnabas::testing_support {
 
 class SharePort : public KafkaPort {
  public:
-  explicit SharePort(const broker::ShareSettings& settings = {})
+  explicit SharePort(const metadata::ShareSettings& settings = {})
       : shares(settings, services, broker_transport, "PLAINTEXT", {&broker}, *random) {
     set_level(metadata::kNewestMetadataVersion);
     state_topic = add_topic("__share_group_state");

@@ -1,7 +1,0 @@
-#pragma once
-
-#include "metadata/broker_settings.h"
-
-namespace barnabas::broker {
-using metadata::ShareSettings;
-}
