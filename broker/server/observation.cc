@@ -104,7 +104,7 @@ http::Health BrokerObservation::ready() {
   return health;
 }
 
-// A partition without a leader has nobody to copy from, and a move may take hours.
+// A partition without a leader has no source to copy from, and a move may take hours.
 std::vector<std::string> BrokerObservation::backlog() {
   const ControllerSession* session = nullptr;
   {

@@ -102,7 +102,7 @@ AdminAnswer Admin::failed(const Failure& failure) const {
   return answer;
 }
 
-AdminAnswer Admin::without(CommitResult commit_result) const {
+AdminAnswer Admin::failure_response(CommitResult commit_result) const {
   if (commit_result == CommitResult::kBusy) {
     return failed({ErrorCode::kThrottlingQuotaExceeded,
                    "The active controller has too many uncommitted changes. Try again."});
@@ -144,7 +144,7 @@ void Admin::call(AdminRequest request, Answered answered) {
 
 void Admin::authorize(const AdminRequest& request, Answered answered) {
   if (!guard_.can_decide(request, ledger_.is_active()))
-    return answered(without(CommitResult::kNotActive));
+    return answered(failure_response(CommitResult::kNotActive));
   // Authorize on the image that a change will see, because the guard lets unknown topic ids pass.
   guard_.call(
       request, ledger_.is_active() ? ledger_.working() : ledger_.committed(), std::move(answered),
@@ -166,7 +166,7 @@ void Admin::execute(const AdminRequest& request, Answered answered) {
     }
     return answered(std::move(answer));
   }
-  if (!ledger_.is_active()) return answered(without(CommitResult::kNotActive));
+  if (!ledger_.is_active()) return answered(failure_response(CommitResult::kNotActive));
   if (is_quorum_change(request)) return change_quorum(request, std::move(answered));
   if (is_change(request)) return change(request, std::move(answered));
   if (request.has_list_events()) return wait_for_events(request, std::move(answered));
@@ -193,7 +193,7 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
   }
   quorum_.call(request, [this, answered = std::move(answered)](AdminAnswer answer) mutable {
     if (code_of(answer.error()) == ErrorCode::kNotController) {
-      answer = without(CommitResult::kNotActive);
+      answer = failure_response(CommitResult::kNotActive);
     }
     // Name the new leader after a transfer, or after the removal of the old leader.
     *answer.mutable_leader() = leader_hint();
@@ -203,11 +203,11 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
 
 void Admin::question(const AdminRequest& request, Answered answered) {
   ledger_.read([this, request, answered = std::move(answered)](CommitResult commit_result) mutable {
-    if (commit_result != CommitResult::kCommitted) return answered(without(commit_result));
+    if (commit_result != CommitResult::kCommitted) return answered(failure_response(commit_result));
     std::string user = user_of(request.principal(), request.client_host());
     runner_->run(std::move(user), [this, request = std::move(request),
                                    answered = std::move(answered)]() mutable {
-      answered(ledger_.is_active() ? look_up(request) : without(CommitResult::kNotActive));
+      answered(ledger_.is_active() ? look_up(request) : failure_response(CommitResult::kNotActive));
     });
   });
 }
@@ -257,9 +257,10 @@ void Admin::create_topics(AdminRequest request, AdminAnswer answer, Answered ans
                  [this, complete, request = std::move(request), answer = std::move(answer),
                   answered = std::move(answered)](CommitResult commit_result) mutable {
                    if (commit_result != CommitResult::kCommitted)
-                     return answered(without(commit_result));
+                     return answered(failure_response(commit_result));
                    if (complete) return answered(std::move(answer));
-                   if (!ledger_.is_active()) return answered(without(CommitResult::kNotActive));
+                   if (!ledger_.is_active())
+                     return answered(failure_response(CommitResult::kNotActive));
                    // A retry over another connection may have advanced the request meanwhile.
                    if (!request.client().empty()) return change(request, std::move(answered));
                    create_topics(std::move(request), std::move(answer), std::move(answered));
@@ -287,7 +288,7 @@ void Admin::change(const AdminRequest& request, Answered answered) {
   ledger_.commit(decision, [this, answer = std::move(answer),
                             answered = std::move(answered)](CommitResult commit_result) mutable {
     answered(commit_result == CommitResult::kCommitted ? std::move(answer)
-                                                       : without(commit_result));
+                                                       : failure_response(commit_result));
   });
 }
 

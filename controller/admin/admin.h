@@ -74,7 +74,7 @@ class Admin {
   // `answer` holds the results of the request's earlier decisions.
   void create_topics(proto::AdminRequest request, proto::AdminAnswer answer, Answered answered);
   Failure repeated(const proto::AdminRequest& request, const std::string** outcome) const;
-  proto::AdminAnswer without(CommitResult commit_result) const;
+  proto::AdminAnswer failure_response(CommitResult commit_result) const;
   proto::AdminAnswer failed(const Failure& failure) const;
 
   Ledger& ledger_;

@@ -136,19 +136,19 @@ bool level_bytes(Draft& draft, int64_t tolerance) {
   for (const NodeIndex node : by_bytes) total += draft.nodes()[node].bytes;
   const int64_t mean = total / static_cast<int64_t>(by_bytes.size());
   RackRoutes routes(draft);
-  std::vector<bool> settled(draft.nodes().size());
+  std::vector<bool> is_level(draft.nodes().size());
   bool changed = false;
   for (;;) {
     std::sort(by_bytes.begin(), by_bytes.end(), [&](NodeIndex a, NodeIndex b) {
       return std::pair(draft.nodes()[a].bytes, a) < std::pair(draft.nodes()[b].bytes, b);
     });
     const auto heavy = std::find_if(by_bytes.rbegin(), by_bytes.rend(),
-                                    [&](NodeIndex node) { return !settled[node]; });
+                                    [&](NodeIndex node) { return !is_level[node]; });
     if (heavy == by_bytes.rend()) return changed;
     if (relieve(draft, routes, *heavy, by_bytes, mean, tolerance)) {
       changed = true;
     } else {
-      settled[*heavy] = true;
+      is_level[*heavy] = true;
     }
   }
 }
