@@ -59,7 +59,7 @@ struct SessionPartition {
   Offset offset;
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
-  Offset log_start = kNoOffset;  // the follower's log start offset
+  Offset local_start = kNoOffset;  // the follower's log start offset
   int32_t max_bytes = 0;
   Uuid directory;
   bool on_disk = false;  // the follower has fsynced all records below `offset`

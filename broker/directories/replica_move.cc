@@ -176,7 +176,7 @@ void ReplicaMove::close() {
           work.end = log.end();
         });
         const partition::CheckpointView view = shell.checkpoint();
-        work.known = {view.high_watermark, view.lineage, view.recovery_point, view.log_start};
+        work.known = {view.high_watermark, view.lineage, view.recovery_point, view.local_start};
         // After an error the replica stays in the slot, so that no stop counts as clean.
         RETURN_IF_ERROR(closed);
         shell.abandon();

@@ -65,7 +65,7 @@ Checkpoints::Known Checkpoints::known(const Name& name) const {
   }
   MutexLock lock(mutex_);
   if (auto start = log_starts_.find(name); start != log_starts_.end()) {
-    out.log_start = start->second;
+    out.local_start = start->second;
   }
   if (auto point = recovery_points_.find(name); point != recovery_points_.end()) {
     out.recovery_point = point->second;
@@ -98,7 +98,7 @@ absl::Status Checkpoints::write(const std::vector<std::shared_ptr<PartitionShell
       lineages[name] = {*view.lineage, view.high_watermark};
     }
     points[name] = view.recovery_point;
-    if (view.log_start > Offset{0}) starts[name] = view.log_start;
+    if (view.local_start > Offset{0}) starts[name] = view.local_start;
   }
   const auto keep = [&silent](const auto& written, auto& out) {
     for (const Name& name : silent) {
@@ -154,7 +154,7 @@ absl::Status Checkpoints::put(const Name& name, const Known& known) {
   }
   RETURN_IF_ERROR(directory_.write_high_watermarks(with(high_watermarks_, known.high_watermark)));
   high_watermarks_[name] = known.high_watermark;
-  if (known.log_start > Offset{0}) RETURN_IF_ERROR(write_starts({{name, *known.log_start}}));
+  if (known.local_start > Offset{0}) RETURN_IF_ERROR(write_starts({{name, *known.local_start}}));
   MutexLock lock(mutex_);
   RETURN_IF_ERROR(directory_.write_recovery_points(with(recovery_points_, known.recovery_point)));
   recovery_points_[name] = known.recovery_point;

@@ -44,7 +44,7 @@ class Checkpoints final : public RecoveryPoints {
     Offset high_watermark{0};
     std::optional<Lineage> lineage;
     Offset recovery_point{0};
-    std::optional<Offset> log_start;
+    std::optional<Offset> local_start;
   };
   Known known(const Name& name) const;
 

@@ -132,7 +132,7 @@ TEST_F(PartitionAway, AFollowerIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
   args.last_fetched_epoch = view_of(a).leader_epoch;
   follower_leaves();
   args.leader_epoch = view_of(a).leader_epoch;
-  args.log_start = Offset{1};
+  args.local_start = Offset{1};
   args.offset = Offset{2};
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{10 + kOther.value()}, {}};
   EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kOffsetOutOfRange);
@@ -306,11 +306,11 @@ TEST_F(PartitionAway, ATruncationLowersALogStartThatWasCheckpointedButNotReached
   put_all("cdef");
   a.partition->delete_records(Offset{5}, Instant::max() - std::chrono::hours(1), a.loop,
                               [](const DeleteRecordsResult&) {});
-  checkpoint_of(a).written.log_start = a.partition->start_due().value();
+  checkpoint_of(a).written.local_start = a.partition->start_due().value();
   leader_fails();
   put_all("uvwxyz");
   expect_convergence();
-  EXPECT_LE(checkpoint_of(a).written.log_start, Offset{2});
+  EXPECT_LE(checkpoint_of(a).written.local_start, Offset{2});
 }
 
 TEST_F(PartitionAway, AFollowerBelowTheFreeSpaceFloorCopiesNoRecordsButFollowsATrim) {

@@ -52,7 +52,7 @@ TEST_F(PartitionFetch, S15_AFetchOfAnotherEpochReportsNothing) {
   args.offset = Offset{1};
   args.leader_epoch = LeaderEpoch{1};
   args.last_fetched_epoch = LeaderEpoch{1};
-  args.log_start = Offset{0};
+  args.local_start = Offset{0};
   args.on_disk = true;
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{11}, {}};  // of an earlier incarnation
   EXPECT_EQ(a.partition->fetch(args).error, ErrorCode::kStaleBrokerEpoch);

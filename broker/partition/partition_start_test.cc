@@ -56,7 +56,7 @@ class PartitionStart : public TwoNodes {
     remove(10);
     run();
     a.close_objects();
-    a.hints.log_start = Offset{10};
+    a.hints.local_start = Offset{10};
   }
 
   std::vector<DeleteRecordsResult> removed;
@@ -379,7 +379,7 @@ TEST_F(PartitionStart, AFollowerAtTheEndOfAnEmptiedLogIsNotSentAwayAfterTheLeade
   a.close_objects();
   ASSERT_TRUE(a.disk.remove_directory("/data/topic-0").ok());
   storage::RecoveryHints hints;
-  hints.log_start = Offset{2};
+  hints.local_start = Offset{2};
   a.hints = hints;
   a.reopen();
   lead(kSelf);

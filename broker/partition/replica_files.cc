@@ -37,7 +37,7 @@ absl::StatusOr<Shell> ReplicaFiles::open(const TopicPartition& id, const std::st
                                          const storage::JournaledTails& tails) {
   const bool clean = origin == Origin::kCleanStop;
   storage::LogOptions log_options = environment_.log_options;
-  storage::RecoveryHints hints{clean, known.recovery_point, known.log_start.value_or(Offset{0})};
+  storage::RecoveryHints hints{clean, known.recovery_point, known.local_start.value_or(Offset{0})};
   hints.keep_gaps = environment_.damage != nullptr;
   hints.least_skipped_bytes = environment_.rescan_bytes;
   hints.just_created = origin == Origin::kJustCreated;

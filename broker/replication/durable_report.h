@@ -12,7 +12,7 @@ struct DurableReport {
   LeaderEpoch leader_epoch;
   Offset durable_end;
   LeaderEpoch epoch_before_end;
-  Offset log_start = kNoOffset;     // -1: not reported
+  Offset local_start = kNoOffset;   // -1: not reported
   Offset compacted_to = kNoOffset;  // -1: unchanged since the last report
   friend bool operator==(const DurableReport&, const DurableReport&) = default;
 };

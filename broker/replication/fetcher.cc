@@ -22,7 +22,7 @@ constexpr Duration kPausedRecheck = Fetcher::kLastBackoff / 50;
 
 bool same_position(const FetchPosition& a, const FetchPosition& b) {
   return a.leader_epoch == b.leader_epoch && a.offset == b.offset && a.last_epoch == b.last_epoch &&
-         a.log_start == b.log_start;
+         a.local_start == b.local_start;
 }
 
 }  // namespace
@@ -93,7 +93,7 @@ bool Fetcher::carries_report(const metadata::TopicPartition& id,
   if (!link_.waiting() || entry == entries_.end()) return false;
   const std::optional<FetchPosition>& sent = entry->second.sent;
   return sent.has_value() && sent->on_disk && sent->offset == report.durable_end &&
-         sent->leader_epoch == report.leader_epoch && sent->log_start == report.log_start &&
+         sent->leader_epoch == report.leader_epoch && sent->local_start == report.local_start &&
          report.compacted_to == kNoOffset;
 }
 
@@ -161,7 +161,7 @@ void Fetcher::add_to_request(const metadata::TopicPartition& id, Entry& entry,
   line.current_leader_epoch = position->leader_epoch.value();
   line.fetch_offset = position->offset.value();
   line.last_fetched_epoch = position->last_epoch.value();
-  line.log_start_offset = position->log_start.value();
+  line.log_start_offset = position->local_start.value();
   line.partition_max_bytes = static_cast<int32_t>(options_.partition_bytes);
   line.replica_directory_id = options_.directory;
   if (position->on_disk) kafka::say_on_disk(line.unknown_tags);
@@ -316,7 +316,7 @@ absl::Status Fetcher::read_response(const kafka::FetchResponse& response) {
       FetchedData data;
       data.error = static_cast<ErrorCode>(line.error_code);
       data.high_watermark = Offset(line.high_watermark);
-      data.log_start = Offset(line.log_start_offset);
+      data.local_start = Offset(line.log_start_offset);
       if (line.diverging_epoch.end_offset >= 0) {
         data.diverging = storage::EpochEnd{LeaderEpoch(line.diverging_epoch.epoch),
                                            Offset(line.diverging_epoch.end_offset)};

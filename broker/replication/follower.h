@@ -29,7 +29,7 @@ struct FetchPosition {
   LeaderEpoch leader_epoch;
   Offset offset;
   LeaderEpoch last_epoch;  // of the record before `offset`; -1: there is none
-  Offset log_start;
+  Offset local_start;
   Offset high_watermark;
   // The log is known to match the leader's. Until then the leader should respond at once, because
   // the follower can neither report a durable end nor adopt a high watermark.
@@ -44,7 +44,7 @@ struct FetchPosition {
 struct FetchedData {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   Offset high_watermark = kNoOffset;
-  Offset log_start = kNoOffset;
+  Offset local_start = kNoOffset;
   std::optional<storage::EpochEnd> diverging;
   std::string_view records;
 };

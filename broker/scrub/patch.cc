@@ -13,10 +13,10 @@ namespace barnabas::scrub {
 Patch::Patch(const storage::SegmentSnapshot& segment, const storage::Gap& gap)
     : segment_(segment), gap_(gap), end_(gap.begin.offset) {
   CHECK_LT(gap.begin.offset, gap.end.offset);
-  if (gap.end.offset <= segment.log_start) fill_to(gap.end.offset);  // already deleted
+  if (gap.end.offset <= segment.local_start) fill_to(gap.end.offset);  // already deleted
 }
 
-Offset Patch::wanted() const { return std::max(end_, segment_.log_start); }
+Offset Patch::wanted() const { return std::max(end_, segment_.local_start); }
 
 absl::Status Patch::add(std::string_view batches) {
   CHECK(!complete());

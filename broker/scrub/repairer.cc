@@ -85,9 +85,9 @@ void Repairer::publish(const SegmentKey& key) {
   std::vector<proto::DamagedRange> ranges;
   if (segment.has_value()) {
     for (const storage::Gap& gap : segment->gaps) {
-      if (gap.end.offset <= segment->log_start) continue;
+      if (gap.end.offset <= segment->local_start) continue;
       proto::DamagedRange& range = ranges.emplace_back(
-          range_of(*replica, std::max(gap.begin.offset, segment->log_start), gap.end.offset));
+          range_of(*replica, std::max(gap.begin.offset, segment->local_start), gap.end.offset));
       range.set_no_good_copy(gap.lost);
       range.set_detail(job.detail);
     }
@@ -257,7 +257,7 @@ void Repairer::mark_lost(const Job& job) {
   if (gaps == attempt.segment.gaps || !replace_gaps(gaps)) return;
   for (const storage::Gap& gap : attempt.segment.gaps) {
     if (gap.lost) continue;
-    const Offset first = std::max(gap.begin.offset, attempt.segment.log_start);
+    const Offset first = std::max(gap.begin.offset, attempt.segment.local_start);
     LOG(ERROR) << offsets_of(*attempt.replica, first, gap.end.offset)
                << " are damaged and have no good copy: " << job.detail
                << ". Fetching them fails with CORRUPT_MESSAGE; other offsets stay readable. Start "
@@ -301,7 +301,7 @@ absl::Status Repairer::rewrite() {
     const bool applied = std::ranges::none_of(*left, [&](const storage::Gap& gap) {
       return gap.begin.offset < patch.end() && first < gap.end.offset;
     });
-    if (!applied || patch.empty() || patch.end() <= segment.log_start) continue;
+    if (!applied || patch.empty() || patch.end() <= segment.local_start) continue;
     if (patch.discarded_from() == kNoOffset) {
       reached("scrub: a gap was repaired from a peer");
       ++report_.repaired;

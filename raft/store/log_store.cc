@@ -37,7 +37,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> LogStore::open(storage::Disk& disk, Ex
   options.preallocate_bytes = 0;  // any bytes after the last entry would count as a torn tail (S6)
   storage::RecoveryHints hints;
   hints.recovery_point = offset_of(scan.proven_end);
-  hints.log_start = Offset{1};
+  hints.local_start = Offset{1};
   ASSIGN_OR_RETURN(auto log, storage::Log::open(disk, directory, options, hints));
   LogShape shape{scan.base, LogIndex{scan.end.value() - 1}, std::move(scan.terms)};
   auto store =

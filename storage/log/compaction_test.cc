@@ -105,7 +105,7 @@ class History {
  private:
   std::unique_ptr<Log> open(const char* directory, Offset durable) {
     auto log = Log::open(disk_, directory, options_,
-                         {.clean = false, .recovery_point = durable, .log_start = std::nullopt});
+                         {.clean = false, .recovery_point = durable, .local_start = std::nullopt});
     EXPECT_TRUE(log.ok()) << log.status();
     return *std::move(log);
   }

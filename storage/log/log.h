@@ -3,8 +3,10 @@
 //
 //   start <= readable_start <= end        file_synced_end <= durable_end <= end
 //
-//   start             retention or DeleteRecords has deleted all below it. It may pass durable_end,
-//                     because records can be deleted before they are synced.
+//   start             the local start: these files have no record below it. Other classes call it
+//                     `local_start`, because the `log_start` that clients see is lower if older
+//                     records are kept elsewhere. It may pass durable_end, because records can be
+//                     deleted before they are synced.
 //   readable_start    the first offset that the segments can serve.
 //   durable_end       end of the contiguous prefix that is known to be on disk: raised only by
 //                     complete_flush(), lowered at once by truncation (S17). After an unclean
@@ -95,12 +97,12 @@ struct RecoveryHints {
   Offset recovery_point = Offset{0};  // known durable below this; scanned from here on
   // From the log start checkpoint. The caller makes that durable before advance_start(), because a
   // crash may bring back any of the removed files.
-  std::optional<Offset> log_start = std::nullopt;
+  std::optional<Offset> local_start = std::nullopt;
   // This log's batches in the disk's journal. After an unclean stop, recovery appends those that
   // continue the segments (S23).
   const JournaledTail* journaled = nullptr;
   // Damage becomes a gap (gap.h), if its offsets and epoch are certain and it cannot be a torn
-  // write. With `log_start`, a missing first segment counts as damage too.
+  // write. With `local_start`, a missing first segment counts as damage too.
   bool keep_gaps = false;
   // The scan skips the segment prefix that save_index() has covered, if it is at least this long.
   uint64_t least_skipped_bytes = UINT64_MAX;
@@ -221,12 +223,12 @@ class Log {
   // Drops all batches and continues at `at` (for a follower that fell below the leader's log start
   // offset). Otherwise like truncate().
   absl::Status restart_at(Offset at);
-  // Raises the log start offset to `to` (<= end()), never lowers it. Drops only whole segments.
+  // Raises the local start to `to` (<= end()), never lowers it. Drops only whole segments.
   absl::Status advance_start(Offset to);
-  // The log start offset that `rules` call for; start() if nothing has expired. Offsets at or above
+  // The local start that `rules` call for; start() if nothing has expired. Offsets at or above
   // `limit` are kept.
   absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit, WallTime now);
-  // Rolls the active segment if all of it is below the log start offset. Its file can be deleted
+  // Rolls the active segment if all of it is below the local start. Its file can be deleted
   // once a flush round has made the new segment's name durable.
   absl::Status roll_if_all_deleted();
   // Returns up to `at_most` files that truncation or advance_start() renamed to `.deleted` at least

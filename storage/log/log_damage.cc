@@ -31,7 +31,7 @@ std::optional<SegmentSnapshot> LogDamage::segment_at(Offset offset) const {
       .base = segment.base(),
       .end = {segment.size(), closed ? log_.segments_[at + 1].base() : log_.end_},
       .closed = closed,
-      .log_start = log_.start_,
+      .local_start = log_.start_,
       .file_synced_end = log_.flush_.file_synced_end(),
       .epochs = log_.epochs_.cache(),
       .index_interval_bytes = log_.home_.index_interval_bytes,

@@ -94,9 +94,10 @@ class LogHistory {
   int64_t end() const { return twin_.empty() ? twin_start_ : twin_.back().next; }
 
   void open(bool fresh, bool clean = false) {
-    RecoveryHints hints{.clean = clean, .recovery_point = Offset{hint_}, .log_start = std::nullopt};
+    RecoveryHints hints{
+        .clean = clean, .recovery_point = Offset{hint_}, .local_start = std::nullopt};
     hints.least_skipped_bytes = 1;
-    if (start_hint_ > 0) hints.log_start = Offset{start_hint_};
+    if (start_hint_ > 0) hints.local_start = Offset{start_hint_};
     auto opened = Log::open(disk_, kLogDirectory, options_, hints);
     ASSERT_TRUE(opened.ok()) << opened.status();
     log_ = *std::move(opened);

@@ -23,7 +23,7 @@ TEST_F(LogRecovery, S17_AnUnlinkedSegmentDoesNotComeBackUnderWhatWasReportedDura
     const std::string expected = read(0);
     const Offset end = log_->end();
     disk_.crash(*seeded_random(seed));
-    open({.clean = false, .recovery_point = end, .log_start = std::nullopt});
+    open({.clean = false, .recovery_point = end, .local_start = std::nullopt});
     EXPECT_EQ(log_->end(), end);
     EXPECT_EQ(read(0), expected);
     ASSERT_TRUE(log_->truncate(Offset{0}).ok());
@@ -37,7 +37,7 @@ TEST_F(LogRecovery, AMissingOrWrongIndexIsMadeAnew) {
   const std::string good = *read_file(disk_, file(0, kOffsetIndexSuffix));
   const std::string expected = read(3, 1);
   for (const std::string& bad : {std::string("odd"), std::string(8, '\x7f'), std::string()}) {
-    open({.clean = true, .recovery_point = Offset{0}, .log_start = std::nullopt});
+    open({.clean = true, .recovery_point = Offset{0}, .local_start = std::nullopt});
     if (bad.empty()) {
       ASSERT_TRUE(disk_.unlink(file(0, kOffsetIndexSuffix)).ok());
       ASSERT_TRUE(disk_.unlink(file(0, kTimeIndexSuffix)).ok());
@@ -230,7 +230,7 @@ TEST_F(LogRecovery, S25_ALogThatStartsInTheMiddleOfABatchIsNotDamaged) {
   ASSERT_TRUE(flush());
   ASSERT_TRUE(log_->advance_start(Offset{2}).ok());
   ASSERT_TRUE(log_->close().ok());
-  open({.clean = true, .recovery_point = Offset{8}, .log_start = Offset{2}});
+  open({.clean = true, .recovery_point = Offset{8}, .local_start = Offset{2}});
   EXPECT_FALSE(read(2).empty());
   EXPECT_FALSE(read(5).empty());
 }

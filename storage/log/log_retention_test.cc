@@ -107,7 +107,7 @@ TEST_F(LogRetention, ALogThatLostAllItsRecordsGoesOnWhereItWasAfterACrash) {
     if (crash_after > 2) remove_deleted(9);
     log_.reset();
     disk_.crash(*random);
-    open({.clean = false, .recovery_point = end, .log_start = end});
+    open({.clean = false, .recovery_point = end, .local_start = end});
     EXPECT_EQ(log_->start(), end);
     EXPECT_EQ(log_->end(), end);
   }

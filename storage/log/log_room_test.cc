@@ -66,7 +66,7 @@ TEST_F(LogRoom, IsGivenBackWithTheSegmentAndAtACleanStop) {
     if (const auto base = parse_offset_name(name, kLogSuffix)) sum += file_size(base->value());
   }
   EXPECT_EQ(sum, log_->size_bytes());
-  open({.clean = true, .recovery_point = log_->end(), .log_start = std::nullopt});
+  open({.clean = true, .recovery_point = log_->end(), .local_start = std::nullopt});
   EXPECT_EQ(log_->end(), Offset{106});
 }
 
@@ -76,7 +76,7 @@ TEST_F(LogRoom, IsNoTornTailAfterACrash) {
   for (uint64_t seed = 0; seed < 20; ++seed) {
     ASSERT_GT(file_size(), log_->size_bytes());
     disk_.crash(*seeded_random(seed));
-    open({.clean = false, .recovery_point = log_->durable_end(), .log_start = std::nullopt});
+    open({.clean = false, .recovery_point = log_->durable_end(), .local_start = std::nullopt});
     EXPECT_EQ(log_->recovery().cut_at, kNoOffset);
     EXPECT_EQ(file_size(), log_->size_bytes());
     EXPECT_TRUE(read(0, 1 << 20).starts_with(all));
@@ -87,7 +87,7 @@ TEST_F(LogRoom, IsNoTornTailAfterACrash) {
 // What was on disk once is not taken for room that nobody used.
 TEST_F(LogRoom, P18_ZerosBelowTheRecoveryPointAreDamage) {
   append_one_by_one(100);
-  const RecoveryHints hints{.clean = false, .recovery_point = log_->end(), .log_start = {}};
+  const RecoveryHints hints{.clean = false, .recovery_point = log_->end(), .local_start = {}};
   disk_.zero_tail(file(0), file_size() - log_->size_bytes() + 50);
   EXPECT_TRUE(absl::IsDataLoss(reopen_status(hints)));
 }

@@ -383,7 +383,7 @@ TEST_F(Logs, TheStartAdvancesByWholeSegmentsAndNeverGoesBack) {
   EXPECT_EQ(remove_deleted(1), 1u);
   EXPECT_GT(remove_deleted(100), 0u);
   for (const std::string& name : names()) EXPECT_FALSE(name.ends_with(".deleted"));
-  open({.clean = true, .recovery_point = Offset{20}, .log_start = Offset{9}});
+  open({.clean = true, .recovery_point = Offset{20}, .local_start = Offset{9}});
   EXPECT_EQ(log_->start(), Offset{9});
 }
 

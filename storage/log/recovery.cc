@@ -44,7 +44,7 @@ class Recovery {
     if (!opened.ok()) return opened;
     if (!hints_.clean && hints_.journaled != nullptr) RETURN_IF_ERROR(continue_from_journal());
     if (log_.end < synced_end_) return ends_too_early();
-    log_.start = std::max(log_.segments.front()->base(), hints_.log_start.value_or(Offset{0}));
+    log_.start = std::max(log_.segments.front()->base(), hints_.local_start.value_or(Offset{0}));
     if (log_.start > log_.end) RETURN_IF_ERROR(start_over());
     RETURN_IF_ERROR(close_damaged_segment());
     RETURN_IF_ERROR(epochs_.correct_checkpoint());
@@ -109,9 +109,9 @@ class Recovery {
   // start, but it lowers the recovery point first, and removes the old indexes before it appends.
   // From level 8 it also leaves a `.restart` file, because a new log may show neither sign.
   absl::Status check_first_segment() {
-    if (!hints_.keep_gaps || !hints_.log_start.has_value()) return absl::OkStatus();
+    if (!hints_.keep_gaps || !hints_.local_start.has_value()) return absl::OkStatus();
     INJECTED_BUG("storage: a missing first segment counts as trimmed", return absl::OkStatus());
-    const Offset start = *hints_.log_start;
+    const Offset start = *hints_.local_start;
     if (log_.segments.empty()) {
       const bool journaled = hints_.journaled != nullptr && !hints_.journaled->pieces().empty();
       return sole_ && (synced_end_ > start || journaled) ? add_first_segment(start)
@@ -172,7 +172,7 @@ class Recovery {
   }
 
   absl::StatusOr<RecoveredLog> start_empty() {
-    log_.start = log_.end = hints_.log_start.value_or(Offset{0});
+    log_.start = log_.end = hints_.local_start.value_or(Offset{0});
     if (log_.end < synced_end_) return damage("has no segments");
     log_.segments.push_back(std::make_unique<Segment>(home_, log_.end, 0));
     log_.epochs.clear();
@@ -184,10 +184,10 @@ class Recovery {
 
   // A crash may have brought back some of the deleted segments below the log start offset.
   absl::Status finish_deletion() {
-    if (!hints_.log_start.has_value()) return absl::OkStatus();
+    if (!hints_.local_start.has_value()) return absl::OkStatus();
     size_t below = 0;
     while (below + 1 < log_.segments.size() &&
-           log_.segments[below + 1]->base() <= *hints_.log_start) {
+           log_.segments[below + 1]->base() <= *hints_.local_start) {
       RETURN_IF_ERROR(remove(*log_.segments[below++]));
     }
     log_.segments.erase(log_.segments.begin(),

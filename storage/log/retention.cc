@@ -4,7 +4,7 @@ namespace barnabas::storage {
 
 bool Retention::may_delete(const SegmentFacts& segment) {
   if (ended_) return false;
-  const bool out_of_reach = segment.end <= log_start_;
+  const bool out_of_reach = segment.end <= local_start_;
   const bool too_old = rules_.keep_ms >= 0 && segment.newest_ms >= 0 &&
                        now_.time_since_epoch().count() - segment.newest_ms > rules_.keep_ms;
   const bool too_much = rules_.keep_bytes >= 0 && left_ >= segment.bytes &&

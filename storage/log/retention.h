@@ -32,9 +32,9 @@ struct RetentionRules {
 class Retention {
  public:
   // `log_bytes`: the total size of all segments.
-  Retention(const RetentionRules& rules, Offset log_start, Offset limit, uint64_t log_bytes,
+  Retention(const RetentionRules& rules, Offset local_start, Offset limit, uint64_t log_bytes,
             WallTime now)
-      : rules_(rules), log_start_(log_start), limit_(limit), left_(log_bytes), now_(now) {}
+      : rules_(rules), local_start_(local_start), limit_(limit), left_(log_bytes), now_(now) {}
 
   // Does the age of segments matter? Looking it up may cost a read.
   bool asks_for_age() const { return rules_.keep_ms >= 0; }
@@ -43,7 +43,7 @@ class Retention {
 
  private:
   const RetentionRules rules_;
-  const Offset log_start_;
+  const Offset local_start_;
   const Offset limit_;
   uint64_t left_;
   const WallTime now_;

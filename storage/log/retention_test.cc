@@ -14,7 +14,7 @@ constexpr int64_t kNow = 1'000'000;
 
 struct Case {
   RetentionRules rules;
-  Offset log_start;
+  Offset local_start;
   Offset limit;
   std::vector<SegmentFacts> segments;
 };
@@ -26,7 +26,7 @@ uint64_t bytes_from(const std::vector<SegmentFacts>& segments, size_t first) {
 }
 
 size_t decided(const Case& given) {
-  Retention retention(given.rules, given.log_start, given.limit, bytes_from(given.segments, 0),
+  Retention retention(given.rules, given.local_start, given.limit, bytes_from(given.segments, 0),
                       WallTime(std::chrono::milliseconds(kNow)));
   size_t gone = 0;
   // Asked on behind the first that stays, on purpose: nothing may follow it.
@@ -40,7 +40,7 @@ size_t expected(const Case& given) {
   while (gone < given.segments.size()) {
     const SegmentFacts& oldest = given.segments[gone];
     if (oldest.bytes == 0 || oldest.end > given.limit) break;
-    const bool by_start = oldest.end <= given.log_start;
+    const bool by_start = oldest.end <= given.local_start;
     const bool by_age = given.rules.keep_ms != -1 && oldest.newest_ms != -1 &&
                         oldest.newest_ms + given.rules.keep_ms < kNow;
     const bool by_size =
@@ -105,7 +105,7 @@ TEST(Retention, NothingGoesThatReachesAboveTheLimit) {
 
 TEST(Retention, DataBelowTheLogStartIsDeletedWithoutARetentionRule) {
   Case given = segments({kNow, kNow, kNow});
-  given.log_start = Offset{20};
+  given.local_start = Offset{20};
   EXPECT_EQ(decided(given), 2u);
 }
 
@@ -126,7 +126,7 @@ TEST(Retention, DecidesLikeItsPlainTwin) {
                                 draw(10) == 0 ? -1 : kNow - age});
       at += size;
     }
-    given.log_start = Offset{draw(40)};
+    given.local_start = Offset{draw(40)};
     given.limit = Offset{draw(static_cast<uint64_t>(at) + 2)};
     const size_t answer = decided(given);
     ASSERT_EQ(answer, expected(given)) << "round " << round;

@@ -36,7 +36,7 @@ class ClosestReplica : public testing::Test {
     args.offset = Offset{offset};
     args.leader_epoch = LeaderEpoch{1};
     args.last_fetched_epoch = offset == 0 ? kNoLeaderEpoch : LeaderEpoch{1};
-    args.log_start = Offset{0};
+    args.local_start = Offset{0};
     args.replica = partition::ReplicaIdentity{BrokerId{2}, port.epoch_of(2), {}};
     ASSERT_EQ(replica->fetch(args).error, ErrorCode::kNone);
   }

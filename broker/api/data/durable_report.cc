@@ -49,7 +49,7 @@ void handle_durable_report(Services& services, Request request, Responder respon
         report.leader_epoch = LeaderEpoch{line.leader_epoch};
         report.durable_end = Offset{line.durable_end};
         report.epoch_before_end = LeaderEpoch{line.epoch_before_end};
-        report.log_start = Offset{line.log_start};
+        report.local_start = Offset{line.log_start};
         report.compacted_to = Offset{line.compacted_to};
         answer = replica->report(sender, report);
       }

@@ -130,7 +130,7 @@ void FetchCall::add_requested_partitions(const FetchRequest& message) {
         entry.offset = Offset{asked.fetch_offset};
         entry.leader_epoch = LeaderEpoch{asked.current_leader_epoch};
         entry.last_fetched_epoch = LeaderEpoch{asked.last_fetched_epoch};
-        entry.log_start = Offset{asked.log_start_offset};
+        entry.local_start = Offset{asked.log_start_offset};
         entry.max_bytes = asked.partition_max_bytes;
         entry.directory = asked.replica_directory_id;
         entry.on_disk = kafka::says_on_disk(asked.unknown_tags);
@@ -145,7 +145,7 @@ void FetchCall::add_requested_partitions(const FetchRequest& message) {
       item.args.offset = Offset{asked.fetch_offset};
       item.args.leader_epoch = LeaderEpoch{asked.current_leader_epoch};
       item.args.last_fetched_epoch = LeaderEpoch{asked.last_fetched_epoch};
-      item.args.log_start = Offset{asked.log_start_offset};
+      item.args.local_start = Offset{asked.log_start_offset};
       item.args.replica = replica_;
       if (replica_.has_value() && !asked.replica_directory_id.is_none()) {
         item.args.replica->directory = asked.replica_directory_id;
@@ -181,7 +181,7 @@ void FetchCall::add_from_session(size_t place) {
   item.args.offset = item.counted = entry.offset;
   item.args.leader_epoch = entry.leader_epoch;
   item.args.last_fetched_epoch = entry.last_fetched_epoch;
-  item.args.log_start = entry.log_start;
+  item.args.local_start = entry.local_start;
   item.args.on_disk = entry.on_disk;
   item.args.replica = replica_;
   if (replica_.has_value() && !entry.directory.is_none()) {

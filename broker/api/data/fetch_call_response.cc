@@ -20,7 +20,7 @@ bool FetchCall::has_news(const FetchItem& item) {
     return true;
   }
   // Resend the log start offset while the follower's is lower: it forgets ours on an epoch change.
-  if (replica_.has_value() && item.args.log_start < answer.log_start) return true;
+  if (replica_.has_value() && item.args.local_start < answer.log_start) return true;
   const SessionPartition& told = session_->partitions()[item.place];
   return told.told_high_watermark != answer.high_watermark ||
          told.told_last_stable != answer.last_stable_offset ||

@@ -88,8 +88,8 @@ class FollowerProgress {
   bool has_copy_on_disk() const { return copy_end_.has_value() && durable_end() >= copy_end_; }
 
   // Records the follower's log start offset. kNoOffset is ignored.
-  void starts_at(Offset log_start) { log_start_ = std::max(log_start_, log_start); }
-  Offset log_start() const { return log_start_; }
+  void starts_at(Offset local_start) { local_start_ = std::max(local_start_, local_start); }
+  Offset local_start() const { return local_start_; }
 
   // How far the follower has compacted its log; 0 until it reports that.
   void set_compacted_to(Offset offset) { compacted_to_ = offset; }
@@ -135,7 +135,7 @@ class FollowerProgress {
   std::optional<Instant> refused_until_;
   bool heard_since_ = false;
   Instant refused_at_ = Instant::min();
-  Offset log_start_ = kNoOffset;
+  Offset local_start_ = kNoOffset;
   Offset compacted_to_{0};
   Instant caught_up_at_;
   // The fetched end that the follower's fsync must reach next, and when the wait began.

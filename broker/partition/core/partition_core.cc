@@ -274,8 +274,8 @@ void PartitionCore::follower_reported(BrokerId from, const DurableReport& report
   update_leader_state(log, now, effects);
 }
 
-void PartitionCore::follower_starts_at(BrokerId from, Offset log_start) {
-  if (FollowerProgress* follower = progress_of(from)) follower->starts_at(log_start);
+void PartitionCore::follower_starts_at(BrokerId from, Offset local_start) {
+  if (FollowerProgress* follower = progress_of(from)) follower->starts_at(local_start);
 }
 
 void PartitionCore::forget_progress(BrokerId from, Instant now) {
@@ -287,7 +287,7 @@ void PartitionCore::forget_progress(BrokerId from, Instant now) {
 Offset PartitionCore::lowest_start(Offset own) const {
   Offset lowest = own;
   for (const FollowerProgress& follower : followers_) {
-    if (in_sync_.in_maximal(follower.broker())) lowest = std::min(lowest, follower.log_start());
+    if (in_sync_.in_maximal(follower.broker())) lowest = std::min(lowest, follower.local_start());
   }
   return lowest;
 }
@@ -312,7 +312,7 @@ BrokerId PartitionCore::best_follower(absl::Span<const BrokerId> candidates, Off
         std::find(candidates.begin(), candidates.end(), follower.broker()) != candidates.end();
     if (!asked || !in_sync_.is_committed(follower.broker())) continue;
     // A follower with an unknown log start offset has not fetched in this epoch.
-    if (follower.log_start() == kNoOffset || follower.log_start() > offset) continue;
+    if (follower.local_start() == kNoOffset || follower.local_start() > offset) continue;
     if (!follower.fetched_end().has_value() || *follower.fetched_end() < offset) continue;
     if (best == nullptr || *follower.fetched_end() > *best->fetched_end()) best = &follower;
   }
@@ -401,7 +401,7 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
     return false;
   }
   // Otherwise deleted records would reappear if this follower became the leader.
-  if (std::max(follower.log_start(), Offset{0}) < log.start) return false;
+  if (std::max(follower.local_start(), Offset{0}) < log.start) return false;
   if (!durable() && state_.is_adding(follower.broker()) && !may_replace_old_replicas(follower)) {
     return false;
   }

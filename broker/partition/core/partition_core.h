@@ -106,7 +106,7 @@ class PartitionCore {
                          const LogView& log, Instant now, Effects& effects,
                          Instant asked = Instant::max());
   // Records the log start offset from a follower's request that passed check_replica().
-  void follower_starts_at(BrokerId from, Offset log_start);
+  void follower_starts_at(BrokerId from, Offset local_start);
   // Call when a replica outside the ISR is told to discard its log, which voids its progress.
   void forget_progress(BrokerId from, Instant now);
   // The lowest log start offset in the maximal ISR, `own` included; kNoOffset if one is unknown.

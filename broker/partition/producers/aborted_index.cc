@@ -58,8 +58,8 @@ bool AbortedIndex::has_segment(Offset base) const {
                                     [](const Part& part) { return part.summary.base; });
 }
 
-void AbortedIndex::drop_below(Offset log_start) {
-  std::erase_if(parts_, [&](const Part& part) { return part.summary.last < log_start; });
+void AbortedIndex::drop_below(Offset local_start) {
+  std::erase_if(parts_, [&](const Part& part) { return part.summary.last < local_start; });
 }
 
 bool AbortedIndex::drop_segment(Offset base) {

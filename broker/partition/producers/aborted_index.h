@@ -46,7 +46,7 @@ class AbortedIndex {
   size_t newest_count(Offset base) const;
 
   void clear() { parts_.clear(); }
-  void drop_below(Offset log_start);
+  void drop_below(Offset local_start);
   // Returns false if that segment has no part.
   bool drop_segment(Offset base);
 

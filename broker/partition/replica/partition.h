@@ -99,7 +99,7 @@ struct FetchArgs {
   bool read_committed = false;
   std::optional<ReplicaIdentity> replica;  // nullopt: a consumer
   Instant asked = Instant::max();          // when a replica's request arrived; max: just now
-  Offset log_start = kNoOffset;            // the fetching replica's log start offset
+  Offset local_start = kNoOffset;          // of the fetching replica's log
   bool on_disk = false;                    // the replica has synced all below `offset` (S16)
   // Whether the consumer supports follower fetching (KIP-392), and the other replicas in its rack.
   bool any_replica = false;

@@ -9,7 +9,7 @@ CheckpointView RecoveryPoint::checkpoint(bool restart_pending) {
   CheckpointView out;
   out.high_watermark = replica_.core().high_watermark();
   out.lineage = replica_.core().lineage();
-  out.log_start = log().start();
+  out.local_start = log().start();
   // Truncation within a lineage stops at the high watermark, so the log below it is never
   // rewritten, as a recovery point requires.
   out.recovery_point = std::min(replica_.core().high_watermark(), log().file_synced_end());

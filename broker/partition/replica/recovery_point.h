@@ -18,7 +18,7 @@ struct CheckpointView {
   Offset high_watermark;
   std::optional<Lineage> lineage;  // the high watermark's lineage
   Offset recovery_point;
-  Offset log_start;
+  Offset local_start;
 };
 
 class RecoveryPoint {

@@ -142,10 +142,10 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   const FollowerFacts own = facts();
   if (!is_current(own, asked)) return std::nullopt;
   LeaderFacts told{.is_out_of_range = data.error == ErrorCode::kOffsetOutOfRange,
-                   .start = data.log_start};
+                   .start = data.local_start};
   if (data.error != ErrorCode::kNone && !told.is_out_of_range) return AfterFetch::kWait;
   if (data.diverging.has_value()) told.agreement_end = agreement_end(*data.diverging);
-  if (told.is_out_of_range) told.may_truncate_to_start = core_.may_truncate(data.log_start);
+  if (told.is_out_of_range) told.may_truncate_to_start = core_.may_truncate(data.local_start);
   const FollowerPlan plan = plan_follower(own, asked, told);
   switch (plan.action) {
     case FollowerPlan::Action::kIgnore:
@@ -158,7 +158,7 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
       log_start_.want(plan.offset);
       return AfterFetch::kWait;
     case FollowerPlan::Action::kTruncate:
-      return truncate_in_steps(plan.offset, data.log_start, outcome);
+      return truncate_in_steps(plan.offset, data.local_start, outcome);
     case FollowerPlan::Action::kFindDivergence:
       restart_is_due_ = true;
       return AfterFetch::kContinue;
@@ -262,7 +262,7 @@ bool FollowerSync::reserve_disk_space(std::string_view records) {
 AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const FetchedData& data,
                                         Outcome& outcome) {
   // Do this first: advancing the log start may free the space that the append needs.
-  log_start_.want(data.log_start);
+  log_start_.want(data.local_start);
   // A follower without room keeps fetching, to learn the high watermark and the log start.
   const bool no_room = !data.records.empty() && !reserve_disk_space(data.records);
   if (!data.records.empty() && !no_room) {
@@ -301,7 +301,8 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   }
   pace_.fetched(log().end(), data.high_watermark);
   if (asked.on_disk) {
-    reported_ = DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.log_start};
+    reported_ =
+        DurableReport{asked.leader_epoch, asked.offset, asked.last_epoch, asked.local_start};
   }
   const bool is_first = !core_.has_agreed();
   core_.agreed(replica_.log_view(), data.high_watermark, outcome.effects);
@@ -369,7 +370,7 @@ std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (!follows(leader) || !core_.has_agreed() || flush_.restart_pending()) return std::nullopt;
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;
   // In `replicated` mode the leader needs no durable end, but may wait for the log start offset.
-  const Offset told_start = reported_.has_value() ? reported_->log_start : Offset{0};
+  const Offset told_start = reported_.has_value() ? reported_->local_start : Offset{0};
   if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())
     return std::nullopt;
   const Offset durable_end = log().durable_end();

@@ -77,7 +77,7 @@ ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
     return ErrorCode::kKafkaStorageError;
   }
   if (producers_.lacks_batches_below() != kNoOffset) {
-    message = "the state of earlier producers is being read from the object store";
+    message = "the state of earlier producers is being read from remote storage";
     return ErrorCode::kKafkaStorageError;
   }
   return ErrorCode::kNone;

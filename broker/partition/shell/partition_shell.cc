@@ -154,7 +154,7 @@ FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
         !parts_.replica.has_broken_invariant()) {
       return answer;
     }
-    if (args.replica.has_value()) parts_.log_start.adopt(args.log_start);
+    if (args.replica.has_value()) parts_.log_start.adopt(args.local_start);
     parts_.after_step(outcome);
   }
   parts_.carry_out(std::move(outcome));

@@ -56,11 +56,11 @@ bool may_be_elected(const PartitionCore& core, BrokerId replica) {
 }
 
 // An empty replica holds nothing that could differ, and the records it deleted were committed.
-bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset log_start) {
+bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset local_start) {
   // Below feature level 8, only an unclean election can put deleted records in another history.
   const bool same_history = replica.verified_data() ? may_be_elected(replica.core(), follower)
                                                     : replica.core().lineage() == Lineage{0};
-  return end == log_start && end <= replica.log().end() && same_history;
+  return end == local_start && end <= replica.log().end() && same_history;
 }
 
 // S32: the follower cannot become equal to this log by appending to its own. It lacks records that
@@ -70,7 +70,7 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
   const storage::Log& log = replica.log();
   if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
     return false;
-  if (args.log_start > log.start()) {
+  if (args.local_start > log.start()) {
     INJECTED_BUG("partition: a follower never goes below its log start", return false);
     return true;
   }
@@ -175,7 +175,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
       core.forget_progress(args.replica->broker, replica.clock().now());
       return reject(ErrorCode::kOffsetOutOfRange);
     }
-    core.follower_starts_at(args.replica->broker, args.log_start);
+    core.follower_starts_at(args.replica->broker, args.local_start);
   }
   if (core.leading() && !args.nearby.empty()) {
     answer.preferred = core.best_follower(args.nearby, args.offset);
@@ -208,12 +208,12 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   }
   if (follower && answer.error == ErrorCode::kNone) {
     const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
-                        is_emptied(replica, args.replica->broker, args.offset, args.log_start);
+                        is_emptied(replica, args.replica->broker, args.offset, args.local_start);
     core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
                           replica.clock().now(), outcome.effects, args.asked);
     if (args.on_disk) {
       const DurableReport report{core.leader_epoch(), args.offset, args.last_fetched_epoch,
-                                 args.log_start};
+                                 args.local_start};
       core.follower_reported(args.replica->broker, report, proved, replica.log_view(),
                              replica.clock().now(), outcome.effects, args.asked);
     }
@@ -239,9 +239,9 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   answer.error = !replica.has_log() ? ErrorCode::kUnknownTopicOrPartition
                                     : core.check_replica(from, report.leader_epoch);
   if (answer.error != ErrorCode::kNone) return false;
-  core.follower_starts_at(from.broker, report.log_start);
+  core.follower_starts_at(from.broker, report.local_start);
   const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
-                    is_emptied(replica, from.broker, report.durable_end, report.log_start);
+                    is_emptied(replica, from.broker, report.durable_end, report.local_start);
   if (!same) answer.error = ErrorCode::kOffsetOutOfRange;
   if (same && report.compacted_to != kNoOffset) {
     core.follower_compacted_to(from.broker, report.compacted_to);

@@ -17,7 +17,7 @@ class AbsentNodes : public TransactionalNodes {
   struct Checkpoint final : RecoveryPoints, LogStarts {
     absl::Status lower(const std::string&, PartitionIndex, Offset to) override {
       written.recovery_point = std::min(written.recovery_point, to);
-      written.log_start = std::min(written.log_start, to);
+      written.local_start = std::min(written.local_start, to);
       return absl::OkStatus();
     }
     void wanted(const metadata::TopicPartition&) override {}
@@ -94,7 +94,7 @@ class AbsentNodes : public TransactionalNodes {
   void move_start(Node& node) {
     const std::optional<Offset> due = node.partition->start_due();
     if (!due.has_value()) return;
-    checkpoint_of(node).written.log_start = *due;
+    checkpoint_of(node).written.local_start = *due;
     node.partition->move_log_start(*due);
   }
   void trim(Offset to) {
@@ -112,7 +112,7 @@ class AbsentNodes : public TransactionalNodes {
     node.close_objects();
     const CheckpointView& written = checkpoint_of(node).written;
     node.hints.recovery_point = written.recovery_point;
-    node.hints.log_start = written.log_start;
+    node.hints.local_start = written.local_start;
     node.lineage = written.lineage;
     node.reopen(/*clean=*/false, written.high_watermark);
     if (node.partition != nullptr) node.partition->set_recovery_point(written.recovery_point);

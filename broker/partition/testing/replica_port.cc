@@ -64,7 +64,7 @@ class ReplicaPort::Connection final : public LinkSink,
     args.leader_epoch = LeaderEpoch(line.current_leader_epoch);
     args.last_fetched_epoch = LeaderEpoch(line.last_fetched_epoch);
     args.max_bytes = static_cast<size_t>(line.partition_max_bytes);
-    args.log_start = Offset(line.log_start_offset);
+    args.local_start = Offset(line.log_start_offset);
     args.at_least_one = true;
     args.on_disk = kafka::says_on_disk(line.unknown_tags);
     args.replica = ReplicaIdentity{BrokerId(request.replica_state.replica_id),

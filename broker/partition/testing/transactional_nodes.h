@@ -111,7 +111,7 @@ class TransactionalNodes : public TwoNodes {
   }
   // The caller commits a new leader epoch next. `clean`: false for a power cut.
   void restart(Node& node, bool clean, Random& random) {
-    node.hints.log_start = node.partition->view().log_start;
+    node.hints.local_start = node.partition->view().log_start;
     if (clean) {
       EXPECT_TRUE(node.partition->close().ok());
       run();

@@ -168,7 +168,7 @@ class TwoNodes : public ::testing::Test {
     args.offset = at->offset;
     args.leader_epoch = at->leader_epoch;
     args.last_fetched_epoch = at->last_epoch;
-    args.log_start = at->log_start;
+    args.local_start = at->local_start;
     args.on_disk = at->on_disk;
     args.max_bytes = 1 << 20;
     args.replica = ReplicaIdentity{follower.id_, BrokerEpoch{10 + follower.id_.value()}, {}};

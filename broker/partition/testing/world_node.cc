@@ -39,7 +39,7 @@ void Node::start() {
   settings.min_in_sync_replicas = 2;
   settings.segment_bytes = 4000;
   storage::RecoveryHints hints;
-  hints.log_start = written_start;
+  hints.local_start = written_start;
   auto log = storage::Log::open(disk, "/data/t-0", {}, hints);
   CHECK(log.ok()) << log.status();
   PartitionEnvironment environment{id, loop->clock(), *flusher, *this};

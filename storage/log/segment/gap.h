@@ -42,7 +42,7 @@ struct SegmentSnapshot {
   Offset base;
   Boundary end;
   bool closed = false;
-  Offset log_start;
+  Offset local_start;
   Offset file_synced_end;
   EpochCache epochs;
   int32_t index_interval_bytes = 0;

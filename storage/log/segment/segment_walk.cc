@@ -54,7 +54,7 @@ absl::StatusOr<size_t> SegmentWalk::read(uint64_t at, absl::Span<char> into) {
 // The epoch checkpoint may begin at the log start offset, in the middle of a batch.
 bool SegmentWalk::epoch_fits(Offset offset, LeaderEpoch epoch) const {
   const LeaderEpoch known = segment_.epochs.epoch_at(offset);
-  return known == epoch || (known == kNoLeaderEpoch && offset < segment_.log_start);
+  return known == epoch || (known == kNoLeaderEpoch && offset < segment_.local_start);
 }
 
 absl::StatusOr<std::optional<kafka::BatchView>> SegmentWalk::next() {
