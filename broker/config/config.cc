@@ -86,8 +86,7 @@ void read_identity(ConfigReader& reader, BrokerConfig& out) {
   } else if (const absl::Status checked = check_log_dirs(directories); !checked.ok()) {
     reader.fail(key, std::string(checked.message()));
   } else {
-    out.directory = directories[0];
-    out.more_directories.assign(directories.begin() + 1, directories.end());
+    out.directories = directories;
   }
   for (const std::string& entry : parse_cordons(out.cordoned_directories, directories).unknown) {
     reader.warn("cordoned.log.dirs", absl::StrCat("NOT ENFORCED: ", entry, " is not in log.dirs"));

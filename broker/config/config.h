@@ -47,14 +47,8 @@ struct BrokerConfig : metadata::BrokerSettings {
   BrokerId node;
   // log.dirs. The first directory also holds the process's logs.
   static constexpr size_t kMaxLogDirectories = 64;
-  std::string directory;
-  std::vector<std::string> more_directories;
-  std::vector<std::string> directories() const {
-    std::vector<std::string> all = more_directories;
-    all.insert(all.begin(), directory);
-    return all;
-  }
-  bool isolates_hangs() const { return isolate_hangs && !more_directories.empty(); }
+  std::vector<std::string> directories;
+  bool isolates_hangs() const { return isolate_hangs && directories.size() > 1; }
   std::vector<ListenerConfig> listeners;
   std::string inter_broker_listener;
   std::optional<sasl::Login> broker_login;  // at other brokers

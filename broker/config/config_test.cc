@@ -29,7 +29,7 @@ TEST(BrokerConfig, ThreeLinesAreEnough) {
   const auto config = parse(kMinimal);
   ASSERT_TRUE(config.ok()) << config.status();
   EXPECT_EQ(config->node, BrokerId{1});
-  EXPECT_EQ(config->directory, "/data");
+  EXPECT_EQ(config->directories.at(0), "/data");
   ASSERT_EQ(config->listeners.size(), 1u);
   EXPECT_EQ(config->listeners[0].bind, (Endpoint{"127.0.0.1", 9092}));
   EXPECT_EQ(config->inter_broker_listener, "PLAINTEXT");
@@ -96,7 +96,7 @@ TEST(BrokerConfig, ReadsTheKeysOfAnOrdinaryServerProperties) {
       "zookeeper.connect=localhost:2181\n");
   ASSERT_TRUE(config.ok()) << config.status();
   EXPECT_EQ(config->node, BrokerId{3});
-  EXPECT_EQ(config->directory, "/var/lib/kafka");
+  EXPECT_EQ(config->directories.at(0), "/var/lib/kafka");
   EXPECT_EQ(config->rack, "a");
   EXPECT_EQ(config->inter_broker_listener, "INTERNAL");
   EXPECT_EQ(config->listeners[1].bind, (Endpoint{"", 9092}));
@@ -365,7 +365,7 @@ TEST(BrokerConfig, VariablesOfTheEnvironmentAreSettings) {
                                "KAFKA_CONTROLLER_QUORUM_VOTERS=1@h:1", "KAFKA_UNHEARD_OF_THING=x"});
   const auto config = parse_config(properties, 2);
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_EQ(config->directory, "/d");
+  EXPECT_EQ(config->directories.at(0), "/d");
   ASSERT_EQ(config->remarks.size(), 1u);  // somebody else's variable
   EXPECT_EQ(config->remarks[0],
             "ignored, no setting of this program: KAFKA_UNHEARD_OF_THING (environment)");

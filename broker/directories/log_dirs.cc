@@ -44,7 +44,7 @@ LogDirs::LogDirs(const broker::BrokerConfig& config, const std::vector<DiskSeams
       throttles_(std::make_shared<partition::Throttles>(config.node)),
       several_(disks.size() > 1),
       context_{.self = config.node, .loop = loop} {
-  const std::vector<std::string> paths = config.directories();
+  const std::vector<std::string>& paths = config.directories;
   CHECK_EQ(paths.size(), disks.size());
   for (size_t i = 0; i < paths.size(); ++i) {
     entries_.emplace_back(paths[i], config, disks[i], loop, conditions);

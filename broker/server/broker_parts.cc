@@ -87,8 +87,8 @@ api::Options api_options(const BrokerConfig& config) {
                 {"broker.id", std::to_string(config.node.value())},
                 {"node.id", std::to_string(config.node.value())},
                 {"inter.broker.listener.name", config.inter_broker_listener},
-                {"log.dir", config.directory},
-                {"log.dirs", absl::StrJoin(config.directories(), ",")}};
+                {"log.dir", config.directories.at(0)},
+                {"log.dirs", absl::StrJoin(config.directories, ",")}};
   return out;
 }
 

@@ -51,7 +51,7 @@ class BrokerTest : public testing::Test {
     ended_.reset();
     BrokerConfig config;
     config.node = BrokerId{node};
-    config.directory = "/data";
+    config.directories = {"/data"};
     config.listeners = {{"PLAINTEXT", SecurityProtocol::kPlaintext, endpoint_}};
     config.inter_broker_listener = "PLAINTEXT";
     config.controllers = {controller_.endpoint()};

@@ -72,7 +72,7 @@ int run(const std::string& file) {
   if (!config.ok()) return fail(config.status());
 
   absl::Status logging;
-  for (const std::string& directory : config->directories()) {
+  for (const std::string& directory : config->directories) {
     logging = start_logging({.program = "barnabas-broker",
                              .directory = directory + "/logs",
                              .disk_may_hang = config->isolates_hangs()});

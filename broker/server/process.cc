@@ -78,14 +78,14 @@ directories::DiskSeams BrokerProcess::DiskThreads::seams() {
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     : events_(std::move(events)),
       memory_(make_memory_budget(config.memory, kBrokerUserBytes)),
-      audit_(open_audit_log(config.audit, config.directory,
+      audit_(open_audit_log(config.audit, config.directories.at(0),
                             "broker-" + std::to_string(config.node.value()))),
       authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
       tls_(config, *audit_),
       random_(system_random()),
       transport_(tls_.add_to(tcp_options(config, *memory_, *conditions_)), tls_.grpc_options()),
       metadata_("metadata") {
-  const std::vector<std::string> paths = config.directories();
+  const std::vector<std::string> paths = config.directories;
   const bool guarded = config.isolates_hangs();
   for (size_t i = 0; i < paths.size(); ++i) {
     DiskThreads& one = disks_.emplace_back(i == 0 ? "" : "-" + std::to_string(i));
@@ -210,7 +210,7 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
   if (!config.metrics_address.has_value()) return absl::OkStatus();
   ASSIGN_OR_RETURN(port_,
                    http::OperationsPort::start(*config.metrics_address, observation_, parts));
-  port_->publish_address(config.directory);
+  port_->publish_address(config.directories.at(0));
   return absl::OkStatus();
 }
 

@@ -114,7 +114,7 @@ TEST_F(ServerPlans, EachRoleGetsItsListenersKeysAndDirectory) {
   ASSERT_EQ(plan.broker->advertised.size(), 1U);
   EXPECT_EQ(plan.broker->advertised[0].host, "kafka");
   EXPECT_EQ(plan.broker->network_threads, 3);
-  EXPECT_EQ(plan.broker->directory, data());
+  EXPECT_EQ(plan.broker->directories.at(0), data());
   EXPECT_EQ(plan.broker->metrics_address->port, 1);
   EXPECT_EQ(plan.controller->listen, (Endpoint{"127.0.0.1", 9093}));
   EXPECT_EQ(plan.controller->session_timeout, std::chrono::seconds(5));
@@ -135,7 +135,7 @@ TEST_F(ServerPlans, TheControllerUsesTheFirstDirectoryOrTheOneThatHasItsMetadata
   const std::string second = root_ + "/second";
   const std::string file = kCombined + ("log.dirs=" + data() + "," + second + "\n");
   ASSERT_EQ(errors(of_file(file)), "");
-  EXPECT_THAT(of_file(file).broker->directories(), testing::ElementsAre(data(), second));
+  EXPECT_THAT(of_file(file).broker->directories, testing::ElementsAre(data(), second));
   EXPECT_EQ(of_file(file).controller->directory, data() + kMetadataSubdirectory);
   EXPECT_EQ(of_file(file + "metadata.log.dir=" + second).controller->directory,
             second + kMetadataSubdirectory);
@@ -236,13 +236,13 @@ TEST_F(ServerPlans, WithoutSettingsOneNodeListensOnLoopbackAndUsesAMountedVolume
   const ServerPlan plan = of_variables({"KAFKA_HEAP_OPTS=-Xmx1g"});
   ASSERT_EQ(everything(plan), "");
   EXPECT_EQ(plan.broker->listeners[0].bind, (Endpoint{"127.0.0.1", 9092}));
-  EXPECT_EQ(plan.broker->directory, "barnabas-data/node-1");
+  EXPECT_EQ(plan.broker->directories.at(0), "barnabas-data/node-1");
   EXPECT_EQ(voters(plan), "1@127.0.0.1:9640");
   write("/bitnami/kafka/.keep", "");
   const ServerPlan open =
       of_variables({"ALLOW_PLAINTEXT_LISTENER=yes", "KAFKA_KRAFT_CLUSTER_ID=abc"});
   EXPECT_EQ(open.broker->listeners[0].bind, (Endpoint{"", 9092}));
-  EXPECT_EQ(open.broker->directory, root_ + "/bitnami/kafka/data");
+  EXPECT_EQ(open.broker->directories.at(0), root_ + "/bitnami/kafka/data");
   EXPECT_EQ(open.bootstrap.cluster_id, "abc");
 }
 
@@ -250,7 +250,7 @@ TEST_F(ServerPlans, TheDataGoesWhereDataIsOrElseIntoAMountedVolume) {
   const auto directory = [this](const std::string& mounts) {
     write("/proc/self/mounts",
           "overlay / overlay rw 0 0\n/dev/a /var/lib/barnabas ext4 rw 0 0\n" + mounts);
-    return of_variables({}).broker->directory.substr(root_.size());
+    return of_variables({}).broker->directories.at(0).substr(root_.size());
   };
   for (const char* path : {"/bitnami/kafka/data", "/var/lib/kafka/data", "/var/lib/barnabas"}) {
     std::filesystem::create_directories(root_ + path);

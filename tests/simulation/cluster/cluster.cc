@@ -92,9 +92,7 @@ std::vector<Endpoint> Cluster::bootstrap() const {
 broker::BrokerConfig Cluster::broker_config(const std::string& name) const {
   broker::BrokerConfig config = options_.broker;
   config.node = BrokerId(number(name));
-  config.directory = directory_path(0);
-  for (size_t i = 1; i < disk_count(name); ++i)
-    config.more_directories.push_back(directory_path(i));
+  for (size_t i = 0; i < disk_count(name); ++i) config.directories.push_back(directory_path(i));
   config.listeners = {{kListener, SecurityProtocol::kPlaintext, endpoint(name)}};
   config.inter_broker_listener = kListener;
   if (options_.secure) {
