@@ -17,6 +17,7 @@ constexpr WriteRefusal kWriteRefusals[] = {
 
 WritePolicy write_policy(const PartitionImage& state, const TopicSettings& settings) {
   WritePolicy policy{.refusal = "", .is_copy = state.is_mirrored()};
+  policy.has_local_retention = settings.deletes && !settings.tiered && !policy.is_copy;
   for (const WriteRefusal reason : kWriteRefusals) {
     if (policy.refusal.empty()) policy.refusal = reason(state, settings);
   }

@@ -21,6 +21,8 @@ struct WritePolicy {
   std::string refusal;  // the message of POLICY_VIOLATION; empty: producers may write
   // The log repeats another cluster's. Its transactions and its log start are the source's too.
   bool is_copy = false;
+  // The leader deletes old local segments by retention.ms and retention.bytes alone.
+  bool has_local_retention = false;
 
   bool allows(Writer writer) const {
     if (writer == Writer::kProducer) return refusal.empty();

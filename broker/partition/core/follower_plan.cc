@@ -62,6 +62,17 @@ bool must_find_divergence(const FollowerFacts& log) {
   return (log.restart_is_due || must_restart(log)) && has_records_to_keep(log);
 }
 
+FollowerPlan plan_truncation(Offset start, Offset to, Offset leader_start) {
+  if (to >= start) return {FollowerAction::kTruncate, to};
+  return {FollowerAction::kRestartCompared, leader_start != kNoOffset ? leader_start : to,
+          "it diverges below its own log start"};
+}
+
+FollowerPlan plan_append(Offset start, Offset end, Offset first, Offset last) {
+  if (start != end || first >= end || last < end) return {FollowerAction::kAppend};
+  return {FollowerAction::kRestartCompared, first, "the leader's log starts inside a batch"};
+}
+
 bool is_current(const FollowerFacts& log, const replication::FetchPosition& asked) {
   if (asked.offset != kBeyondEveryLog) return asked.offset == log.end;
   return must_find_divergence(log) && asked.last_epoch == log.last_record_epoch;

@@ -54,7 +54,7 @@ struct FollowerPlan {
     kWait,             // keep the log, and fetch again after a pause
     kAppend,           // the logs agree
     kRaiseStart,       // to `offset`
-    kTruncate,         // to `offset`. Below the log's start, that restarts it
+    kTruncate,         // to `offset`; see plan_truncation()
     kFindDivergence,   // a restart is due, but S31 first needs to know which records the leader
                        // lacks
     kRestart,          // at `offset`, after keeping the records from there on (S31)
@@ -72,6 +72,13 @@ bool must_find_divergence(const FollowerFacts& log);
 // `asked` is in the current leader epoch, and the response has no error but OFFSET_OUT_OF_RANGE.
 FollowerPlan plan_follower(const FollowerFacts& log, const replication::FetchPosition& asked,
                            const LeaderFacts& leader);
+// Carries out kTruncate, or one step of it, in a log that starts at `start`. Returns kTruncate, or
+// kRestartCompared if nothing of the log would be left to continue.
+FollowerPlan plan_truncation(Offset start, Offset to, Offset leader_start);
+// Carries out kAppend of batches whose first one has the offsets `first` to `last`. A leader's log
+// may start in the middle of a batch, which it serves whole. An empty log that is to continue there
+// restarts at that batch (kRestartCompared).
+FollowerPlan plan_append(Offset start, Offset end, Offset first, Offset last);
 // False if the log has changed since the request.
 bool is_current(const FollowerFacts& log, const replication::FetchPosition& asked);
 

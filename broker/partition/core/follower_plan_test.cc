@@ -95,5 +95,39 @@ TEST(FollowerPlans, S32_EveryStateOfTheLogHasItsAction) {
   }
 }
 
+TEST(FollowerPlanSteps, ATruncationBelowTheLogStartRestartsTheLog) {
+  const struct {
+    int64_t to, leader_start;
+    FollowerPlan::Action action;
+    int64_t offset;
+  } rows[] = {
+      {12, 3, FollowerPlan::Action::kTruncate, 12},
+      {10, 3, FollowerPlan::Action::kTruncate, 10},
+      {9, 3, FollowerPlan::Action::kRestartCompared, 3},
+      {9, -1, FollowerPlan::Action::kRestartCompared, 9},
+  };
+  for (const auto& row : rows) {
+    const FollowerPlan plan = plan_truncation(Offset{10}, Offset{row.to}, Offset{row.leader_start});
+    EXPECT_EQ(plan.action, row.action) << row.to;
+    EXPECT_EQ(plan.offset, Offset{row.offset}) << row.to;
+  }
+}
+
+TEST(FollowerPlanSteps, OnlyAnEmptyLogRestartsAtABatchThatHoldsItsEnd) {
+  const struct {
+    int64_t start, first, last;
+    bool restarts;
+  } rows[] = {
+      {10, 8, 12, true}, {10, 8, 10, true}, {10, 10, 12, false},
+      {10, 5, 9, false}, {7, 8, 12, false},
+  };
+  for (const auto& row : rows) {
+    const FollowerPlan plan =
+        plan_append(Offset{row.start}, Offset{10}, Offset{row.first}, Offset{row.last});
+    EXPECT_EQ(plan.action == FollowerPlan::Action::kRestartCompared, row.restarts) << row.first;
+    EXPECT_EQ(plan.offset, row.restarts ? Offset{row.first} : kNoOffset) << row.first;
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::partition

@@ -98,8 +98,7 @@ void LogStartMover::check_retention(Outcome& outcome) {
   if (core_.leading() && replica_.remote() != nullptr) {
     status = replica_.remote()->check_retention();
     if (!status.ok()) replica_.read_failed(status, "applying retention", outcome);
-  } else if (core_.leading() && replica_.settings().deletes && !replica_.settings().tiered &&
-             !replica_.write_policy().is_copy) {
+  } else if (core_.leading() && replica_.write_policy().has_local_retention) {
     const absl::StatusOr<Offset> to = log().retention_start(
         {replica_.settings().retention_ms, replica_.settings().retention_bytes},
         replica_.committed_end(), replica_.expiry_time());

@@ -188,10 +188,10 @@ AfterFetch FollowerSync::truncate_in_steps(Offset to, Offset leader_start, Outco
   to = kept_tail_.next_cut(to);
   if (cuts_committed_records(core_, to)) compaction_in_doubt_ = true;
   if (const auto later = keep_tail(to, outcome)) return *later;
-  if (to < log().start()) {
+  const FollowerPlan plan = plan_truncation(log().start(), to, leader_start);
+  if (plan.action != FollowerPlan::Action::kTruncate) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
-    return restart(leader_start != kNoOffset ? leader_start : to,
-                   "it diverges below its own log start", outcome);
+    return restart(plan.offset, plan.reason, outcome);
   }
   if (absl::Status status = truncate(to, outcome); !status.ok()) {
     if (core_.role() != Role::kFenced) replica_.log_failed(status, "truncating", outcome);
@@ -343,16 +343,14 @@ absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   return absl::OkStatus();
 }
 
-// A leader's log may start in the middle of a batch, which it serves whole. An empty log that is to
-// continue there begins with that batch, and then starts where the leader's does.
 absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome) {
-  if (log().start() != log().end()) return absl::OkStatus();
   const absl::StatusOr<kafka::BatchView> first = kafka::BatchView::parse(records);
-  if (!first.ok() || first->base_offset() >= log().end() || first->last_offset() < log().end()) {
-    return absl::OkStatus();
-  }
+  if (!first.ok()) return absl::OkStatus();  // the append rejects it
+  const FollowerPlan plan =
+      plan_append(log().start(), log().end(), first->base_offset(), first->last_offset());
+  if (plan.action == FollowerPlan::Action::kAppend) return absl::OkStatus();
   reached("partition: a log begins in the middle of a batch");
-  return restart_log_at(first->base_offset(), outcome);
+  return restart_log_at(plan.offset, outcome);
 }
 
 // ---- Reports ----
