@@ -206,11 +206,11 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"listener port", "listeners=PLAINTEXT://127.0.0.1:99999\n", {"NAME://host:port"}},
         Bad{"listener twice",
             "listeners=PLAINTEXT://127.0.0.1:1,PLAINTEXT://127.0.0.1:2\n",
-            {"PLAINTEXT is there twice"}},
+            {"PLAINTEXT is listed twice"}},
         Bad{"port twice",
             "listener.security.protocol.map=A:PLAINTEXT\n"
             "listeners=PLAINTEXT://127.0.0.1:9092,A://127.0.0.1:9092\n",
-            {"9092 is there twice"}},
+            {"9092 is listed twice"}},
         Bad{"listener without protocol",
             "listeners=CLIENT://127.0.0.1:9092\n",
             {"CLIENT has no protocol", "CLIENT:PLAINTEXT"}},
@@ -368,7 +368,7 @@ TEST(BrokerConfig, VariablesOfTheEnvironmentAreSettings) {
   EXPECT_EQ(config->directories.at(0), "/d");
   ASSERT_EQ(config->remarks.size(), 1u);  // somebody else's variable
   EXPECT_EQ(config->remarks[0],
-            "ignored, no setting of this program: KAFKA_UNHEARD_OF_THING (environment)");
+            "ignored, not a setting of this program: KAFKA_UNHEARD_OF_THING (environment)");
   properties.take_environment({"KAFKA_LISTENER=PLAINTEXT://:9092"});
   const std::string message(parse_config(properties, 2).status().message());
   EXPECT_NE(message.find("environment: KAFKA_LISTENER="), std::string::npos) << message;
@@ -380,10 +380,10 @@ TEST(BrokerConfig, VariablesOfOtherProgramsDoNotStopIt) {
   properties.take_environment({"KAFKA_BROKER_LIST=k:9092", "KAFKA_PASSWORD=hunter2"});
   const auto config = parse_config(properties, 2);
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_THAT(
-      config->remarks,
-      testing::ElementsAre("ignored, no setting of this program: KAFKA_BROKER_LIST (environment)",
-                           "ignored, no setting of this program: KAFKA_PASSWORD (environment)"));
+  EXPECT_THAT(config->remarks,
+              testing::ElementsAre(
+                  "ignored, not a setting of this program: KAFKA_BROKER_LIST (environment)",
+                  "ignored, not a setting of this program: KAFKA_PASSWORD (environment)"));
 }
 
 TEST(BrokerConfig, EveryKeyThatCanBeSuggestedExists) {

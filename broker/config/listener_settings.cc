@@ -124,7 +124,7 @@ void read_listeners(ConfigReader& reader, BrokerConfig& out) {
       reader.fail("listeners",
                   absl::StrCat("any client that reaches ", host, ":", listener.bind.port,
                                " can read, write and delete everything, as there is no encryption "
-                               "and no password. If that network is yours alone, write "
+                               "and no password. If that network is private, write "
                                "allow.insecure.listener=true; else use SSL or bind to 127.0.0.1"));
       continue;
     }
@@ -148,15 +148,15 @@ void read_metrics_address(ConfigReader& reader, BrokerConfig& out) {
   out.metrics_address = *endpoint;
   if (is_loopback_address(endpoint->host) || out.metrics_tls.has_value()) return;
   if (!out.allow_insecure_listener) {
-    return reader.fail("metrics.address",
-                       absl::StrCat("any client that reaches ", text,
-                                    " sees the names of topics and "
-                                    "groups, without a password. If that network is yours alone, "
-                                    "write allow.insecure.listener=true; else use 127.0.0.1"));
+    return reader.fail(
+        "metrics.address",
+        absl::StrCat("any client that reaches ", text,
+                     " sees the names of topics and groups, without a password. If that network is "
+                     "private, write allow.insecure.listener=true; else use 127.0.0.1"));
   }
-  out.remarks.push_back(absl::StrCat("metrics and health at ", text,
-                                     " are open to everybody who reaches them "
-                                     "(allow.insecure.listener=true)"));
+  out.remarks.push_back(
+      absl::StrCat("metrics and health at ", text,
+                   " are open to any client that reaches them (allow.insecure.listener=true)"));
 }
 
 void read_advertised_map(ConfigReader& reader, BrokerConfig& out) {

@@ -36,7 +36,7 @@ class ReplicaLog final : public CoordinatorLog {
     return replica_->watch(args, waiter);
   }
 
-  std::optional<partition::ProduceAnswer> append(const Append& append, Instant deadline,
+  std::optional<partition::ProduceResult> append(const Append& append, Instant deadline,
                                                  Executor& loop,
                                                  partition::ProduceDone done) override {
     if (const auto* marker = std::get_if<partition::MarkerArgs>(&append.transaction)) {

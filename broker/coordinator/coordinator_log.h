@@ -32,7 +32,7 @@ class CoordinatorLog {
   virtual bool watch(LeaderEpoch epoch, Offset end,
                      const std::weak_ptr<partition::Waiter>& waiter) = 0;
   // Appends with acks=all before it returns, and responds as Partition::produce() does.
-  virtual std::optional<partition::ProduceAnswer> append(const Append& append, Instant deadline,
+  virtual std::optional<partition::ProduceResult> append(const Append& append, Instant deadline,
                                                          Executor& loop,
                                                          partition::ProduceDone done) = 0;
 };

@@ -367,9 +367,9 @@ template <class Machine>
 void ShardRunner<Machine>::append(const Append& append, Effects& consequences) {
   DCHECK_GT(append.id, last_append_) << "appends are out of order";
   const AppendId before = std::exchange(last_append_, append.id);
-  std::optional<partition::ProduceAnswer> answer = log_->append(
+  std::optional<partition::ProduceResult> answer = log_->append(
       append, loop_.now() + options_.commit_timeout, loop_,
-      [weak = this->weak_from_this(), id = append.id](const partition::ProduceAnswer& late) {
+      [weak = this->weak_from_this(), id = append.id](const partition::ProduceResult& late) {
         const auto self = weak.lock();
         if (self == nullptr) return;
         Effects effects;

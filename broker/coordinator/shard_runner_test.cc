@@ -143,7 +143,7 @@ class ShardRunnerTest : public testing::Test {
     on_loop([&] {
       partition::ProduceDone done = std::move(replica_->under_way.front());
       replica_->under_way.pop_front();
-      partition::ProduceAnswer answer;
+      partition::ProduceResult answer;
       answer.error = error;
       done(answer);
     });

@@ -236,8 +236,8 @@ void LogDirs::read_settings(const metadata::Image& image) {
   conditions_.set(Condition::kSettingNotEnforced, metadata::kCordonedLogDirs, trouble);
 }
 
-void LogDirs::when_settled(Task then) {
-  if (!several_) return entries_.front().replicas().when_settled(std::move(then));
+void LogDirs::when_replicas_applied(Task then) {
+  if (!several_) return entries_.front().replicas().when_replicas_applied(std::move(then));
   apply_waiters_.emplace_back(context_.image == nullptr ? LogIndex{0} : context_.image->index(),
                               std::move(then));
   forward_apply_waiters();
@@ -250,12 +250,12 @@ void LogDirs::forward_apply_waiters() {
         online_.size(), std::move(apply_waiters_.front().second));
     apply_waiters_.pop_front();
     // Posted, as reports of offline replicas are: they must precede the request to be unfenced.
-    const auto settled = [this, waiter] {
+    const auto directory_done = [this, waiter] {
       if (--waiter->first > 0) return;
       update_proposers();
       tasks_.post([waiter] { waiter->second(); });
     };
-    for (LogDir* dir : online_) dir->replicas().when_settled(settled);
+    for (LogDir* dir : online_) dir->replicas().when_replicas_applied(directory_done);
   }
 }
 

@@ -56,7 +56,7 @@ class LogDirs final : public partition::Partitions, public partition::LogDirAcce
   // These two: see ReplicaManager.
   void apply(const metadata::Image& image, const metadata::Delta& delta, BrokerEpoch own_epoch,
              bool registered);
-  void when_settled(Task then);
+  void when_replicas_applied(Task then);
   // Retries the replicas and the level of the last image, if a full disk has refused them.
   void retry(BrokerEpoch own_epoch);
   // Adds the directories, and asks the controller to place replicas and to commit moves.

@@ -82,7 +82,7 @@ void ReplicaMove::after(Duration delay, void (ReplicaMove::*next)()) {
 void ReplicaMove::start() {
   from_.replicas().skip_compaction_of(id_);
   // A queued retirement of an earlier copy would remove this one.
-  to_.replicas().when_settled([weak = weak_from_this()] {
+  to_.replicas().when_replicas_applied([weak = weak_from_this()] {
     if (const auto self = weak.lock(); self != nullptr && self->phase_ == Phase::kCopying)
       self->plan_round();
   });

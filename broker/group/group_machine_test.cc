@@ -19,8 +19,8 @@ namespace barnabas::group {
 namespace {
 
 using coordinator::ManualReplica;
-using partition::ProduceAnswer;
 using partition::ProduceDone;
+using partition::ProduceResult;
 using ShardRunner = coordinator::ShardRunner<Shard>;
 
 constexpr LeaderEpoch kEpoch{1};
@@ -67,7 +67,7 @@ class Runner : public testing::Test {
     on_loop([this] {
       ProduceDone done = std::move(replica->under_way.front());
       replica->under_way.pop_front();
-      done(ProduceAnswer());
+      done(ProduceResult());
     });
   }
 

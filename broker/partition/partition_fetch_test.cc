@@ -205,7 +205,7 @@ class PartitionWithoutTail : public TwoNodes {
 
 TEST_F(PartitionWithoutTail, AReadThatWaitsForTheDiskLetsProducersGoOn) {
   // On a thread of its own, so that the test ends even if the lock is held.
-  std::future<std::optional<ProduceAnswer>> produced;
+  std::future<std::optional<ProduceResult>> produced;
   bool taken = false;
   for (const bool by_coordinator : {false, true}) {
     a.disk.make_cold(".log", [&] {
@@ -229,7 +229,7 @@ TEST_F(PartitionWithoutTail, ChangesDuringADiskReadTakeEffect) {
 }
 
 TEST_F(PartitionWithoutTail, ASearchThatWaitsForTheDiskLetsProducersGoOn) {
-  std::future<std::optional<ProduceAnswer>> produced;
+  std::future<std::optional<ProduceResult>> produced;
   bool taken = false;
   for (const ListOffsetsKind kind : {ListOffsetsKind::kTimestamp, ListOffsetsKind::kMaxTimestamp}) {
     a.disk.make_cold(".log", [&] {

@@ -88,7 +88,7 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
       loop.post([&, i] {
         kafka::BatchBuilder builder;
         builder.append(system_clock().wall().time_since_epoch().count(), "k", "value");
-        auto answered = [&](const ProduceAnswer& /*answer*/) {
+        auto answered = [&](const ProduceResult& /*answer*/) {
           if (!loop.here()) wrong_thread.fetch_add(1);
           answers.one();
         };
@@ -128,7 +128,7 @@ TEST(PartitionThreads, EveryRequestIsAnsweredOnceOnItsOwnLoop) {
   first.loop().post([&] {
     kafka::BatchBuilder builder;
     builder.append(system_clock().wall().time_since_epoch().count(), "k", "value");
-    auto answered = [&](const ProduceAnswer& answer) {
+    auto answered = [&](const ProduceResult& answer) {
       EXPECT_EQ(answer.error, kafka::ErrorCode::kNone) << answer.message;
       last.one();
     };

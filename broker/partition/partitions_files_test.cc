@@ -27,7 +27,7 @@ TEST_F(SlowFiles, TheLoopMakesNoDiskCallToCreateCheckpointOrDelete) {
   Duration before = waited_by_loop();
   const metadata::TopicPartition id = create("board");
   bool settled = false;
-  partitions->when_settled([&] { settled = partitions->find(id) != nullptr; });
+  partitions->when_replicas_applied([&] { settled = partitions->find(id) != nullptr; });
   EXPECT_EQ(partitions->find(id), nullptr);
   run(kLong);
   EXPECT_TRUE(settled);

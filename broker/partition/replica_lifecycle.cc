@@ -87,7 +87,7 @@ ReplicaLifecycle::Assignment ReplicaLifecycle::assignment_of(const TopicPartitio
              : assignment;
 }
 
-void ReplicaLifecycle::when_settled(Task then) {
+void ReplicaLifecycle::when_replicas_applied(Task then) {
   apply_waiters_.emplace_back(queued_, std::move(then));
   run_apply_waiters();
 }

@@ -41,8 +41,8 @@ class ReplicaLifecycle {
   void advance();
   // Retries a failed write of the topic checkpoint.
   void tick();
-  // See ReplicaManager::when_settled().
-  void when_settled(Task then);
+  // See ReplicaManager::when_replicas_applied().
+  void when_replicas_applied(Task then);
   // After the worker has stopped: completes the queued retirements on the calling thread.
   void stop();
   // After the worker was abandoned: drops the queued work.

@@ -39,7 +39,7 @@ class ReplicaManager final : public Partitions {
              bool registered);
   // Runs `then` once the replicas of all images so far are created or retired, at once if they are.
   // Calls complete in order.
-  void when_settled(Task then) { lifecycle_.when_settled(std::move(then)); }
+  void when_replicas_applied(Task then) { lifecycle_.when_replicas_applied(std::move(then)); }
   // True if some replicas could not be created for lack of space. apply() retries them.
   bool lacks_replicas() const { return !lifecycle_.awaited().empty(); }
   SizeReporter* size_reporter() { return options_.sizes.get(); }
@@ -62,7 +62,7 @@ class ReplicaManager final : public Partitions {
   // A clean stop: closes every log, checkpoints; OK only if everything is on disk.
   absl::Status stop();
   // The disk has failed: releases every replica, and waits for no thread. No call follows but
-  // find(), all() and when_settled().
+  // find(), all() and when_replicas_applied().
   void take_offline();
 
   // The directory's files thread, and the functions for its jobs.

@@ -208,7 +208,7 @@ class DamagedLeader : public PartitionTransactions, private DamageListener {
     lead(kSelf);
   }
   void read_failed(const metadata::TopicPartition&) override {}
-  ProduceAnswer send(int32_t sequence) {
+  ProduceResult send(int32_t sequence) {
     return a.produce({.producer = 7, .sequence = sequence}, 1).value();
   }
 

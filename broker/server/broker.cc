@@ -125,7 +125,7 @@ void Broker::replicas_opened(const metadata::Delta& delta) {
 
 void Broker::when_replicas_open(Task then) {
   if (!epoch_durable_) return awaiting_epoch_.push_back(std::move(then));
-  log_dirs().when_settled(std::move(then));
+  log_dirs().when_replicas_applied(std::move(then));
 }
 
 void Broker::fenced(bool fenced) {

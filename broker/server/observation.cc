@@ -91,15 +91,15 @@ http::Health BrokerObservation::ready() {
   }
   if (!facts_.attached) {
     health.fail(
-        "no active controller is attached: what is known of the cluster grows old; see whether the "
-        "controllers run and have a leader (barnabas quorum status)");
+        "no active controller is attached: this broker's metadata may be stale; check that the "
+        "controllers are running and have a leader (barnabas quorum status)");
   }
   if (!facts_.serving) {
     health.fail(
         "the listeners are not open yet: metadata is not caught up, or the controller has "
         "not admitted this broker");
   } else if (facts_.fenced) {
-    health.fail("the controller has fenced this broker: it had not heard of it in time");
+    health.fail("the controller has fenced this broker: it received no heartbeat in time");
   }
   return health;
 }

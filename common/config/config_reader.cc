@@ -145,7 +145,7 @@ std::optional<std::string> ConfigReader::unknown(std::string_view key,
   if (entry != nullptr && entry->origin == "environment" &&
       (!near.has_value() || edit_distance(key, *near) > slips)) {
     // Omit the value: it may be another program's secret.
-    return absl::StrCat("ignored, no setting of this program: ",
+    return absl::StrCat("ignored, not a setting of this program: ",
                         entry->text.substr(0, entry->text.find('=')), " (environment)");
   }
   fail(key, near.has_value() ? absl::StrCat("there is no such key; is ", *near, " meant?")

@@ -65,15 +65,14 @@ void check_keys(const Properties& properties, ConfigReader& reader, ControllerCo
 void read_identity(ConfigReader& reader, ControllerConfig& config) {
   if (!reader.has("node.id")) {
     reader.fail_whole(
-        "node.id is missing. It says which one of controller.quorum.voters this controller is.");
+        "node.id is missing. It identifies this controller in controller.quorum.voters.");
   }
   config.node = ControllerId{static_cast<int32_t>(reader.number("node.id", -1, 0, INT32_MAX))};
   for (const std::string& role : reader.list("process.roles")) {
     if (role == "controller") continue;
     reader.fail("process.roles",
-                "this program is a controller and nothing else; run a broker beside it "
-                "(barnabas-broker, process.roles=broker) with a log.dirs of its own, or use "
-                "barnabas start FILE");
+                "this program is a controller only; run a broker beside it (barnabas-broker, "
+                "process.roles=broker) with a log.dirs of its own, or use barnabas start FILE");
     break;
   }
 }
@@ -147,7 +146,8 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
   if (voter != config.voters.end()) config.listen = voter->second;
   const std::vector<std::string> texts = reader.list(key);
   if (texts.size() > 1) {
-    return reader.fail(key, "a controller has one listener; those of a broker stand in its file");
+    return reader.fail(
+        key, "a controller has one listener; a broker's listeners belong in the broker's file");
   }
   if (!texts.empty()) {
     const size_t scheme = texts[0].find("://");
@@ -164,8 +164,8 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
   if (!insecure) {
     const std::string why = absl::StrCat(
         "the controller would listen on ", to_string(config.listen),
-        ", beyond this machine, without encryption or authentication: whoever reaches that port "
-        "rules the cluster. Listen on 127.0.0.1, or write allow.insecure.listener=true.");
+        ", beyond this machine, without encryption or authentication: any client that reaches that "
+        "port controls the cluster. Listen on 127.0.0.1, or write allow.insecure.listener=true.");
     if (reader.has(key)) return reader.fail(key, why);
     return reader.fail("controller.quorum.voters", why);
   }
@@ -174,9 +174,9 @@ void read_listener(ConfigReader& reader, ControllerConfig& config) {
                                           to_string(config.listen), " is encrypted"));
     return;
   }
-  config.remarks.push_back(
-      absl::StrCat("allow.insecure.listener=true: everybody who reaches ", to_string(config.listen),
-                   " can change this cluster; nothing on that port is encrypted or authenticated"));
+  config.remarks.push_back(absl::StrCat(
+      "allow.insecure.listener=true: any client that reaches ", to_string(config.listen),
+      " can change this cluster; nothing on that port is encrypted or authenticated"));
 }
 
 // The endpoint exposes cluster state, so it needs allow.insecure.listener like the main listener.
@@ -193,15 +193,14 @@ void read_metrics_address(ConfigReader& reader, ControllerConfig& config) {
   config.metrics_address = *endpoint;
   if (is_loopback_address(endpoint->host) || config.metrics_tls.has_value()) return;
   if (!reader.boolean("allow.insecure.listener", false)) {
-    return reader.fail(key, absl::StrCat("whoever reaches ", text,
-                                         " sees the state of the "
-                                         "cluster, without a password. If that network is yours "
-                                         "alone, write allow.insecure.listener=true; else use "
-                                         "127.0.0.1"));
+    return reader.fail(
+        key, absl::StrCat("any client that reaches ", text,
+                          " sees the state of the cluster, without a password. If that network is "
+                          "private, write allow.insecure.listener=true; else use 127.0.0.1"));
   }
-  config.remarks.push_back(absl::StrCat("metrics and health at ", text,
-                                        " are open to everybody who reaches them "
-                                        "(allow.insecure.listener=true)"));
+  config.remarks.push_back(
+      absl::StrCat("metrics and health at ", text,
+                   " are open to any client that reaches them (allow.insecure.listener=true)"));
 }
 
 // With SASL_SSL, the listener refuses calls that have neither a certificate nor a valid header.
@@ -242,9 +241,9 @@ void read_controller_settings(ConfigReader& reader, ControllerConfig& config) {
       config.election_timeout_min < 2 * config.quorum_heartbeat) {
     reader.fail_whole(
         absl::StrCat("the controllers' timers contradict each other: heartbeat interval (",
-                     config.quorum_heartbeat.count() / 1000, " ms), twice of which must fit into ",
+                     config.quorum_heartbeat.count() / 1000, " ms), which must be at most half of ",
                      "the election timeout (", config.election_timeout_min.count() / 1000,
-                     " ms), which must lie below its maximum (",
+                     " ms), which must be below its maximum (",
                      config.election_timeout_max.count() / 1000, " ms)"));
   }
 }

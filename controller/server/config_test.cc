@@ -61,7 +61,7 @@ TEST(ControllerConfig, ABadValueIsRefusedWithItsLine) {
   // Brokers are heard every 400 ms.
   EXPECT_TRUE(says(error("broker.session.timeout.ms=300\n"), "between 1000 and"));
   EXPECT_TRUE(says(error("auto.leader.rebalance.enable=yes\n"), "true or false"));
-  EXPECT_TRUE(says(error("process.roles=broker,controller\n"), "nothing else"));
+  EXPECT_TRUE(says(error("process.roles=broker,controller\n"), "a controller only"));
 }
 
 TEST(ControllerConfig, WhatIsMissingIsNamed) {

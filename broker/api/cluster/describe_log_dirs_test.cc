@@ -37,7 +37,7 @@ TEST_F(DescribeLogDirs, AllVersionsTellEveryPartitionWithItsSize) {
   port.add_topic("other");
   port.partitions.find({id, PartitionIndex{1}})
       ->produce(batch_of(3), 1, port.broker.now() + seconds(1), port.broker,
-                [](partition::ProduceAnswer) {});
+                [](partition::ProduceResult) {});
   for (int16_t version = 1; version <= 5; ++version) {
     const auto answer = call(all(), version);
     EXPECT_EQ(answer.body.error_code, 0);

@@ -27,7 +27,7 @@ class ClosestReplica : public testing::Test {
     id = port.add_topic("board", 1, {1, 2});
     replica = port.partitions.find({id, PartitionIndex{0}});
     replica->produce(batch_of(3), 1, port.broker.now() + seconds(1), port.broker,
-                     [](partition::ProduceAnswer) {});
+                     [](partition::ProduceResult) {});
     port.simulation.run_for(milliseconds(5));
   }
   // The other replica has copied so far.

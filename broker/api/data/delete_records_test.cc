@@ -24,7 +24,7 @@ class DeleteRecords : public testing::Test {
   void append(const Uuid& topic, int32_t index, const Buffer& records) {
     port.partitions.find({topic, PartitionIndex{index}})
         ->produce(records, 1, port.broker.now() + seconds(1), port.broker,
-                  [](partition::ProduceAnswer) {});
+                  [](partition::ProduceResult) {});
     port.simulation.run_for(milliseconds(5));
   }
   static DeleteRecordsRequest request(std::string_view name,

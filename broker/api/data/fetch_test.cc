@@ -28,7 +28,7 @@ class Fetch : public testing::Test {
   void append(const Uuid& topic, int32_t index, const Buffer& records) {
     const auto answer = port.partitions.find({topic, PartitionIndex{index}})
                             ->produce(records, 1, port.broker.now() + seconds(1), port.broker,
-                                      [](partition::ProduceAnswer) {});
+                                      [](partition::ProduceResult) {});
     ASSERT_TRUE(answer.has_value());
     ASSERT_EQ(answer->error, ErrorCode::kNone) << answer->message;
     port.simulation.run_for(milliseconds(5));

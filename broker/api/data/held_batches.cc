@@ -17,7 +17,7 @@ namespace barnabas::api {
 namespace {
 
 using kafka::ErrorCode;
-using partition::ProduceAnswer;
+using partition::ProduceResult;
 
 constexpr int16_t kFirstAbortableVersion = 11;
 constexpr int16_t kFirstAddingVersion = 12;  // transaction version 2
@@ -28,8 +28,8 @@ ErrorCode retriable_code(ErrorCode error, int16_t version) {
   return known ? error : ErrorCode::kNotEnoughReplicas;
 }
 
-ProduceAnswer failed_verification(ErrorCode error, int16_t version) {
-  ProduceAnswer answer;
+ProduceResult failed_verification(ErrorCode error, int16_t version) {
+  ProduceResult answer;
   answer.error = error;
   if (kafka::is_retriable(error) || error == ErrorCode::kOperationNotAttempted) {
     answer.error = retriable_code(error, version);
@@ -98,7 +98,7 @@ void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partiti
       query_.epoch = view->producer_epoch();
     }
     if (view->producer_id() != query_.producer || view->producer_epoch() != query_.epoch) {
-      ProduceAnswer answer;
+      ProduceResult answer;
       answer.error = ErrorCode::kInvalidProducerIdMapping;
       answer.message = "the transactional batches of one request differ in producer id or epoch";
       return batch.done(std::move(answer));
@@ -189,7 +189,7 @@ bool HeldBatches::append_all() {
     if (batch.verification != ErrorCode::kNone) {
       refuse(batch, failed_verification(batch.verification, version_));
     } else if (worker_allowance_.left() == 0) {
-      ProduceAnswer answer;
+      ProduceResult answer;
       answer.error = ErrorCode::kRequestTimedOut;
       answer.message =
           absl::StrCat("this batch was not appended: the ones before it decompress to ",
@@ -201,7 +201,7 @@ bool HeldBatches::append_all() {
         is_undecided ? wait_for_schemas() : append_on_worker();
         return false;
       }
-      ProduceAnswer answer;
+      ProduceResult answer;
       answer.error = ErrorCode::kNotEnoughReplicas;  // see retriable_code()
       answer.message = schemas_failure_;
       refuse(batch, std::move(answer));
@@ -218,7 +218,7 @@ bool HeldBatches::append_here(Batch& batch) {
                                    (batch.schemas->decodes() && services_.worker != nullptr))) {
     return false;
   }
-  std::optional<ProduceAnswer> answer = batch.replica->produce_within(
+  std::optional<ProduceResult> answer = batch.replica->produce_within(
       allowance_, batch.records, batch.schemas.get(), batch.guard ? &*batch.guard : nullptr, acks_,
       deadline_, *connection_->loop, batch.done);
   if (allowance_.is_exceeded) return false;
@@ -234,7 +234,7 @@ void HeldBatches::append_on_worker() {
     Executor& loop = *self->connection_->loop;
     const Instant begun = loop.now();
     partition::WorkAllowance work;
-    std::optional<ProduceAnswer> answer = batch.replica->produce_within(
+    std::optional<ProduceResult> answer = batch.replica->produce_within(
         work, batch.records, batch.schemas.get(), batch.guard ? &*batch.guard : nullptr,
         self->acks_, self->deadline_, loop, batch.done);
     loop.post([self = std::move(self), answer = std::move(answer), work,
@@ -261,12 +261,12 @@ void HeldBatches::wait_for_schemas() {
       });
 }
 
-void HeldBatches::refuse(Batch& batch, ProduceAnswer answer) {
+void HeldBatches::refuse(Batch& batch, ProduceResult answer) {
   if (kafka::is_retriable(answer.error)) batch.replica->was_refused(batch.records, answer.error);
   batch.done(std::move(answer));
 }
 
-void HeldBatches::appended(Batch& batch, std::optional<ProduceAnswer> answer) const {
+void HeldBatches::appended(Batch& batch, std::optional<ProduceResult> answer) const {
   if (!answer.has_value()) return;
   if (answer->error == ErrorCode::kConcurrentTransactions) {
     answer->error = retriable_code(answer->error, version_);

@@ -28,7 +28,7 @@ namespace barnabas::api {
 
 class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
  public:
-  using Done = std::function<void(partition::ProduceAnswer)>;
+  using Done = std::function<void(partition::ProduceResult)>;
 
   // False for nearly every request outside transactions: it can be appended at once.
   static bool needed(const Request& request, const kafka::ProduceRequest& message) {
@@ -82,8 +82,8 @@ class HeldBatches : public std::enable_shared_from_this<HeldBatches> {
   void wait_for_schemas();
   // Charges a request that waits behind others, because it may outlive its connection.
   void charge_memory();
-  void refuse(Batch& batch, partition::ProduceAnswer answer);
-  void appended(Batch& batch, std::optional<partition::ProduceAnswer> answer) const;
+  void refuse(Batch& batch, partition::ProduceResult answer);
+  void appended(Batch& batch, std::optional<partition::ProduceResult> answer) const;
 
   Services& services_;
   const std::shared_ptr<const ConnectionFacts> connection_;

@@ -24,7 +24,7 @@ class Offsets : public testing::Test {
   void append() {
     const auto answer = port.partitions.find({id, PartitionIndex{0}})
                             ->produce(batch_of(10), 1, port.broker.now(), port.broker,
-                                      [](partition::ProduceAnswer) {});
+                                      [](partition::ProduceResult) {});
     EXPECT_EQ(answer->error, kafka::ErrorCode::kNone);
     port.simulation.run_for(std::chrono::milliseconds(5));
   }

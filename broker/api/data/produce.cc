@@ -37,7 +37,7 @@ namespace {
 using kafka::ErrorCode;
 using kafka::ProduceRequest;
 using kafka::ProduceResponse;
-using partition::ProduceAnswer;
+using partition::ProduceResult;
 
 constexpr int16_t kFirstProduceByTopicId = 13;
 
@@ -122,7 +122,7 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   void postpone(const Request& request, Instant deadline, const ReplicaWait& wait);
   bool by_id() const { return version_ >= kFirstProduceByTopicId; }
   // Validates a batch before it reaches its partition. kNone: the batch may proceed.
-  ProduceAnswer check(const Request& request, const ProduceRequest& message,
+  ProduceResult check(const Request& request, const ProduceRequest& message,
                       const ProduceRequest::TopicProduceData& topic,
                       const ProduceRequest::PartitionProduceData& data,
                       const ReplicaLookup& at) const;
@@ -132,8 +132,8 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
                   const ProduceRequest::PartitionProduceData& data, partition::Partition* replica,
                   ErrorCode error) const;
   // Adds to a size error where the exceeded limit is configured.
-  void append_limit_source(std::string_view topic, ProduceAnswer& answer) const;
-  void answered(size_t topic, size_t partition, ProduceAnswer answer);
+  void append_limit_source(std::string_view topic, ProduceResult& answer) const;
+  void answered(size_t topic, size_t partition, ProduceResult answer);
   void finish();
 
   Services& services_;
@@ -151,11 +151,11 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   size_t pending_ = 1;  // one for run() itself
 };
 
-ProduceAnswer ProduceCall::check(const Request& request, const ProduceRequest& message,
+ProduceResult ProduceCall::check(const Request& request, const ProduceRequest& message,
                                  const ProduceRequest::TopicProduceData& topic,
                                  const ProduceRequest::PartitionProduceData& data,
                                  const ReplicaLookup& at) const {
-  ProduceAnswer answer;
+  ProduceResult answer;
   const auto refuse = [&](ErrorCode error, std::string text) {
     answer.error = error;
     answer.message = std::move(text);
@@ -317,7 +317,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
     const ErrorCode denied = authorize_produce(access, message, name, is_exempt);
     for (size_t p = 0; p < message.topic_data[t].partition_data.size(); ++p) {
       const ProduceRequest::PartitionProduceData& data = message.topic_data[t].partition_data[p];
-      ProduceAnswer refusal;
+      ProduceResult refusal;
       refusal.error = denied;
       if (denied == ErrorCode::kNone)
         refusal = check(request, message, message.topic_data[t], data, lookups[t][p]);
@@ -334,13 +334,13 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
       }
       services_.metrics.produced_bytes.add(static_cast<int64_t>(data.records->size()));
       count_batch(request, lookups[t][p].id.topic, data.records->view());
-      auto done = [self = shared_from_this(), t, p](ProduceAnswer late) {
+      auto done = [self = shared_from_this(), t, p](ProduceResult late) {
         self->answered(t, p, std::move(late));
       };
       std::shared_ptr<registry::BatchCheck> schemas = services_.registry.check_for(name);
       if (held == nullptr && schemas != nullptr && schemas->decodes()) held = hold();
       if (held == nullptr) {
-        std::optional<ProduceAnswer> answer =
+        std::optional<ProduceResult> answer =
             at.replica->produce_within(allowance, *data.records, schemas.get(), nullptr,
                                        message.acks, deadline, *connection_->loop, done);
         if (answer.has_value()) answered(t, p, *std::move(answer));
@@ -383,7 +383,7 @@ void ProduceCall::keep_order(const Request& request, const ProduceRequest::Topic
   }
 }
 
-void ProduceCall::append_limit_source(std::string_view topic, ProduceAnswer& answer) const {
+void ProduceCall::append_limit_source(std::string_view topic, ProduceResult& answer) const {
   const char* const key =
       answer.error == ErrorCode::kMessageTooLarge ? "max.message.bytes" : "segment.bytes";
   services_.session.with_image([&](const metadata::Image& image) {
@@ -391,7 +391,7 @@ void ProduceCall::append_limit_source(std::string_view topic, ProduceAnswer& ans
   });
 }
 
-void ProduceCall::answered(size_t topic, size_t partition, ProduceAnswer answer) {
+void ProduceCall::answered(size_t topic, size_t partition, ProduceResult answer) {
   ProduceResponse::PartitionProduceResponse& out =
       response_.responses[topic].partition_responses[partition];
   // The Java client does not retry UNKNOWN_SERVER_ERROR (-1) in order (KAFKA-14034).

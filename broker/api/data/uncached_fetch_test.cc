@@ -28,7 +28,7 @@ class UncachedFetch : public testing::Test {
     for (int32_t index = 0; index < kPartitions; ++index) {
       const auto replica = port_.partitions.find({id, PartitionIndex{index}});
       for (int i = 0; i < kBatches; ++i) {
-        replica->produce(batch_, 1, Instant::max(), port_.broker, [](partition::ProduceAnswer) {});
+        replica->produce(batch_, 1, Instant::max(), port_.broker, [](partition::ProduceResult) {});
       }
       port_.simulation.run_for(kRead);
       // An idle partition drops its cached tail.

@@ -45,7 +45,7 @@ class UnsyncedRecords : public testing::Test {
   }
   void append_ten(int32_t index = 0, int16_t acks = 1) {
     replica(index).produce(batch_of(10), acks, port.broker.now() + seconds(30), port.broker,
-                           [](const partition::ProduceAnswer&) {});
+                           [](const partition::ProduceResult&) {});
   }
   void list(int64_t timestamp, const std::vector<int32_t>& partitions = {0},
             int32_t timeout_ms = 30'000) {

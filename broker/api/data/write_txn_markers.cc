@@ -110,9 +110,9 @@ void MarkersCall::write(Write& marker) {
           self->written(*out, error);
         });
   }
-  const std::optional<partition::ProduceAnswer> answer = marker.at.replica->append_marker(
+  const std::optional<partition::ProduceResult> answer = marker.at.replica->append_marker(
       marker.args, request_.received + kMarkerTimeout, *request_.connection->loop,
-      [self = shared_from_this(), out = marker.error_code](const partition::ProduceAnswer& late) {
+      [self = shared_from_this(), out = marker.error_code](const partition::ProduceResult& late) {
         self->written(*out, late.error);
       });
   if (answer.has_value()) written(*marker.error_code, answer->error);

@@ -47,7 +47,7 @@ class ManualReplica final : public CoordinatorLog {
     waiter_ = waiter;
     return false;
   }
-  std::optional<partition::ProduceAnswer> append(const Append& append, Instant, Executor&,
+  std::optional<partition::ProduceResult> append(const Append& append, Instant, Executor&,
                                                  partition::ProduceDone done) override {
     const auto* marker = std::get_if<partition::MarkerArgs>(&append.transaction);
     store(marker == nullptr ? batch_of(append)

@@ -24,14 +24,14 @@ class CopyTakeover final : public partition::Takeover {
     return !core_.state().is_mirrored() && core_.leading() &&
            copy_ended_in_ != core_.leader_epoch();
   }
-  std::optional<partition::ProduceAnswer> complete(bool for_write,
+  std::optional<partition::ProduceResult> complete(bool for_write,
                                                    partition::Outcome& outcome) override;
-  std::optional<partition::ProduceAnswer> intercept(
+  std::optional<partition::ProduceResult> intercept(
       const partition::MarkerArgs& marker) const override;
 
  private:
-  static partition::ProduceAnswer refused(kafka::ErrorCode error, std::string message) {
-    partition::ProduceAnswer answer;
+  static partition::ProduceResult refused(kafka::ErrorCode error, std::string message) {
+    partition::ProduceResult answer;
     answer.error = error;
     answer.message = std::move(message);
     return answer;
@@ -62,7 +62,7 @@ bool has_transactions_to_abort(const partition::ProducerState& state) {
   return state.transactions().open_count() > 0;
 }
 
-std::optional<partition::ProduceAnswer> CopyTakeover::complete(bool for_write,
+std::optional<partition::ProduceResult> CopyTakeover::complete(bool for_write,
                                                                partition::Outcome& outcome) {
   if (replica_.is_out_of_service() || producers_.lacks_batches_below() != kNoOffset) {
     return std::nullopt;
@@ -90,14 +90,14 @@ std::optional<partition::ProduceAnswer> CopyTakeover::complete(bool for_write,
   }
   if (!markers.empty()) {
     Offset end;
-    partition::ProduceAnswer answer = appender_.write(markers, end, outcome);
+    partition::ProduceResult answer = appender_.write(markers, end, outcome);
     if (answer.error != kafka::ErrorCode::kNone) return answer;
   }
   copy_ended_in_ = core_.leader_epoch();
   return std::nullopt;
 }
 
-std::optional<partition::ProduceAnswer> CopyTakeover::intercept(
+std::optional<partition::ProduceResult> CopyTakeover::intercept(
     const partition::MarkerArgs& marker) const {
   if (!core_.leading() || !core_.state().is_mirrored() || !marker.stamp.known())
     return std::nullopt;
@@ -107,7 +107,7 @@ std::optional<partition::ProduceAnswer> CopyTakeover::intercept(
     // The transaction's records may still be here. A failover lets the marker in.
     return refused(kafka::ErrorCode::kNotEnoughReplicas, "the reversal of this log has a conflict");
   }
-  return partition::ProduceAnswer();  // its batches were refused, or truncated by a reversal
+  return partition::ProduceResult();  // its batches were refused, or truncated by a reversal
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ absl::Status append_copied(partition::LockedReplica& parts, std::string_view bat
     return known;
   }
   Offset end;
-  const partition::ProduceAnswer answer = parts.appender.write(batches, end, outcome);
+  const partition::ProduceResult answer = parts.appender.write(batches, end, outcome);
   if (answer.error != kafka::ErrorCode::kNone) return absl::UnavailableError(answer.message);
   const auto bytes = static_cast<int64_t>(batches.size());
   if (std::atomic<int64_t>* const room = parts.context.environment.disk_room) {

@@ -38,7 +38,7 @@ void ParkedProduces::release(Offset high_watermark, std::vector<Delivery>& out) 
   }
 }
 
-void ParkedProduces::fail_all(const ProduceAnswer& answer, std::vector<Delivery>& out) {
+void ParkedProduces::fail_all(const ProduceResult& answer, std::vector<Delivery>& out) {
   if (!parked_.empty()) reached("partition: a parked produce lost its leader");
   for (Parked& parked : parked_) {
     out.push_back({parked.loop, std::move(parked.done), answer, parked.is_produce});
@@ -46,7 +46,7 @@ void ParkedProduces::fail_all(const ProduceAnswer& answer, std::vector<Delivery>
   parked_.clear();
 }
 
-void ParkedProduces::fail_due(Instant now, const ProduceAnswer& answer,
+void ParkedProduces::fail_due(Instant now, const ProduceResult& answer,
                               std::vector<Delivery>& out) {
   for (auto parked = parked_.begin(); parked != parked_.end();) {
     if (parked->deadline > now) {

@@ -24,7 +24,7 @@ namespace barnabas::partition {
 struct Delivery {
   Executor* loop = nullptr;
   ProduceDone done;
-  ProduceAnswer answer;
+  ProduceResult answer;
   bool is_produce = true;
 };
 // Posts one task per loop, which delivers that loop's responses in order.
@@ -37,15 +37,15 @@ class ParkedProduces {
     Instant deadline;
     Executor* loop = nullptr;
     ProduceDone done;
-    ProduceAnswer answer;    // the response on success
+    ProduceResult answer;    // the response on success
     bool is_produce = true;  // false: another request that waits for a commit
   };
 
   void park(Parked parked);
   // Completes the requests whose `end` is at or below `high_watermark`.
   void release(Offset high_watermark, std::vector<Delivery>& out);
-  void fail_all(const ProduceAnswer& answer, std::vector<Delivery>& out);
-  void fail_due(Instant now, const ProduceAnswer& answer, std::vector<Delivery>& out);
+  void fail_all(const ProduceResult& answer, std::vector<Delivery>& out);
+  void fail_due(Instant now, const ProduceResult& answer, std::vector<Delivery>& out);
   std::optional<Instant> earliest_deadline() const;
   bool empty() const { return parked_.empty(); }
   size_t size() const { return parked_.size(); }

@@ -66,7 +66,7 @@ struct RecordError {
   std::string message;
 };
 
-struct ProduceAnswer {
+struct ProduceResult {
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   std::string message;  // names the limit, its value and the observed value
   Offset base_offset = kNoOffset;
@@ -84,7 +84,7 @@ struct WorkAllowance {
 
   size_t left() const { return used < limit ? limit - used : 0; }
 };
-using ProduceDone = absl::AnyInvocable<void(ProduceAnswer)>;
+using ProduceDone = absl::AnyInvocable<void(ProduceResult)>;
 // Without an error, the high watermark has reached `end`.
 using CommitDone = absl::AnyInvocable<void(kafka::ErrorCode, Offset end)>;
 
@@ -304,7 +304,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // Validates, appends, and for acks=-1 parks until the high watermark passes (S21). `records` is
   // the request's data for this partition, and is not used after the return. Returns the response,
   // or nullopt if the request was parked: `done` is then posted to `loop`.
-  std::optional<ProduceAnswer> produce(const Buffer& records, int16_t acks, Instant deadline,
+  std::optional<ProduceResult> produce(const Buffer& records, int16_t acks, Instant deadline,
                                        Executor& loop, ProduceDone done) {
     WorkAllowance unlimited;
     return produce_within(unlimited, records, nullptr, nullptr, acks, deadline, loop,
@@ -343,7 +343,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // As produce(), which refuses transactional batches. The batch has the guard's producer and
   // epoch. INVALID_PRODUCER_EPOCH: the producer is fenced. CONCURRENT_TRANSACTIONS: the guard is
   // out of date, and a retry needs a new one. Neither has appended anything.
-  std::optional<ProduceAnswer> produce_transactional(const Buffer& records,
+  std::optional<ProduceResult> produce_transactional(const Buffer& records,
                                                      const TransactionGuard& guard, int16_t acks,
                                                      Instant deadline, Executor& loop,
                                                      ProduceDone done) {
@@ -354,7 +354,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   // As produce(), or produce_transactional() with a guard. If the batch exceeds the allowance, or
   // the optional `check` is undecided, nothing has happened: `is_exceeded` is set, and nullopt is
   // returned without a call of `done`.
-  virtual std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance,
+  virtual std::optional<ProduceResult> produce_within(WorkAllowance& allowance,
                                                       const Buffer& records,
                                                       kafka::RecordCheck* check,
                                                       const TransactionGuard* guard, int16_t acks,
@@ -362,7 +362,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
                                                       ProduceDone done) = 0;
   // Appends a marker and waits for it like produce() with acks=-1. A stale marker gets
   // INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED, and is not appended.
-  virtual std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+  virtual std::optional<ProduceResult> append_marker(const MarkerArgs& args, Instant deadline,
                                                      Executor& loop, ProduceDone done) = 0;
   // The error that an append with this guard would give now.
   virtual kafka::ErrorCode check_guard(const TransactionGuard& guard) = 0;

@@ -115,6 +115,13 @@ FollowerFacts FollowerSync::facts() const {
           .keeps_dropped_records = kept_tail_.is_due()};
 }
 
+// Usually the position is the log end and the epoch of the last record. A log that must restart
+// (follower_plan.h) sends one of two other positions, neither of which counts as progress.
+//
+// Suppose it ends at 120, and the leader was elected without a comparison of logs and has only 100
+// of those records. The offsets 100-119 may have been acknowledged, so they are copied aside first
+// (S31). A fetch from kBeyondEveryLog makes the leader say where the logs diverge. If there is
+// nothing to copy aside, a fetch without an epoch just returns the leader's log start.
 std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const {
   if (!follows(leader)) return std::nullopt;
   // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
@@ -174,6 +181,15 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
 
 // KIP-101 and KIP-279: `leader_end` is where the last shared epoch ends in the leader's log.
 // Truncate there, or at the end of our largest epoch that is not above that one.
+//
+// This can take several fetches. For example:
+//
+//   follower   epoch 1: offsets 0-9   epoch 3: 10-14
+//   leader     epoch 1: offsets 0-4   epoch 2: 5-19    epoch 4: from 20
+//
+// The follower fetches with last epoch 3. The leader has no epoch 3, and responds that epoch 2 ends
+// at 20. The follower has no epoch 2, so it truncates to 10, the end of its epoch 1. It fetches
+// again with last epoch 1, learns that epoch 1 ends at 5, and truncates to 5.
 Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
   const storage::EpochEnd own = log().epoch_end(leader_end.epoch);
   if (own.epoch == leader_end.epoch) return std::min(leader_end.end, own.end);
@@ -229,7 +245,8 @@ absl::Status FollowerSync::truncate(Offset to, Outcome& outcome) {
 }
 
 absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
-  // Recovery trusts the log below the recovery point, so lower the point first.
+  // Recovery trusts the log below the recovery point, so lower the point first. Otherwise, with the
+  // point at 100, a truncation to 80 and a crash would look like the loss of 20 synced records.
   RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   const Offset old_end = log().end();
   if (absl::Status status = log().truncate(to); !status.ok()) {

@@ -41,7 +41,7 @@ LeaderAppender::LeaderAppender(Replica& replica, ProducerTracker& producers, Flu
   if (log().end() == Offset{0}) refused_.log_begins(replica_.clock().now());
 }
 
-std::optional<ProduceAnswer> LeaderAppender::reject_early(const Buffer& records, int16_t acks) {
+std::optional<ProduceResult> LeaderAppender::reject_early(const Buffer& records, int16_t acks) {
   std::string message;
   const ErrorCode error = refusal(metadata::Writer::kProducer, acks, message);
   if (error == ErrorCode::kNone) return std::nullopt;
@@ -90,15 +90,15 @@ void LeaderAppender::remember_refused(const kafka::BatchView& batch, ErrorCode e
                 replica_.clock().now());
 }
 
-ProduceAnswer LeaderAppender::failed_produce(ErrorCode error, std::string message) const {
-  ProduceAnswer answer;
+ProduceResult LeaderAppender::failed_produce(ErrorCode error, std::string message) const {
+  ProduceResult answer;
   answer.error = error;
   answer.message = std::move(message);
   if (error == ErrorCode::kNotLeaderOrFollower) answer.leader = replica_.hint();
   return answer;
 }
 
-std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
+std::optional<ProduceResult> LeaderAppender::append(const CheckedBatch& checked,
                                                     const TransactionGuard* guard, int16_t acks,
                                                     Instant deadline, Executor& loop,
                                                     ProduceDone& done, Outcome& outcome) {
@@ -121,7 +121,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
   std::optional<ProducedBatch> duplicate;
   if (auto error = reject_batch(batch, guard, duplicate)) return error;
 
-  ProduceAnswer answer;
+  ProduceResult answer;
   Offset end;
   if (duplicate.has_value()) {
     reached("partition: a duplicate was recognised");
@@ -142,7 +142,7 @@ std::optional<ProduceAnswer> LeaderAppender::append(const CheckedBatch& checked,
   return acknowledge(std::move(answer), end, acks, deadline, loop, done, outcome);
 }
 
-std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView& batch,
+std::optional<ProduceResult> LeaderAppender::reject_batch(const kafka::BatchView& batch,
                                                           const TransactionGuard* guard,
                                                           std::optional<ProducedBatch>& duplicate) {
   const bool fits = guard == nullptr ? !batch.transactional()
@@ -203,6 +203,10 @@ std::optional<ProduceAnswer> LeaderAppender::reject_batch(const kafka::BatchView
 // A sequence error is fatal to a librdkafka producer, so accept a gap if a sole replica lost the
 // batch. The gap must have no other explanation, such as a batch that another leader lost or that
 // failed validation here: the client resends that batch, which would then be out of order.
+//
+// For example, the sequences 10-19 were acknowledged at the offsets 500-509, and a disk fault then
+// destroyed that batch. The producer will never send it again, so its batch with 20-29 is accepted:
+// 10 sequences are skipped, and at least 10 offsets were lost after its last record.
 bool LeaderAppender::skips_only_lost_batches(ProducerId producer,
                                              const SequenceCheck& sequence) const {
   if (replica_.clock().now() < any_invalid_batch_until_ || sent_invalid_batch_.contains(producer)) {
@@ -238,7 +242,7 @@ bool LeaderAppender::awaits_repair(const kafka::BatchView& batch) {
   return now < repair_awaited_until_ || producers_.expects_repair();
 }
 
-ProduceAnswer LeaderAppender::write(std::string_view batches, Offset& end, Outcome& outcome) {
+ProduceResult LeaderAppender::write(std::string_view batches, Offset& end, Outcome& outcome) {
   if (!replica_.require(core_.leading(), "a replica that does not lead assigns offsets")) {
     return failed_produce(ErrorCode::kNotLeaderOrFollower, "this broker is not the leader");
   }
@@ -260,13 +264,13 @@ ProduceAnswer LeaderAppender::write(std::string_view batches, Offset& end, Outco
   waiters_.wake_replicas(outcome);
   flush_.appended(bytes, outcome);
   end = appended->next;
-  ProduceAnswer answer;
+  ProduceResult answer;
   answer.log_start = replica_.log_start();
   answer.base_offset = appended->first;
   return answer;
 }
 
-std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, Offset end,
+std::optional<ProduceResult> LeaderAppender::acknowledge(ProduceResult answer, Offset end,
                                                          int16_t acks, Instant deadline,
                                                          Executor& loop, ProduceDone& done,
                                                          Outcome& outcome) {
@@ -282,6 +286,10 @@ std::optional<ProduceAnswer> LeaderAppender::acknowledge(ProduceAnswer answer, O
 
 // A producer's first batch at a new leader can overtake one that another broker refused or lost.
 // That gap is fatal to librdkafka before 2.3, so the error is retriable while the leader is new.
+//
+// For example, the producer sends batch A to broker 1, which has just lost the leadership and
+// refuses it. The producer learns of the new leader, and sends B there before it retries A. The new
+// leader sees a gap after a record of an earlier epoch. It refuses B, so A is retried first.
 bool LeaderAppender::may_have_overtaken(const SequenceCheck& sequence) const {
   return sequence.gap_after.has_value() && *sequence.gap_after < core_.epoch_start() &&
          replica_.clock().now() - led_since_ < RefusedSequences::kNewLog;
@@ -302,13 +310,16 @@ void LeaderAppender::park(ParkedProduces& queue, ParkedProduces::Parked parked, 
   queue.park(std::move(parked));
 }
 
+// For example, a sole replica has acknowledged the offsets 100-109 with acks=1, and the high
+// watermark stays at 100 until they are synced. A client that now lists the latest offset expects
+// 110, as in Kafka, so its request waits here for the commit.
 bool LeaderAppender::await_acknowledged(Offset end, Instant deadline, Executor& loop,
                                         CommitDone& done, Outcome& outcome) {
   if (!core_.leading() || !replica_.has_log() || core_.state().replicas.size() != 1) return false;
   const Offset acknowledged = std::min(acknowledged_end_, log().end());
   if (end == kNoOffset) end = acknowledged;
   if (end <= core_.high_watermark() || end > acknowledged) return false;
-  ProduceDone tell = [done = std::move(done), end](const ProduceAnswer& answer) mutable {
+  ProduceDone tell = [done = std::move(done), end](const ProduceResult& answer) mutable {
     done(answer.error, end);
   };
   park(parked_, {end, deadline, &loop, std::move(tell), {}, /*is_produce=*/false}, outcome);
@@ -322,7 +333,7 @@ void LeaderAppender::after_step(Outcome& outcome) {
     led_since_ = replica_.clock().now();
   }
   if (consume_leadership_ended(effects)) {
-    const ProduceAnswer ended = failed_produce(
+    const ProduceResult ended = failed_produce(
         ErrorCode::kNotLeaderOrFollower, "the leadership ended before the records were committed");
     parked_.fail_all(ended, outcome.deliveries);
     unflushed_.fail_all(ended, outcome.deliveries);
@@ -341,7 +352,7 @@ void LeaderAppender::fail_due(Instant now, Outcome& outcome) {
                       outcome.deliveries);
 }
 
-ProduceAnswer LeaderAppender::timed_out() const {
+ProduceResult LeaderAppender::timed_out() const {
   if (!core_.enough_in_sync()) {
     return failed_produce(
         ErrorCode::kNotEnoughReplicasAfterAppend,

@@ -48,10 +48,10 @@ class LeaderAppender {
                  FetchWaiters& waiters, Traffic& traffic);
 
   // Returns an error response if no batch can be appended now. Cheap enough to precede validation.
-  std::optional<ProduceAnswer> reject_early(const Buffer& records, int16_t acks);
+  std::optional<ProduceResult> reject_early(const Buffer& records, int16_t acks);
   // As Partition::produce(), or produce_transactional() if there is a guard. Takes `done` only if
   // it parks the request and returns nullopt.
-  std::optional<ProduceAnswer> append(const CheckedBatch& checked, const TransactionGuard* guard,
+  std::optional<ProduceResult> append(const CheckedBatch& checked, const TransactionGuard* guard,
                                       int16_t acks, Instant deadline, Executor& loop,
                                       ProduceDone& done, Outcome& outcome);
   // As Partition::was_refused().
@@ -63,23 +63,23 @@ class LeaderAppender {
   // ---- Transactions (leader_transactions.cc); as in Partition ----
   TransactionGuard guard(ProducerId producer, ProducerEpoch epoch) const;
   // These return the error response, if there is one.
-  std::optional<ProduceAnswer> reject(const TransactionGuard& guard) const;
-  std::optional<ProduceAnswer> reject(const MarkerArgs& args) const;
-  std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+  std::optional<ProduceResult> reject(const TransactionGuard& guard) const;
+  std::optional<ProduceResult> reject(const MarkerArgs& args) const;
+  std::optional<ProduceResult> append_marker(const MarkerArgs& args, Instant deadline,
                                              Executor& loop, ProduceDone& done, Outcome& outcome);
 
   // ---- Other writers ----
   // The error that prevents any append by `writer` now, or kNone.
   kafka::ErrorCode refusal(metadata::Writer writer, int16_t acks, std::string& message) const;
   // Appends one batch or several, without any check. Sets `end` on success.
-  ProduceAnswer write(std::string_view batches, Offset& end, Outcome& outcome);
+  ProduceResult write(std::string_view batches, Offset& end, Outcome& outcome);
   bool has_takeover() const { return takeover_ != nullptr; }
   void set_takeover(std::unique_ptr<Takeover> takeover) { takeover_ = std::move(takeover); }
   bool must_take_over() const { return takeover_ != nullptr && takeover_->is_pending(); }
   // A mirrored log holds the producer ids and open transactions of the source cluster. After the
   // promotion, they must be taken over before a producer of this cluster is checked against them.
   // As Takeover::complete().
-  std::optional<ProduceAnswer> take_over(bool for_write, Outcome& outcome) {
+  std::optional<ProduceResult> take_over(bool for_write, Outcome& outcome) {
     return must_take_over() ? takeover_->complete(for_write, outcome) : std::nullopt;
   }
 
@@ -95,20 +95,20 @@ class LeaderAppender {
 
  private:
   storage::Log& log() const { return replica_.log(); }
-  ProduceAnswer failed_produce(kafka::ErrorCode error, std::string message) const;
-  std::optional<ProduceAnswer> reject_transactions(metadata::Writer writer) const;
+  ProduceResult failed_produce(kafka::ErrorCode error, std::string message) const;
+  std::optional<ProduceResult> reject_transactions(metadata::Writer writer) const;
   // `duplicate` is set if the batch is in the log already.
-  std::optional<ProduceAnswer> reject_batch(const kafka::BatchView& batch,
+  std::optional<ProduceResult> reject_batch(const kafka::BatchView& batch,
                                             const TransactionGuard* guard,
                                             std::optional<ProducedBatch>& duplicate);
   // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
-  std::optional<ProduceAnswer> acknowledge(ProduceAnswer answer, Offset end, int16_t acks,
+  std::optional<ProduceResult> acknowledge(ProduceResult answer, Offset end, int16_t acks,
                                            Instant deadline, Executor& loop, ProduceDone& done,
                                            Outcome& outcome);
   bool skips_only_lost_batches(ProducerId producer, const SequenceCheck& sequence) const;
   bool awaits_repair(const kafka::BatchView& batch);
   bool may_have_overtaken(const SequenceCheck& sequence) const;
-  ProduceAnswer timed_out() const;
+  ProduceResult timed_out() const;
   // Caps `end` at the offset that flush.messages allows to be acknowledged.
   Offset flush_limited(Offset end) const;
   void park(ParkedProduces& queue, ParkedProduces::Parked parked, Outcome& outcome);

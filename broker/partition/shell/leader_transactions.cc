@@ -9,7 +9,7 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
-std::optional<ProduceAnswer> LeaderAppender::reject_transactions(metadata::Writer writer) const {
+std::optional<ProduceResult> LeaderAppender::reject_transactions(metadata::Writer writer) const {
   const int16_t acks = writer == metadata::Writer::kCoordinator ? -1 : 0;
   std::string message;
   if (const ErrorCode error = refusal(writer, acks, message); error != ErrorCode::kNone) {
@@ -30,7 +30,7 @@ TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch)
   return guard;
 }
 
-std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guard) const {
+std::optional<ProduceResult> LeaderAppender::reject(const TransactionGuard& guard) const {
   if (auto error = reject_transactions(metadata::Writer::kProducer)) return error;
   SequenceCheck check = producers_.state().check(guard);
   if (check.error != ErrorCode::kInvalidProducerEpoch &&
@@ -42,7 +42,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject(const TransactionGuard& guar
   return failed_produce(check.error, std::move(check.message));
 }
 
-std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) const {
+std::optional<ProduceResult> LeaderAppender::reject(const MarkerArgs& args) const {
   if (auto error = reject_transactions(metadata::Writer::kCoordinator)) return error;
   // Only the leader that requested a transaction's verification knows its stamp.
   if (args.leader_epoch != kNoLeaderEpoch && args.leader_epoch != core_.leader_epoch()) {
@@ -54,7 +54,7 @@ std::optional<ProduceAnswer> LeaderAppender::reject(const MarkerArgs& args) cons
   return failed_produce(check.error, std::move(check.message));
 }
 
-std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& args, Instant deadline,
+std::optional<ProduceResult> LeaderAppender::append_marker(const MarkerArgs& args, Instant deadline,
                                                            Executor& loop, ProduceDone& done,
                                                            Outcome& outcome) {
   if (!replica_.is_out_of_service()) {
@@ -68,7 +68,7 @@ std::optional<ProduceAnswer> LeaderAppender::append_marker(const MarkerArgs& arg
   if (auto error = reject(args)) return error;
   const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
   Offset end;
-  ProduceAnswer answer = write(kafka::marker_batch(args.marker, now_ms), end, outcome);
+  ProduceResult answer = write(kafka::marker_batch(args.marker, now_ms), end, outcome);
   if (answer.error != ErrorCode::kNone) return answer;
   INJECTED_BUG("transactions: a marker is acknowledged before it is replicated", return answer);
   return acknowledge(std::move(answer), end, /*acks=*/-1, deadline, loop, done, outcome);

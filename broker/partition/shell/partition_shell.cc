@@ -64,14 +64,14 @@ std::string PartitionShell::why_read_only() const {
   return parts_.replica.write_policy().refusal;
 }
 
-std::optional<ProduceAnswer> PartitionShell::produce_within(WorkAllowance& allowance,
+std::optional<ProduceResult> PartitionShell::produce_within(WorkAllowance& allowance,
                                                             const Buffer& records,
                                                             kafka::RecordCheck* check,
                                                             const TransactionGuard* guard,
                                                             int16_t acks, Instant deadline,
                                                             Executor& loop, ProduceDone done) {
   allowance.is_exceeded = false;
-  std::optional<ProduceAnswer> answer =
+  std::optional<ProduceResult> answer =
       validate_and_append(allowance, records, check, guard, acks, deadline, loop, std::move(done));
   if (!allowance.is_exceeded) parts_.traffic.produce_requests.add(1);
   if (answer.has_value() && answer->error != ErrorCode::kNone)
@@ -79,7 +79,7 @@ std::optional<ProduceAnswer> PartitionShell::produce_within(WorkAllowance& allow
   return answer;
 }
 
-std::optional<ProduceAnswer> PartitionShell::validate_and_append(WorkAllowance& allowance,
+std::optional<ProduceResult> PartitionShell::validate_and_append(WorkAllowance& allowance,
                                                                  const Buffer& records,
                                                                  kafka::RecordCheck* check,
                                                                  const TransactionGuard* guard,
@@ -106,7 +106,7 @@ std::optional<ProduceAnswer> PartitionShell::validate_and_append(WorkAllowance& 
   }
 
   ReplicaStep step(parts_);
-  std::optional<ProduceAnswer> answer =
+  std::optional<ProduceResult> answer =
       parts_.appender.append(checked, guard, acks, deadline, loop, done, step.outcome);
   if (parts_.replica.has_log()) parts_.after_step(step.outcome);
   return answer;

@@ -41,7 +41,7 @@ class PartitionShell final : public Partition, public Follower {
   void proposal_answered(const InSyncProposal& proposal,
                          std::optional<kafka::ErrorCode> error) override;
   std::string why_read_only() const override;
-  std::optional<ProduceAnswer> produce_within(WorkAllowance& allowance, const Buffer& records,
+  std::optional<ProduceResult> produce_within(WorkAllowance& allowance, const Buffer& records,
                                               kafka::RecordCheck* check,
                                               const TransactionGuard* guard, int16_t acks,
                                               Instant deadline, Executor& loop,
@@ -49,7 +49,7 @@ class PartitionShell final : public Partition, public Follower {
   void was_refused(const Buffer& records, kafka::ErrorCode error) override;
   void note_refused(const RefusedBatch& batch) override;
   TransactionGuard guard_transaction(ProducerId producer, ProducerEpoch epoch) override;
-  std::optional<ProduceAnswer> append_marker(const MarkerArgs& args, Instant deadline,
+  std::optional<ProduceResult> append_marker(const MarkerArgs& args, Instant deadline,
                                              Executor& loop, ProduceDone done) override;
   kafka::ErrorCode check_guard(const TransactionGuard& guard) override;
   kafka::ErrorCode check_marker(const MarkerArgs& args);
@@ -135,7 +135,7 @@ class PartitionShell final : public Partition, public Follower {
   Offset all_compacted_to() const REQUIRES(parts_.mutex);
 
   // produce_within() without the traffic counters.
-  std::optional<ProduceAnswer> validate_and_append(WorkAllowance& allowance, const Buffer& records,
+  std::optional<ProduceResult> validate_and_append(WorkAllowance& allowance, const Buffer& records,
                                                    kafka::RecordCheck* check,
                                                    const TransactionGuard* guard, int16_t acks,
                                                    Instant deadline, Executor& loop,

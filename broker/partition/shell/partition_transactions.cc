@@ -14,17 +14,17 @@ TransactionGuard PartitionShell::guard_transaction(ProducerId producer, Producer
     if (!parts_.appender.must_take_over()) return parts_.appender.guard(producer, epoch);
   }
   ReplicaStep step(parts_);
-  const std::optional<ProduceAnswer> failed =
+  const std::optional<ProduceResult> failed =
       parts_.appender.take_over(/*for_write=*/true, step.outcome);
   if (parts_.replica.has_log()) parts_.after_step(step.outcome);
   if (failed.has_value()) return {.error = failed->error};
   return parts_.appender.guard(producer, epoch);
 }
 
-std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,
+std::optional<ProduceResult> PartitionShell::append_marker(const MarkerArgs& args, Instant deadline,
                                                            Executor& loop, ProduceDone done) {
   ReplicaStep step(parts_);
-  std::optional<ProduceAnswer> answer =
+  std::optional<ProduceResult> answer =
       parts_.appender.append_marker(args, deadline, loop, done, step.outcome);
   if (parts_.replica.has_log()) parts_.after_step(step.outcome);
   return answer;
@@ -32,13 +32,13 @@ std::optional<ProduceAnswer> PartitionShell::append_marker(const MarkerArgs& arg
 
 ErrorCode PartitionShell::check_guard(const TransactionGuard& guard) {
   MutexLock lock(parts_.mutex);
-  const std::optional<ProduceAnswer> rejected = parts_.appender.reject(guard);
+  const std::optional<ProduceResult> rejected = parts_.appender.reject(guard);
   return rejected.has_value() ? rejected->error : ErrorCode::kNone;
 }
 
 ErrorCode PartitionShell::check_marker(const MarkerArgs& args) {
   MutexLock lock(parts_.mutex);
-  const std::optional<ProduceAnswer> rejected = parts_.appender.reject(args);
+  const std::optional<ProduceResult> rejected = parts_.appender.reject(args);
   return rejected.has_value() ? rejected->error : ErrorCode::kNone;
 }
 

@@ -31,8 +31,8 @@ kafka::AppendRules rules_of(const metadata::TopicSettings& settings) {
   return rules;
 }
 
-ProduceAnswer refused(kafka::AppendVerdict verdict) {
-  ProduceAnswer answer;
+ProduceResult refused(kafka::AppendVerdict verdict) {
+  ProduceResult answer;
   answer.error = verdict.error;
   answer.message = std::move(verdict.message);
   for (kafka::RecordError& error : verdict.record_errors) {
@@ -42,10 +42,10 @@ ProduceAnswer refused(kafka::AppendVerdict verdict) {
 }
 
 // Checks the stored size: the topic's codec can make a batch larger than it was sent.
-ProduceAnswer check_size(size_t bytes, const metadata::TopicSettings& settings) {
+ProduceResult check_size(size_t bytes, const metadata::TopicSettings& settings) {
   const auto size = static_cast<int64_t>(bytes);
   const bool over_message = size > settings.max_message_bytes;
-  ProduceAnswer answer;
+  ProduceResult answer;
   if (!over_message && size <= settings.segment_bytes) return answer;
   answer.error = over_message ? ErrorCode::kMessageTooLarge : ErrorCode::kRecordListTooLarge;
   answer.message =
@@ -58,7 +58,7 @@ ProduceAnswer check_size(size_t bytes, const metadata::TopicSettings& settings) 
 
 }  // namespace
 
-std::optional<ProduceAnswer> validate_produce(std::string_view records,
+std::optional<ProduceResult> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
                                               CheckedBatch& checked, WorkAllowance* allowance,
                                               kafka::RecordCheck* check) {
@@ -76,7 +76,7 @@ std::optional<ProduceAnswer> validate_produce(std::string_view records,
                              (verdict.ok() && work > allowance->left()) ||
                              (check != nullptr && check->is_undecided());
     allowance->used += work;
-    if (allowance->is_exceeded) return ProduceAnswer();
+    if (allowance->is_exceeded) return ProduceResult();
   }
   if (!verdict.ok()) return refused(std::move(verdict));
   if (verdict.recompress) {
@@ -87,7 +87,7 @@ std::optional<ProduceAnswer> validate_produce(std::string_view records,
   }
   checked.bytes = checked.rewritten.empty() ? verdict.batch->bytes() : checked.rewritten;
   checked.log_append_time = verdict.timestamp_type == kafka::TimestampType::kLogAppendTime;
-  ProduceAnswer size = check_size(checked.bytes.size(), settings);
+  ProduceResult size = check_size(checked.bytes.size(), settings);
   if (size.error != ErrorCode::kNone) return size;
   return std::nullopt;
 }

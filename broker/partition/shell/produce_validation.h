@@ -28,7 +28,7 @@ struct CheckedBatch {
 
 // Returns an error response, or fills `checked`, which may then point into `records`. If
 // `allowance` is exceeded, returns an empty response that the caller must ignore.
-std::optional<ProduceAnswer> validate_produce(std::string_view records,
+std::optional<ProduceResult> validate_produce(std::string_view records,
                                               const metadata::TopicSettings& settings, WallTime now,
                                               CheckedBatch& checked,
                                               WorkAllowance* allowance = nullptr,

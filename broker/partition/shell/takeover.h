@@ -15,9 +15,9 @@ class Takeover {
   // Whether complete() may have work. Until then the producer state may be the other writer's.
   virtual bool is_pending() const = 0;
   // `for_write`: a batch or a marker follows. Returns the error response, if there is one.
-  virtual std::optional<ProduceAnswer> complete(bool for_write, Outcome& outcome) = 0;
+  virtual std::optional<ProduceResult> complete(bool for_write, Outcome& outcome) = 0;
   // The response to a marker that must not be appended, because the other writer still has the log.
-  virtual std::optional<ProduceAnswer> intercept(const MarkerArgs& marker) const = 0;
+  virtual std::optional<ProduceResult> intercept(const MarkerArgs& marker) const = 0;
 };
 
 }  // namespace barnabas::partition

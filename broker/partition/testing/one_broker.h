@@ -162,7 +162,7 @@ class OneBroker : public ::testing::Test {
     const auto error = std::make_shared<kafka::ErrorCode>(kafka::ErrorCode::kRequestTimedOut);
     auto now =
         replica->produce(Buffer::own(builder.finish()), -1, loop->now() + std::chrono::seconds(5),
-                         *loop, [error](const ProduceAnswer& answer) { *error = answer.error; });
+                         *loop, [error](const ProduceResult& answer) { *error = answer.error; });
     if (now.has_value()) return now->error;
     run(std::chrono::milliseconds(50));
     return *error;

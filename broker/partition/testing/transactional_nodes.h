@@ -44,7 +44,7 @@ class TransactionalNodes : public TwoNodes {
     builder.append(node.loop.clock().wall().time_since_epoch().count(), batch.key, batch.value);
     return node.partition
         ->produce_transactional(Buffer::own(builder.finish()), guard, /*acks=*/1, Instant::max(),
-                                node.loop, [](const ProduceAnswer&) {})
+                                node.loop, [](const ProduceResult&) {})
         .value()
         .error;
   }
@@ -59,7 +59,7 @@ class TransactionalNodes : public TwoNodes {
   static kafka::ErrorCode mark(Node& node, const MarkerArgs& args) {
     const auto answer = node.partition->append_marker(
         args, node.loop.now() + std::chrono::hours(1), node.loop,
-        [&node](ProduceAnswer late) { node.answers.push_back(std::move(late)); });
+        [&node](ProduceResult late) { node.answers.push_back(std::move(late)); });
     return answer.has_value() ? answer->error : kafka::ErrorCode::kNone;
   }
 

@@ -96,14 +96,14 @@ class Node {
     partition->update(image, epochs.at(id_), epochs);
   }
 
-  std::optional<ProduceAnswer> produce(const Batch& batch, int16_t acks = -1,
+  std::optional<ProduceResult> produce(const Batch& batch, int16_t acks = -1,
                                        Duration timeout = std::chrono::seconds(30)) {
     return produce_bytes(bytes_of(batch, loop.clock().wall()), acks, timeout);
   }
-  std::optional<ProduceAnswer> produce_bytes(const Buffer& records, int16_t acks,
+  std::optional<ProduceResult> produce_bytes(const Buffer& records, int16_t acks,
                                              Duration timeout) {
     return partition->produce(records, acks, loop.now() + timeout, loop,
-                              [this](ProduceAnswer answer) { answers.push_back(answer); });
+                              [this](ProduceResult answer) { answers.push_back(answer); });
   }
   FetchResult fetch(int64_t offset, std::optional<ReplicaIdentity> replica = std::nullopt) {
     FetchArgs args;
@@ -132,7 +132,7 @@ class Node {
   RecordingProposer proposer;
   std::unique_ptr<storage::FlushScheduler> scheduler;
   std::shared_ptr<PartitionShell> partition;
-  std::vector<ProduceAnswer> answers;
+  std::vector<ProduceResult> answers;
 };
 
 class TwoNodes : public ::testing::Test {

@@ -49,7 +49,7 @@ class World {
   void deliver_batch(size_t which, BatchNumber batch, uint64_t attempt);
   void next_epoch(size_t which);
   void retry(size_t which, uint64_t attempt);
-  void on_answer(size_t which, BatchNumber batch, uint64_t attempt, const ProduceAnswer& answer);
+  void on_answer(size_t which, BatchNumber batch, uint64_t attempt, const ProduceResult& answer);
   void trim_now_and_then();
 
   // Faults

@@ -56,7 +56,7 @@ void World::deliver_batch(size_t which, BatchNumber batch, uint64_t attempt) {
     builder.append(to.loop->clock().wall().time_since_epoch().count(), "k", batch.text());
     // A stale leader may lack the earlier batches, so its sequence errors are no violation.
     const bool current = to.shell->view().leader_epoch == state_.leader_epoch;
-    auto answered = [this, which, batch, attempt, current](ProduceAnswer answer) {
+    auto answered = [this, which, batch, attempt, current](ProduceResult answer) {
       if (answer.error == ErrorCode::kOutOfOrderSequenceNumber && !current) {
         answer.error = ErrorCode::kNotLeaderOrFollower;
       }
@@ -65,7 +65,7 @@ void World::deliver_batch(size_t which, BatchNumber batch, uint64_t attempt) {
                          on_answer(which, batch, attempt, answer);
                        });
     };
-    std::optional<ProduceAnswer> now = to.shell->produce(
+    std::optional<ProduceResult> now = to.shell->produce(
         Buffer::own(builder.finish()), -1, to.loop->now() + milliseconds(500), *to.loop, answered);
     if (now.has_value()) answered(*std::move(now));
   });
@@ -78,7 +78,7 @@ void World::retry(size_t which, uint64_t attempt) {
 }
 
 void World::on_answer(size_t which, BatchNumber batch, uint64_t attempt,
-                      const ProduceAnswer& answer) {
+                      const ProduceResult& answer) {
   Producer& producer = producers_[which];
   if (answer.error == ErrorCode::kNone) {
     VLOG(1) << told() << "acknowledged " << batch.text() << " at " << answer.base_offset;

@@ -64,7 +64,7 @@ void LogLeader::serve(const kafka::SchemaLogRequest& request, Executor& loop, Do
   const auto respond = std::make_shared<Done>(std::move(done));
   // The replica owns this callback while the append is parked, so the callback must not own it.
   const auto finish = [weak = std::weak_ptr(replica), args,
-                       respond](const partition::ProduceAnswer& answer) {
+                       respond](const partition::ProduceResult& answer) {
     const auto alive = weak.lock();
     if (alive == nullptr) return (*respond)(failed_with(ErrorCode::kNotLeaderOrFollower));
     SchemaLogResponse after = read_committed_from(*alive, args);
@@ -74,7 +74,7 @@ void LogLeader::serve(const kafka::SchemaLogRequest& request, Executor& loop, Do
     if (answer.error != ErrorCode::kNone) after.error_message = why;
     (*respond)(after);
   };
-  std::optional<partition::ProduceAnswer> answer;
+  std::optional<partition::ProduceResult> answer;
   bool appends = false;
   {
     const MutexLock lock(mutex_);

@@ -193,7 +193,7 @@ absl::StatusOr<Draft> draft_batch(const DeadLetterOrigin& origin,
 }
 
 // The response that the batch would get because of its content.
-std::optional<partition::ProduceAnswer> find_refusal(const DeadLetterOrigin& origin,
+std::optional<partition::ProduceResult> find_refusal(const DeadLetterOrigin& origin,
                                                      const Buffer& batch) {
   const WallTime now{std::chrono::milliseconds(origin.timestamp_ms)};
   for (const metadata::TopicSettings& target : origin.targets) {

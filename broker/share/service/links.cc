@@ -128,10 +128,10 @@ void Links::produce(const std::string& topic, int32_t preferred, Buffer batch, P
   if (services_.log_dirs.full_disk_of(at.id) != nullptr)
     return done("the disk of the partition's leader is nearly full");
   const auto finish = [done = std::make_shared<ProduceDone>(std::move(done))](
-                          const partition::ProduceAnswer& answer) {
+                          const partition::ProduceResult& answer) {
     (*done)(produce_error(answer.error, answer.message));
   };
-  const std::optional<partition::ProduceAnswer> answer =
+  const std::optional<partition::ProduceResult> answer =
       at.replica->produce(batch, /*acks=*/-1, loop_.now() + kProduceTimeout, loop_, finish);
   if (answer.has_value()) finish(*answer);
 }

@@ -141,9 +141,9 @@ void write_local_marker(api::Services& services, Executor& loop,
   if (target.partition.topic == kOffsetsTopic) {
     return services.groups.write_marker(target.partition.index, args, loop, written);
   }
-  const std::optional<partition::ProduceAnswer> answer = target.at.replica->append_marker(
+  const std::optional<partition::ProduceResult> answer = target.at.replica->append_marker(
       args, loop.now() + kLocalMarkerTimeout, loop,
-      [written](const partition::ProduceAnswer& late) { written(late.error); });
+      [written](const partition::ProduceResult& late) { written(late.error); });
   if (answer.has_value()) written(answer->error);
 }
 

@@ -72,7 +72,7 @@ std::string check_input_layout(std::string_view layout) {
                           " cannot be read; %k key, %v value, %h headers, %p partition, %T time in "
                           "ms, %% a percent sign can");
     }
-    if (seen.find(name) != std::string::npos) return absl::StrCat("%", name, " is there twice");
+    if (seen.find(name) != std::string::npos) return absl::StrCat("%", name, " is used twice");
     if (behind_field) return absl::StrCat("there is no separator before %", name, " to delimit it");
     seen += name;
     behind_field = true;

@@ -14,7 +14,7 @@ namespace barnabas::simulation {
 namespace {
 
 using kafka::ErrorCode;
-using partition::ProduceAnswer;
+using partition::ProduceResult;
 using std::chrono::seconds;
 
 constexpr int kRecordsPerBatch = 2;
@@ -158,10 +158,10 @@ bool DamageTrial::append(size_t value_bytes, bool transactional) {
     builder.append(timestamp_, "k", std::string(value_bytes, 'v'));
   }
   const Buffer batch = Buffer::own(builder.finish());
-  const auto answer = std::make_shared<std::optional<ProduceAnswer>>();
+  const auto answer = std::make_shared<std::optional<ProduceResult>>();
   on(leader(), [&](Executor& loop) {
     const Replica to = replica(leader());
-    const auto done = [answer](ProduceAnswer said) { *answer = std::move(said); };
+    const auto done = [answer](ProduceResult said) { *answer = std::move(said); };
     const Instant deadline = loop.now() + seconds(5);
     *answer = transactional ? to->produce_transactional(
                                   batch, to->guard_transaction(kTransactional, ProducerEpoch{0}),
@@ -175,7 +175,7 @@ bool DamageTrial::append(size_t value_bytes, bool transactional) {
 
 void DamageTrial::abort_transaction() {
   CHECK(append(kSmall, /*transactional=*/true));
-  std::optional<ProduceAnswer> answer;
+  std::optional<ProduceResult> answer;
   on(leader(), [&](Executor& loop) {
     partition::MarkerArgs args;
     args.marker.producer = kTransactional;
@@ -183,13 +183,13 @@ void DamageTrial::abort_transaction() {
     args.marker.commit = false;
     args.marker.coordinator_epoch = 0;
     answer = replica(leader())->append_marker(args, loop.now() + seconds(5), loop,
-                                              [&](ProduceAnswer said) { answer = said; });
+                                              [&](ProduceResult said) { answer = said; });
   });
   wait("a response", [&] { return answer.has_value(); });
   CHECK(remember(*answer));
 }
 
-bool DamageTrial::remember(const ProduceAnswer& answer) {
+bool DamageTrial::remember(const ProduceResult& answer) {
   if (answer.error != ErrorCode::kNone) return false;
   const Buffer bytes =
       replica(leader())->read_log(answer.base_offset, 1, Offset{INT64_MAX}).value();

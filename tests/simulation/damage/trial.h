@@ -69,7 +69,7 @@ class DamageTrial {
   void create_topic();
   bool append(size_t value_bytes, bool transactional = false);
   void abort_transaction();
-  bool remember(const partition::ProduceAnswer& answer);
+  bool remember(const partition::ProduceResult& answer);
   void locate_batches();
   std::string judge_replica(const std::string& broker, const std::set<Offset>& may_lose);
   std::string judge_lookups();

@@ -34,7 +34,7 @@ class MirrorRules : public testing::Test, public TwoSites {
 
 TEST_F(MirrorRules, WritesAreRefusedUntilThePromotion) {
   mirror_records(3);
-  const partition::ProduceAnswer refused = b.write("t", {"k"});
+  const partition::ProduceResult refused = b.write("t", {"k"});
   EXPECT_EQ(refused.error, ErrorCode::kPolicyViolation);
   EXPECT_THAT(refused.message, HasSubstr("mirror 'm'"));
   EXPECT_EQ(b.end_transaction("t", {7}, /*commit=*/false).error, ErrorCode::kPolicyViolation);

@@ -95,21 +95,21 @@ class Site {
 
   // Runs `append(leader, loop, done)`. Without `waits`, a parked request counts as a success.
   template <class Append>
-  partition::ProduceAnswer call(const std::string& topic, int32_t index, bool waits,
+  partition::ProduceResult call(const std::string& topic, int32_t index, bool waits,
                                 Append append) {
     const auto replica = waits ? leader(topic, index) : leader_of(cluster, topic, index);
-    partition::ProduceAnswer unavailable;
+    partition::ProduceResult unavailable;
     unavailable.error = kafka::ErrorCode::kLeaderNotAvailable;
     if (replica == nullptr) return unavailable;
     Executor& loop = *cluster.simulation().node(leader_name(topic, index));
-    const auto late = std::make_shared<std::optional<partition::ProduceAnswer>>();
+    const auto late = std::make_shared<std::optional<partition::ProduceResult>>();
     *late =
-        append(*replica, loop, [late](const partition::ProduceAnswer& answer) { *late = answer; });
+        append(*replica, loop, [late](const partition::ProduceResult& answer) { *late = answer; });
     if (waits && !until([&] { return late->has_value(); })) return unavailable;
-    return late->value_or(partition::ProduceAnswer());
+    return late->value_or(partition::ProduceResult());
   }
   // One batch with a record for each key. A key that ends in '-' is a tombstone of the rest.
-  partition::ProduceAnswer write(const std::string& topic, const std::vector<std::string>& keys,
+  partition::ProduceResult write(const std::string& topic, const std::vector<std::string>& keys,
                                  Writer* writer = nullptr, int32_t index = 0, bool waits = true) {
     const Writer by = writer == nullptr ? Writer() : *writer;
     auto answer =
@@ -141,7 +141,7 @@ class Site {
   void write_many(const std::string& topic, int batches, const std::string& key = "k") {
     while (batches-- > 0) ASSERT_EQ(write(topic, {key}).error, kafka::ErrorCode::kNone);
   }
-  partition::ProduceAnswer end_transaction(const std::string& topic, const Writer& by, bool commit,
+  partition::ProduceResult end_transaction(const std::string& topic, const Writer& by, bool commit,
                                            int32_t coordinator_epoch = 0, int32_t index = 0,
                                            bool waits = true) {
     return call(topic, index, waits, [&](partition::Partition& to, Executor& loop, auto done) {
