@@ -89,6 +89,19 @@ struct TlsSettings {
   friend bool operator==(const TlsSettings&, const TlsSettings&) = default;
 };
 
+// Whether a port of a node uses TLS.
+struct MetricsTlsKeys {
+  SETTING_KEY(kMetricsProtocol, "metrics.security.protocol", kString, "PLAINTEXT",
+              "SSL serves metrics and health over HTTPS, with the settings of the listener name "
+              "METRICS. Controllers read it too.",
+              .allowed = "PLAINTEXT,SSL");
+};
+struct ControllerTlsKeys {
+  SETTING_KEY(kMixedProtocols, "controller.listener.mixed.protocols", kBool, "false",
+              "Accepts both TLS and plaintext on the controller's port, while rolling restarts "
+              "secure a cluster.");
+};
+
 // Applies one ssl.* setting, by its Java name or its librdkafka name. NotFound: `key` is no TLS
 // setting. InvalidArgument: the message says what is allowed, and never contains a secret.
 absl::Status apply_tls_setting(std::string_view key, std::string_view value, TlsSettings& settings);

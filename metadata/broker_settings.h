@@ -73,10 +73,6 @@ struct BrokerSettings {
               "HOST:PORT of the HTTP endpoint for metrics and health; port 0 picks a free port. "
               "Disabled if unset.",
               .controllers_too = true);
-  SETTING_KEY(kMetricsProtocol, "metrics.security.protocol", kString, "PLAINTEXT",
-              "SSL serves metrics and health over HTTPS, with the settings of the listener name "
-              "METRICS. Controllers read it too.",
-              .allowed = "PLAINTEXT,SSL");
 
   // Connections and requests.
   SETTING(int, network_threads, "num.network.threads", kInt, "1",

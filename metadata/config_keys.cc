@@ -247,14 +247,14 @@ absl::Span<const ConfigKey> static_broker_keys() {
   static const auto kKeys =
       sorted_table(declared_keys<BrokerSettings, ClientLimits, TransactionSettings, ShareSettings,
                                  RemoteStorageSettings, AuthorizerConfig, AuditConfig, MemoryConfig,
-                                 KeyStore, TrustStore, TlsSettings, sasl::ServerSettings,
-                                 sasl::ListenerSettings, sasl::TokenSettings,
+                                 KeyStore, TrustStore, TlsSettings, MetricsTlsKeys,
+                                 sasl::ServerSettings, sasl::ListenerSettings, sasl::TokenSettings,
                                  sasl::KerberosSettings, sasl::DelegationSettings, sasl::Login>());
   return kKeys;
 }
 
 absl::Span<const ConfigKey> controller_keys() {
-  static const auto kKeys = sorted_table(declared_keys<ControllerSettings>());
+  static const auto kKeys = sorted_table(declared_keys<ControllerSettings, ControllerTlsKeys>());
   return kKeys;
 }
 

@@ -13,9 +13,6 @@ namespace barnabas::metadata {
 struct ControllerSettings {
   SETTING_KEY(kMetadataLogDir, "metadata.log.dir", kString, "",
               "Metadata directory; by default log.dirs.");
-  SETTING_KEY(kMixedProtocols, "controller.listener.mixed.protocols", kBool, "false",
-              "Accepts both TLS and plaintext on the controller's port, while rolling restarts "
-              "secure a cluster.");
   // The minimum is over two broker heartbeat intervals: a lower value would fence healthy brokers.
   SETTING(Duration, session_timeout, "broker.session.timeout.ms", kLong, "2000",
           "Time without a heartbeat after which a broker is fenced. A process that exits is "

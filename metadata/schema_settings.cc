@@ -11,8 +11,8 @@
 namespace barnabas::metadata {
 namespace {
 
-constexpr char kSchemaContextKey[] = "confluent.schema.validation.context.name";
-constexpr char kSchemaLevelKey[] = "schema.validation.level";
+constexpr const char* kSchemaContextKey = TopicSettings::kValidationContext.c_name();
+constexpr const char* kSchemaLevelKey = TopicSettings::kValidationLevel.c_name();
 constexpr size_t kMaxSchemaContextBytes = 255;
 
 std::string own_value(const ConfigMap& own, const std::string& key) {

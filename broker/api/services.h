@@ -25,6 +25,7 @@
 #include "common/clock.h"
 #include "common/config/access_config.h"
 #include "common/ids.h"
+#include "metadata/broker_settings.h"
 #include "metadata/feature_levels.h"
 #include "metadata/image.h"
 
@@ -94,8 +95,8 @@ struct Options {
   broker::RegistrySettings registry;
   std::shared_ptr<GuessLog> guesses = std::make_shared<GuessLog>();
   std::shared_ptr<UnreachedClients> unreached = std::make_shared<UnreachedClients>();
-  size_t fetch_max_bytes = 57671680;  // fetch.max.bytes: the broker's own cap
-  bool rack_aware_fetch = false;      // replica.selector.class=...RackAwareReplicaSelector
+  size_t fetch_max_bytes = metadata::BrokerSettings().fetch_max_bytes;
+  bool rack_aware_fetch = false;  // replica.selector.class=...RackAwareReplicaSelector
   // For DescribeConfigs. `file`: the settings in this broker's file. `chosen`: the values computed
   // at startup for keys that have no constant default.
   metadata::ConfigMap file;

@@ -16,6 +16,7 @@
 #include "broker/partition/replica/partition.h"
 #include "broker/peer/dialer.h"
 #include "broker/replication/follower.h"
+#include "metadata/broker_settings.h"
 #include "metadata/image.h"
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
@@ -53,11 +54,11 @@ struct RecoveryProgress {
 struct PartitionsOptions {
   PartitionEnvironment environment;   // for each partition
   std::string inter_broker_listener;  // which listener name of another broker to dial
-  Duration fetch_wait{std::chrono::milliseconds(500)};  // replica.fetch.wait.max.ms
-  size_t fetch_bytes = size_t{1} << 20;                 // per partition
-  size_t fetch_response_bytes = size_t{10} << 20;
-  Duration retention_check{std::chrono::minutes(5)};  // log.retention.check.interval.ms
-  Duration stray_keep{std::chrono::hours(24)};        // log.dirs.stray.retention.ms
+  Duration fetch_wait = metadata::BrokerSettings().replica_fetch_wait;
+  size_t fetch_bytes = metadata::BrokerSettings().replica_fetch_bytes;  // per partition
+  size_t fetch_response_bytes = metadata::BrokerSettings().replica_fetch_response_bytes;
+  Duration retention_check = metadata::BrokerSettings().retention_check;
+  Duration stray_keep = metadata::BrokerSettings().stray_keep;
   // Named limit: quiet replicas visited per tick, or per recheck of a fetcher, round-robin.
   size_t quiet_rechecks = replication::kQuietRechecks;
   // Runs compaction, which blocks on file I/O; nullptr: nothing is compacted.

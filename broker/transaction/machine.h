@@ -41,6 +41,7 @@
 #include "common/backoff.h"
 #include "common/random.h"
 #include "common/topic_names.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::transaction {
 
@@ -49,11 +50,12 @@ using coordinator::Now;
 using coordinator::Token;
 
 struct MachineOptions {
-  std::chrono::milliseconds max_timeout = std::chrono::minutes(15);
-  std::chrono::milliseconds id_expiration = std::chrono::hours(7 * 24);
-  std::chrono::milliseconds id_expiration_check = std::chrono::hours(1);
-  size_t max_ids = 50'000;
-  size_t max_partitions = 50'000;
+  std::chrono::milliseconds max_timeout = metadata::TransactionSettings().max_timeout;
+  std::chrono::milliseconds id_expiration = metadata::TransactionSettings().id_expiration;
+  std::chrono::milliseconds id_expiration_check =
+      metadata::TransactionSettings().id_expiration_check;
+  size_t max_ids = metadata::TransactionSettings().max_ids;
+  size_t max_partitions = metadata::TransactionSettings().max_partitions;
   std::shared_ptr<const MemoryBudget> memory;  // null: ids are not charged
   // Called by perform(), on the machine's loop. Must not call back into the machine.
   std::function<void(const MarkerWrite&)> write_markers;

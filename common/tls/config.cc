@@ -14,8 +14,8 @@
 namespace barnabas::tls {
 namespace {
 
-constexpr char kMetricsProtocolKey[] = "metrics.security.protocol";
-constexpr char kMixedKey[] = "controller.listener.mixed.protocols";
+constexpr std::string_view kMetricsProtocolKey = MetricsTlsKeys::kMetricsProtocol.name;
+constexpr std::string_view kMixedKey = ControllerTlsKeys::kMixedProtocols.name;
 constexpr char kPrincipalBuilderKey[] = "principal.builder.class";
 constexpr std::string_view kClientAuthKey = TlsSettings::kClientAuth.name;
 
@@ -165,7 +165,7 @@ TlsSettings read_listener_settings(ConfigReader& reader, const std::string& list
 }
 
 std::optional<TlsSettings> read_metrics_settings(ConfigReader& reader) {
-  const auto protocol = parse_security_protocol(reader.text(kMetricsProtocolKey, "PLAINTEXT"));
+  const auto protocol = parse_security_protocol(reader.text(MetricsTlsKeys::kMetricsProtocol));
   if (!protocol.has_value() || uses_sasl(*protocol)) {
     reader.fail(kMetricsProtocolKey, "must be PLAINTEXT or SSL");
   }
@@ -179,7 +179,9 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   names.resize(1, "CONTROLLER");
   ControllerListener listener{.name = own_name.empty() ? names[0] : own_name};
   const SecurityProtocol protocol = listener.protocol = mapped_protocol(reader, listener.name);
-  listener.mixed = is_controller && reader.boolean(kMixedKey, false);
+  listener.mixed =
+      is_controller &&
+      reader.boolean(kMixedKey, default_of<bool, ControllerTlsKeys::kMixedProtocols>());
   if (!is_controller && reader.has(kMixedKey)) {
     reader.warn(kMixedKey, "has no effect in a broker's file: set it in every controller's file");
   }

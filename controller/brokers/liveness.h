@@ -29,13 +29,14 @@
 #include "common/ids.h"
 #include "common/transport.h"
 #include "controller/decide/rules/incarnation.h"
+#include "metadata/controller_settings.h"
 
 namespace barnabas::controller {
 
 class Liveness {
  public:
   struct Options {
-    Duration session_timeout = std::chrono::seconds(2);
+    Duration session_timeout = metadata::ControllerSettings().session_timeout;
     Duration attach_grace = std::chrono::milliseconds(200);
     Duration refusal_window = std::chrono::milliseconds(500);
     // Delay before the next probe if the port still accepts after the link has closed: a dying

@@ -11,18 +11,22 @@
 #include "broker/group/assignment/catalog.h"
 #include "common/clock.h"
 #include "common/limits/memory_budget.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::group {
 
 struct Options {
-  Duration initial_rebalance_delay{std::chrono::seconds(3)};    // group.initial.rebalance.delay.ms
-  int32_t min_session_timeout_ms = 6'000;                       // group.min.session.timeout.ms
-  int32_t max_session_timeout_ms = 1'800'000;                   // group.max.session.timeout.ms
-  size_t max_group_size = std::numeric_limits<int32_t>::max();  // group.max.size
-  size_t offset_metadata_max_bytes = 4'096;                     // offset.metadata.max.bytes
-  std::chrono::milliseconds offsets_retention{std::chrono::hours(24 * 7)};  // ...retention.minutes
-  Duration retention_check_interval{
-      std::chrono::minutes(10)};  // offsets.retention.check.interval.ms
+  Duration initial_rebalance_delay = metadata::BrokerSettings().group_initial_rebalance_delay;
+  int32_t min_session_timeout_ms =
+      default_of<int32_t, metadata::BrokerSettings::group_min_session_timeout_row>();
+  int32_t max_session_timeout_ms =
+      default_of<int32_t, metadata::BrokerSettings::group_max_session_timeout_row>();
+  size_t max_group_size = default_of<size_t, metadata::BrokerSettings::group_max_size_row>();
+  size_t offset_metadata_max_bytes =
+      default_of<size_t, metadata::BrokerSettings::offset_metadata_max_bytes_row>();
+  std::chrono::milliseconds offsets_retention =
+      default_of<std::chrono::milliseconds, metadata::BrokerSettings::offsets_retention_row>();
+  Duration retention_check_interval = metadata::BrokerSettings().offsets_retention_check;
   // The offsets topic's max.message.bytes, less the batch header. A request whose records do not
   // fit is rejected before the append, so that one large group cannot fail the whole shard.
   size_t max_append_bytes = 1'000'000;

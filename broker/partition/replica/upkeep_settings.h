@@ -7,16 +7,18 @@
 #include <cstdint>
 
 #include "common/clock.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::partition {
 
 struct UpkeepSettings {
-  std::atomic<Duration> producer_expiry{std::chrono::hours(24)};     // producer.id.expiration.ms
-  std::atomic<Duration> compaction_pause{std::chrono::seconds(15)};  // log.cleaner.backoff.ms
+  std::atomic<Duration> producer_expiry = metadata::BrokerSettings().producer_expiry;
+  std::atomic<Duration> compaction_pause = metadata::BrokerSettings().compaction_pause;
   // Each log directory's share of log.cleaner.io.max.bytes.per.second and of
   // log.cleaner.dedupe.buffer.size.
-  std::atomic<uint64_t> compaction_bytes_per_second{INT64_MAX};
-  std::atomic<size_t> compaction_keys_bytes{size_t{128} << 20};
+  std::atomic<uint64_t> compaction_bytes_per_second =
+      default_of<int64_t, metadata::BrokerSettings::compaction_bytes_per_second_row>();
+  std::atomic<size_t> compaction_keys_bytes = metadata::BrokerSettings().compaction_keys_bytes;
 };
 
 }  // namespace barnabas::partition

@@ -24,11 +24,12 @@
 #include "broker/share/state/commands.h"
 #include "common/random.h"
 #include "common/topic_names.h"
+#include "metadata/broker_settings.h"
 
 namespace barnabas::share {
 
 struct MachineOptions {
-  size_t max_states = 100'000;
+  size_t max_states = metadata::ShareSettings().max_stored;
   // According to the broker's image. Called on the machine's loop.
   std::function<bool(const metadata::TopicPartition&)> partition_exists;
   // Likewise. The epoch of the log to which a reset's start offset refers; -1: not known.
