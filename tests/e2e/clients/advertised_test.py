@@ -241,7 +241,7 @@ class Advertised(harness.ClusterTest):
                            ("broker.lan", "NAME://HOST:PORT"),
                            ("broker.lan:0", "from 1 to 65535"),
                            ("0.0.0.0:9092", "no client can connect to that"),
-                           ("auto", "file only")):
+                           ("auto", "only in the broker's file")):
             ran = self.set(f"advertised={wrong}", check=False)
             self.assertEqual(ran.returncode, 1, wrong)
             self.assertIn("change the settings of node 2", ran.stderr)
