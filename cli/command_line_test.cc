@@ -289,7 +289,7 @@ TEST(CommandLine, NamesTheVerbThatWasProbablyMeant) {
   EXPECT_EQ(refused({"stauts"}).cause, "perhaps status was meant");
   EXPECT_EQ(refused({"topic", "crate", "x"}).next, "barnabas topic create");
   EXPECT_EQ(refused({"topic", "frobnicate"}).next, "barnabas topic --help");
-  EXPECT_EQ(refused({"topic", "frobnicate"}).cause, "nothing there has a similar name");
+  EXPECT_EQ(refused({"topic", "frobnicate"}).cause, "no similar name exists");
 }
 
 TEST(CommandLine, NamesTheFlagThatWasProbablyMeant) {

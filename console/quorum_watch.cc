@@ -35,7 +35,7 @@ client::Result<std::string> QuorumWatch::find_brokers(
   if (found.ok() || found.problem().exit == client::ExitCode::kPrecondition) return found;
   if (!brokers_.empty()) return brokers_;
   client::Problem problem = found.problem();
-  problem.next += "; with --bootstrap HOST:PORT, the console finds the brokers by itself";
+  problem.next += "; with --bootstrap HOST:PORT, the console discovers the brokers";
   return problem;
 }
 

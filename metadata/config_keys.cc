@@ -118,7 +118,7 @@ absl::Status check_number(const ConfigKey& key, std::string_view value) {
   if (number < min || number > max) {
     return bad_value(key, value,
                      max == INT64_MAX ? absl::StrCat("it must be at least ", min)
-                                      : absl::StrCat("it must lie between ", min, " and ", max));
+                                      : absl::StrCat("it must be between ", min, " and ", max));
   }
   return absl::OkStatus();
 }
@@ -321,7 +321,7 @@ absl::Status check_broker_config(std::string_view key, std::string_view value) {
   if (const ConfigKey* runtime = find_runtime_key(key)) {
     if (runtime->name != key && runtime->has_effect) {
       return absl::FailedPreconditionError(
-          absl::StrCat("'", absl_view(key), "' is each broker's own: set it for one broker."));
+          absl::StrCat("'", absl_view(key), "' is a per-broker setting: set it for one broker."));
     }
     RETURN_IF_ERROR(check_value(*runtime, value));
     return check_runtime_value(key, value);
@@ -331,10 +331,10 @@ absl::Status check_broker_config(std::string_view key, std::string_view value) {
   }
   if (const ConfigKey* of_file = find_static_broker_key(key)) {
     if (of_file->change == KeyChange::kBroker) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("'", absl_view(key),
-                       "' is each broker's own: set it for one broker (a broker resource with its "
-                       "id for a name)."));
+      return absl::FailedPreconditionError(absl::StrCat(
+          "'", absl_view(key),
+          "' is a per-broker setting: set it for one broker (a broker resource with its "
+          "id for a name)."));
     }
     return absl::FailedPreconditionError(
         absl::StrCat("'", absl_view(key),

@@ -69,13 +69,13 @@ TEST(ConfigKeys, AKeyOfAnyLengthIsRefusedInBoundedTime) {
 
 TEST(ConfigKeys, AValueOutsideItsRangeIsRefusedWithTheRange) {
   EXPECT_EQ(check_topic_config("min.insync.replicas", "0").message(),
-            "Invalid value '0' for 'min.insync.replicas': it must lie between 1 and 2147483647.");
+            "Invalid value '0' for 'min.insync.replicas': it must be between 1 and 2147483647.");
   EXPECT_EQ(check_topic_config("retention.ms", "-2").message(),
             "Invalid value '-2' for 'retention.ms': it must be at least -1.");
   EXPECT_FALSE(check_topic_config("retention.ms", "soon").ok());
   EXPECT_FALSE(check_topic_config("max.message.bytes", "2147483648").ok());
   EXPECT_EQ(check_topic_config("max.message.bytes", "2147483648").message(),
-            "Invalid value '2147483648' for 'max.message.bytes': it must lie between 0 and "
+            "Invalid value '2147483648' for 'max.message.bytes': it must be between 0 and "
             "2147483647.");
   EXPECT_TRUE(check_topic_config("retention.ms", " 5 ").ok());
   EXPECT_FALSE(check_topic_config("retention.ms", "5 6").ok());

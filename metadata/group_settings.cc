@@ -244,7 +244,7 @@ absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& afte
     const int32_t number = values.unclamped(key);
     if (number >= range->first && number <= range->second) continue;
     return absl::InvalidArgumentError(absl::StrCat(
-        "Invalid value '", value, "' for '", key, "': it must lie between ", range->first, " (",
+        "Invalid value '", value, "' for '", key, "': it must be between ", range->first, " (",
         bound_key(key, "min"), ") and ", range->second, " (", bound_key(key, "max"), ")."));
   }
   if (is_new(kStandbysKey) && values.number(kStandbysKey) > values.broker_number(kMaxStandbysKey)) {

@@ -56,7 +56,7 @@ TEST(GroupSettings, TheHeartbeatIntervalStaysBelowTheSessionTimeout) {
 TEST(GroupSettings, BoundsApplyToChangedValuesOnly) {
   const ConfigMap low = {{"share.record.lock.duration.ms", "1000"}};
   EXPECT_EQ(check_group_settings({}, low, {}).message(),
-            "Invalid value '1000' for 'share.record.lock.duration.ms': it must lie between 15000 "
+            "Invalid value '1000' for 'share.record.lock.duration.ms': it must be between 15000 "
             "(group.share.min.record.lock.duration.ms) and 60000 "
             "(group.share.max.record.lock.duration.ms).");
   EXPECT_TRUE(check_group_settings(low, low, {}).ok());

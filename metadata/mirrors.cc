@@ -117,7 +117,7 @@ int64_t coordinator_epochs(const Image& image) {
 absl::StatusOr<std::vector<Endpoint>> parse_bootstrap(std::string_view text) {
   if (text.find('@') != std::string_view::npos) {
     return absl::InvalidArgumentError(
-        "it takes no login; put that into the source's settings file");
+        "it must not contain credentials; put them in the source's settings file");
   }
   std::vector<Endpoint> endpoints;
   for (const absl::string_view part :

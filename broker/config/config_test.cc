@@ -66,7 +66,7 @@ TEST(BrokerConfig, TheBoundsThatAreShownAreInRange) {
     if (!is_number || key.name.ends_with(".id")) continue;
     for (const int64_t bound : {key.min, key.max}) {
       const auto config = with(std::string(key.name) + "=" + std::to_string(bound) + "\n");
-      EXPECT_EQ(config.status().message().find("must lie between"), std::string::npos)
+      EXPECT_EQ(config.status().message().find("must be between"), std::string::npos)
           << config.status();
     }
   }

@@ -50,8 +50,8 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     const bool about_ends = answers_ < 2;
     if (!status.ok()) {
       LOG(WARNING) << "response of broker " << leader_ << " about "
-                   << (about_ends ? "the ends of its partitions" : "a record that waits") << ": "
-                   << status.message();
+                   << (about_ends ? "the ends of its partitions" : "the oldest unconsumed record")
+                   << ": " << status.message();
       return client_.disconnect();
     }
     if (++answers_ < 2) return;

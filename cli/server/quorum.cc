@@ -126,7 +126,7 @@ absl::StatusOr<controller::VoterAddresses> ask_for_voters(
     voters[config.node] = controller_address(layout, {});
     // With no other voter, this controller would found a second cluster.
     if (!quorum.cluster_id().empty() && voters.size() > 1) return voters;
-    failures.push_back(absl::StrCat(to_string(server), " knows no quorum yet"));
+    failures.push_back(absl::StrCat(to_string(server), " does not know the quorum yet"));
   }
   return absl::UnavailableError(absl::StrJoin(failures, "; "));
 }

@@ -32,7 +32,7 @@ Result<std::vector<proto::PartitionView>> chosen_partitions(const MoveRequests& 
     if (index < 0 || index >= topic.partitions_size()) {
       return Problem{ExitCode::kNotFound, tried,
                      absl::StrCat("topic ", choice.topic, " has no partition ", index),
-                     absl::StrCat("it has the partitions 0 to ", topic.partitions_size() - 1),
+                     absl::StrCat("it has partitions 0 to ", topic.partitions_size() - 1),
                      absl::StrCat("barnabas topic describe ", choice.topic)};
     }
     out.push_back(topic.partitions(index));

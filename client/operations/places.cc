@@ -22,7 +22,7 @@ Result<std::set<TopicPartition>> expand(ClusterPort& brokers,
       if (std::find(all.begin(), all.end(), partition) == all.end()) {
         return Problem{ExitCode::kNotFound, tried,
                        absl::StrCat("topic ", choice.topic, " has no partition ", partition),
-                       absl::StrCat("it has the partitions 0 to ", all.size() - 1),
+                       absl::StrCat("it has partitions 0 to ", all.size() - 1),
                        absl::StrCat("barnabas topic describe ", choice.topic)};
       }
       out.insert({choice.topic, partition});

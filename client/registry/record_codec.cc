@@ -57,8 +57,9 @@ Result<schema::SchemaPtr> SchemaDecoder::find(std::string_view topic, const Fram
   std::erase_if(failures, [&](const auto& entry) { return now >= entry.second.until; });
   if (const auto found = failures.find(key); found != failures.end()) return found->second.problem;
   if (failures.size() >= kMaxFailedLookups || now >= deadline) {
-    return undecodable(schema_label(field) + " was not looked up: " +
-                       (now >= deadline ? "the time is up" : "too many lookups have failed"));
+    return undecodable(
+        schema_label(field) + " was not looked up: " +
+        (now >= deadline ? "the lookups timed out" : "too many lookups have failed"));
   }
 
   const auto version = field.guid.empty() ? get_by_id(registry_, field.id, subject, topic)

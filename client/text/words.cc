@@ -22,7 +22,7 @@ std::string nearest(std::string_view word, const std::vector<std::string>& candi
 }
 
 std::string cause_of_unknown(const std::string& meant) {
-  return meant.empty() ? "nothing there has a similar name" : "perhaps " + meant + " was meant";
+  return meant.empty() ? "no similar name exists" : "perhaps " + meant + " was meant";
 }
 
 std::string counted(int64_t n, const char* one, const char* many) {

@@ -78,7 +78,7 @@ int64_t ConfigReader::number(std::string_view key, int64_t otherwise, int64_t mi
     return otherwise;
   }
   if (value < min || value > max) {
-    fail(key, absl::StrCat("must lie between ", min, " and ", max));
+    fail(key, absl::StrCat("must be between ", min, " and ", max));
     return otherwise;
   }
   return value;

@@ -34,7 +34,7 @@ TEST(ConfigReader, StoresEachLineInTheFieldOfItsRow) {
 TEST(ConfigReader, AnInvalidLineIsReportedAndKeepsTheDefault) {
   ReadSettings settings;
   EXPECT_THAT(read_rows_from("count=2147483648\nenabled=yes\nshare=nan\nmode=c\n", settings),
-              testing::ElementsAre("f:1: count=2147483648: must lie between 1 and 2147483647",
+              testing::ElementsAre("f:1: count=2147483648: must be between 1 and 2147483647",
                                    "f:2: enabled=yes: must be true or false",
                                    "f:3: share=nan: must be a number from 0 to 1",
                                    "f:4: mode=c: must be one of a,b"));

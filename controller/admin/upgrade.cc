@@ -24,7 +24,7 @@ void add_obstacle(const proto::NodeLevels& node, int32_t level, proto::UpgradeAn
     answer.add_obstacles(
         absl::StrCat(name, " supports levels ", node.min(), " to ", node.max(),
                      ": start it with the new release",
-                     node.running() ? "" : ", or unregister it if it is gone for good"));
+                     node.running() ? "" : ", or unregister it if it is permanently lost"));
   }
 }
 

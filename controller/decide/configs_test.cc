@@ -150,7 +150,7 @@ TEST_F(ConfigsTest, WhatClientsAreToldOfABrokerIsThatBrokersOwn) {
   EXPECT_NE(answer.resources(0).error().message().find("has no listener of that name"),
             std::string::npos);
   EXPECT_EQ(answer.resources(1).error().code(), 42);
-  EXPECT_NE(answer.resources(1).error().message().find("each broker's own"), std::string::npos);
+  EXPECT_NE(answer.resources(1).error().message().find("a per-broker setting"), std::string::npos);
   EXPECT_EQ(answer.resources(2).error().code(), 102);
   EXPECT_EQ(told(), listener + "://broker.lan:9093");
   change(resource(4, "2"), "advertised.listeners", "", proto::ConfigChange::DELETE);

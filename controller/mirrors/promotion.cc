@@ -121,7 +121,7 @@ class Readiness {
       failure_ = {ErrorCode::kPolicyViolation,
                   absl::StrCat(place(), " has stopped (", state.mirror->stop_cause,
                                "): ", state.mirror->stop_detail,
-                               ". Only a failover takes a topic as it is.")};
+                               ". Only a failover accepts an incomplete copy.")};
       return;
     }
     const MirrorReports::Row* row =
@@ -158,7 +158,7 @@ class Readiness {
     for (const std::string& id : offsets.capped()) {
       if (!is_chosen([&](const TopicImage& one) { return one.id.view() == id; })) continue;
       wait(absl::StrCat(image_.topic(metadata::uuid_of(id))->name,
-                        ": a group's offset in the source lies beyond the copy"));
+                        ": a group's offset in the source is beyond the end of the copy"));
     }
     for (const std::string& group : offsets.active_groups()) {
       if (answer_.active_groups_size() < kMaxListed) answer_.add_active_groups(group);

@@ -119,7 +119,8 @@ absl::StatusOr<std::string> response_of_rpc(const std::string& method,
       proto::AdminAnswer::descriptor()->FindFieldByNumber(answer.kind_case());
   if (field == nullptr ||
       field->message_type() != admin_service().FindMethodByName(method)->output_type()) {
-    return absl::InternalError(absl::StrCat("the handler of ", method, " gave no such response"));
+    return absl::InternalError(
+        absl::StrCat("the handler of ", method, " returned the wrong type of response"));
   }
   const Message& response = proto::AdminAnswer::GetReflection()->GetMessage(answer, field);
   if (const proto::Error* error = error_of_all_items(response)) return status_of(*error, {});

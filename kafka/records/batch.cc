@@ -25,7 +25,7 @@ std::string_view codec_name(Codec codec) {
 absl::StatusOr<size_t> BatchView::peek_size(std::string_view prefix) {
   if (prefix.size() < kBatchPrefixSize) {
     return absl::OutOfRangeError(
-        absl::StrCat("only ", prefix.size(), " bytes, not even the length of a record batch"));
+        absl::StrCat("only ", prefix.size(), " bytes, too few for a record batch's length field"));
   }
   const auto length = load_big_endian<int32_t>(prefix.data() + 8);
   if (length < static_cast<int32_t>(kBatchHeaderSize - kBatchPrefixSize)) {

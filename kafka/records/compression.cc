@@ -22,7 +22,7 @@ absl::StatusOr<std::string> decompress(Codec codec, std::string_view input,
       return zstd_decompress(input, bound);
   }
   return absl::UnimplementedError(
-      absl::StrCat("there is no codec ", static_cast<int>(codec), "; known are 0 to 4"));
+      absl::StrCat("there is no codec ", static_cast<int>(codec), "; the valid codecs are 0 to 4"));
 }
 
 absl::StatusOr<std::string> compress(Codec codec, std::string_view input,
@@ -40,7 +40,7 @@ absl::StatusOr<std::string> compress(Codec codec, std::string_view input,
       return zstd_compress(input, level.value_or(3));
   }
   return absl::UnimplementedError(
-      absl::StrCat("there is no codec ", static_cast<int>(codec), "; known are 0 to 4"));
+      absl::StrCat("there is no codec ", static_cast<int>(codec), "; the valid codecs are 0 to 4"));
 }
 
 }  // namespace barnabas::kafka

@@ -110,7 +110,7 @@ bool Validator::check_header() {
   }
   if (!batch().crc_matches()) {
     return stop(ErrorCode::kCorruptMessage,
-                absl::StrCat("the checksum is ", batch().stored_crc(), ", but the bytes give ",
+                absl::StrCat("the checksum is ", batch().stored_crc(), ", but the computed one is ",
                              batch().computed_crc()));
   }
   const int64_t by_offsets = static_cast<int64_t>(batch().last_offset_delta()) + 1;

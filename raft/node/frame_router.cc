@@ -54,7 +54,7 @@ PeerLinks::Listener::Heard FrameRouter::frame(Channel, const Buffer& bytes,
   }
   if (!identity_.heard(head)) {
     LOG_EVERY_N(WARNING, 20) << "controller " << head.from.id
-                             << ": a frame of a process that is not the newest of its directory";
+                             << ": a frame from a stale incarnation of its directory";
     return {kNoController, encode(connections_.head_to(head.from, Term{0}),
                                   *identity_.acquaintances().of(head.from))};
   }

@@ -192,7 +192,7 @@ void NodeImpl::drop_core() {
   receiver_.end_fetch();
   end_leading();
   requests_.core_stopped();
-  changes_.answer_transfer(absl::AbortedError("storage trouble"));
+  changes_.answer_transfer(absl::AbortedError("the Raft storage failed"));
   leadership_.core_stopped(term());
   connections_.close();
 }

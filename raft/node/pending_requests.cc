@@ -67,9 +67,12 @@ void PendingRequests::leadership_ended() {
 
 void PendingRequests::core_stopped() {
   CHECK(in_flight_.empty());
-  for (auto& [id, done] : std::exchange(reads_, {})) done(absl::AbortedError("storage trouble"));
+  for (auto& [id, done] : std::exchange(reads_, {})) {
+    done(absl::AbortedError("the Raft storage failed"));
+  }
   for (Node::Proposed& done : std::exchange(undecided_, {})) {
-    done(absl::AbortedError("storage trouble; whether the entry is committed is not known"));
+    done(
+        absl::AbortedError("the Raft storage failed; whether the entry is committed is not known"));
   }
 }
 

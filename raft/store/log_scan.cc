@@ -47,7 +47,7 @@ class Scan {
       out_.end = file_base;
       out_.base.index = LogIndex{file_base.value() - 1};
     } else if (!broken() && file_base != out_.end) {
-      out_.broken = absl::StrCat("a gap in front of ", name);
+      out_.broken = absl::StrCat("a gap before ", name);
     }
     any_file_ = true;
     size_t at = 0;
@@ -74,8 +74,8 @@ class Scan {
     }
     const bool first = out_.empty;
     if (!first && (stored.previous_term != last_term_ || id.term < last_term_)) {
-      return absl::DataLossError(absl::StrCat("entry ", id.index.value(),
-                                              " continues another log than the one before it"));
+      return absl::DataLossError(
+          absl::StrCat("entry ", id.index.value(), " does not continue the preceding entry"));
     }
     if (first) out_.base.term = stored.previous_term;
     out_.empty = false;

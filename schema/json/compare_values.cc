@@ -18,7 +18,7 @@ bool Comparison::covers_keywords(const Node& reader, const View& writer, const P
     const bool differs_in_spelling = (writer.types & ~shared) == kWholeNumber;
     fail(reader.types == 0 ? at : at / "type", shared == 0 ? "TYPE_CHANGED" : "TYPE_NARROWED",
          differs_in_spelling
-             ? "The reader follows draft 4, where 1.0 is no integer, but the writer allows it."
+             ? "The reader follows draft 4, where 1.0 is not an integer, but the writer allows it."
              : absl::StrFormat("The reader accepts %s, but the writer allows %s.",
                                describe_types(reader.types), describe_types(writer.types)));
     if (shared == 0) return false;

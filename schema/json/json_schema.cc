@@ -49,7 +49,9 @@ class JsonSchema final : public CompiledSchema {
   }
 
   absl::StatusOr<std::vector<Break>> breaks_reading(const Schema& writer) const override {
-    if (writer.type() != type()) return absl::InvalidArgumentError("the writer is no JSON Schema");
+    if (writer.type() != type()) {
+      return absl::InvalidArgumentError("the writer's schema is not a JSON Schema");
+    }
     return Comparison().run(graph_, graph_of(writer));
   }
 

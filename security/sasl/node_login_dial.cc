@@ -25,7 +25,9 @@ class DialledNodeLink final : public NodeLink {
 
  private:
   void opened() override {
-    if (!inner_->peer_uses_logins()) return go_without_login("it takes no login from nodes");
+    if (!inner_->peer_uses_logins()) {
+      return go_without_login("it does not accept logins from nodes");
+    }
     timer_.after(NodeLoginTransport::kLoginTimeout, [this] { closed(Close::kTimeout); });
     send_text(std::string(name_of(options_.own.mechanism)) + '\0' + exchange_.first_message());
   }

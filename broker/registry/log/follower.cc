@@ -94,7 +94,7 @@ void Follower::advance() {
   follow_image();
   if (append_.has_value() && (append_->at != position() || replayer_.is_loading())) {
     reached("registry: a write was decided again");
-    finish_append(absl::AbortedError("another change came first"));
+    finish_append(absl::AbortedError("a concurrent change was appended first"));
   }
   if (!topic_.is_finalized) {
     trouble_ = "the schema registry needs a newer metadata.version: run barnabas upgrade finalize";

@@ -227,7 +227,7 @@ class DevRun {
   // A thread of a node that failed may hang in the kernel, so nothing is waited for.
   void failed(const std::string& node, const absl::Status& status) {
     output_.fail({ExitCode::kFailed, absl::StrCat("run ", node), std::string(status.message()),
-                  "its disk is full or failing, or its port was taken meanwhile",
+                  "its disk is full or failing, or another process has taken its port",
                   absl::StrCat("the log under ", plan_.directory, "/logs says more")});
     leave_at_once(static_cast<int>(ExitCode::kFailed));
   }

@@ -81,11 +81,12 @@ std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
   std::vector<Advice> out;
   for (const proto::BrokerView& broker : cluster.brokers()) {
     if (broker.state() == "running") continue;
-    out.push_back({absl::StrCat("broker ", broker.id(), " is ", broker.state()),
-                   "it is down, starting or stopping, or cannot reach the controllers",
-                   absl::StrCat("start it and read its log; if it is gone for good, barnabas node "
-                                "decommission ",
-                                broker.id())});
+    out.push_back(
+        {absl::StrCat("broker ", broker.id(), " is ", broker.state()),
+         "it is down, starting or stopping, or cannot reach the controllers",
+         absl::StrCat("start it and read its log; if it is permanently lost, barnabas node "
+                      "decommission ",
+                      broker.id())});
   }
   if (quorum != nullptr && quorum->answered_by() == quorum->leader()) {
     for (const proto::VoterView& voter : quorum->voters()) {

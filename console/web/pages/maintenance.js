@@ -32,7 +32,7 @@ async function decommissionDialog(node) {
   try {
     const { replicas, bytes } = (await command("node decommission", { node, "--dry-run": true }))
       .result;
-    const text = `This moves ${plural(replicas, "replica")} (${size(bytes)}) to other brokers, and then removes the broker from the cluster for good.`;
+    const text = `This moves ${plural(replicas, "replica")} (${size(bytes)}) to other brokers, and then removes the broker from the cluster permanently.`;
     fill(preview, h("p", {}, text), throttleField(throttle));
     submitButton.disabled = false;
   } catch (error) {

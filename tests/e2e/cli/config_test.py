@@ -63,7 +63,7 @@ class ConfigCheck(unittest.TestCase):
             "file": self.path, "role": "broker", "ok": False, "settings": 5, "errors": 1, "remarks": 1,
             "findings": [
                 {"severity": "error", "line": 4, "key": "num.network.threads",
-                 "text": f"{self.path}:4: num.network.threads=0: must lie between 1 and 64"},
+                 "text": f"{self.path}:4: num.network.threads=0: must be between 1 and 64"},
                 {"severity": "remark", "line": None, "key": None,
                  "text": "ignored, not needed here: num.io.threads"}]})
 

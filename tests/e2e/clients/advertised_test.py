@@ -251,7 +251,7 @@ class Advertised(harness.ClusterTest):
         ran = self.cluster.barnabas("config", "set", "--cluster", f"advertised={self.told}",
                                     check=False)
         self.assertEqual(ran.returncode, 1)
-        self.assertIn("each broker's own", ran.stderr)
+        self.assertIn("a per-broker setting", ran.stderr)
         self.assertEqual(json.loads(self.cluster.barnabas(
             "config", "get", "--node", 2, "advertised", "--format", "json").stdout)["configs"][0]
             ["value"], "auto")
