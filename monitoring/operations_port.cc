@@ -57,16 +57,16 @@ class Asking : public std::enable_shared_from_this<Asking> {
   Asking(std::shared_ptr<EventLoop> home, std::shared_ptr<Observed> observed, Done done)
       : home_(std::move(home)), observed_(std::move(observed)), done_(std::move(done)) {}
 
-  // `look`: the first of them looks, too.
-  void ask(const std::vector<Observed::Loop>& loops, bool look, Duration limit) {
+  // With `capture`, the first loop also runs capture_state().
+  void ask(const std::vector<Observed::Loop>& loops, bool capture, Duration limit) {
     begun_ = home_->now();
     missing_ = loops.size();
     for (const Observed::Loop& loop : loops) turns_.push_back({loop.name, std::nullopt});
     if (loops.empty()) return finish();
     timer_.after(limit, [self = shared_from_this()] { self->finish(); });
     for (size_t i = 0; i < loops.size(); ++i) {
-      loops[i].loop->post([self = shared_from_this(), i, look] {
-        if (look && i == 0) self->observed_->look();
+      loops[i].loop->post([self = shared_from_this(), i, capture] {
+        if (capture && i == 0) self->observed_->capture_state();
         const Duration took = self->home_->now() - self->begun_;
         self->home_->post([self, i, took] { self->answered(i, took); });
       });
@@ -189,12 +189,14 @@ class ServedPort final : public OperationsPort {
                             "\n"};
   }
 
-  void ask(const std::vector<Observed::Loop>& loops, bool look, Duration limit, Asking::Done done) {
-    std::make_shared<Asking>(server_->loop(), observed_, std::move(done))->ask(loops, look, limit);
+  void ask(const std::vector<Observed::Loop>& loops, bool capture, Duration limit,
+           Asking::Done done) {
+    std::make_shared<Asking>(server_->loop(), observed_, std::move(done))
+        ->ask(loops, capture, limit);
   }
 
   void metrics(MetricsQuery query, Respond respond) {
-    ask(observed_->loops(), /*look=*/true, options_.scrape_limit,
+    ask(observed_->loops(), /*capture=*/true, options_.scrape_limit,
         [this, query = std::move(query),
          respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Exposition out;
@@ -220,7 +222,7 @@ class ServedPort final : public OperationsPort {
     std::vector<Observed::Loop> loops = observed_->loops();
     // Starting is work of the first loop, and may take long.
     if (!loops.empty() && !observed_->startup().ok()) loops.erase(loops.begin());
-    ask(loops, /*look=*/false, options_.live_limit,
+    ask(loops, /*capture=*/false, options_.live_limit,
         [this, respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Health health;
           for (const Turn& turn : turns) {
@@ -238,7 +240,7 @@ class ServedPort final : public OperationsPort {
     if (Health startup = observed_->startup(); !startup.ok()) return respond(startup.response());
     std::vector<Observed::Loop> loops = observed_->loops();
     if (!loops.empty()) loops.resize(1);
-    ask(loops, /*look=*/true, options_.scrape_limit,
+    ask(loops, /*capture=*/true, options_.scrape_limit,
         [this, needs_catch_up,
          respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Health health = observed_->ready();

@@ -7,7 +7,7 @@
 //   GET /healthz/caught-up  is it ready, and has it caught up once since its start?
 //   GET /healthz/startup  is it through with starting? Until then live asks for less
 //
-// Why a look does not disturb what it looks at: all work is on this port's own thread. Each loop of
+// A scrape does not disturb the daemon, because all work is on this port's own thread. Each loop of
 // the daemon gets one task, which notes when it ran, and on the first of them copies what only that
 // loop may see. A loop that does not run its task in time is told apart, and the answer is made
 // without it: a daemon that hangs still shows that it hangs.
@@ -61,8 +61,9 @@ class Observed {
   // The loops that must make progress. They must outlive the port. Any thread.
   virtual std::vector<Loop> loops() = 0;
   // On the first of loops(): copies what may be seen there only.
-  virtual void look() = 0;
-  // On the port's thread, after look() (unless the loop hangs: then what it copied last counts).
+  virtual void capture_state() = 0;
+  // On the port's thread, after capture_state() (unless the loop hangs: then what it copied last
+  // counts).
   virtual void collect(const MetricsQuery& query, Exposition& into) = 0;
   virtual Health ready() = 0;
   // After ready() has passed: what it has yet to copy from other nodes.

@@ -31,7 +31,7 @@ class Process final : public Observed {
   std::vector<Loop> loops() override {
     return {{"first", &first.loop()}, {"second", &second.loop()}};
   }
-  void look() override {
+  void capture_state() override {
     EXPECT_TRUE(first.loop().here());
     ++looks;
   }

@@ -9,7 +9,7 @@ namespace {
 // Request the next block when fewer ids than this are left.
 constexpr int32_t kLow = 100;
 
-ProducerId take(broker::ProducerIdBlock& from) {
+ProducerId allocate_id(broker::ProducerIdBlock& from) {
   const ProducerId id = from.first;
   from.first = from.first.next();
   --from.count;
@@ -31,7 +31,7 @@ void ProducerIds::next(Executor& loop, Done done) {
     MutexLock lock(mutex_);
     if (present_.count == 0) present_ = std::exchange(following_, {});
     if (present_.count > 0) {
-      id = take(present_);
+      id = allocate_id(present_);
     } else if (waiting_.size() < kMaxWaiting) {
       waiting_.push_back(*std::exchange(asker, std::nullopt));
     }
@@ -58,7 +58,7 @@ void ProducerIds::arrived(absl::StatusOr<broker::ProducerIdBlock> block) {
     } else {
       (present_.count == 0 ? present_ : following_) = *block;
       while (!waiting_.empty() && present_.count > 0) {
-        answers.emplace_back(std::move(waiting_.front()), take(present_));
+        answers.emplace_back(std::move(waiting_.front()), allocate_id(present_));
         waiting_.pop_front();
       }
     }

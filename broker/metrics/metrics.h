@@ -38,7 +38,8 @@ struct MetricsSources {
   const clients::Telemetry& telemetry;
 };
 
-// A copy of state that only the metadata loop may access, from the last BrokerObservation::look().
+// A copy of state that only the metadata loop may access, from the last
+// BrokerObservation::capture_state().
 struct SessionFacts {
   bool serving = false;
   bool stopping = false;

@@ -45,11 +45,11 @@ void Runner::restart_source() {
   context_.source =
       std::make_unique<Source>(context_.link, context_.broker.open, context_.loop, [this] {
         copier_.find_leaders();
-        look_at_source();
+        refresh_source();
       });
 }
 
-void Runner::look_at_source() {
+void Runner::refresh_source() {
   discovery_->tick();
   groups_->tick();
 }
@@ -65,7 +65,7 @@ CopyTotals Runner::tick() {
     report.set_problem(readable_utf8(context_.source->problem()));
     if (discovery_->report().has_value()) *report.mutable_discovery() = *discovery_->report();
     *report.mutable_offsets() = groups_->report();
-    look_at_source();
+    refresh_source();
   }
   CopyTotals totals = copier_.tick(report);
   const Instant now = context_.loop.now();

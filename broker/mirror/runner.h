@@ -29,7 +29,7 @@ class Runner {
 
  private:
   void restart_source();
-  void look_at_source();
+  void refresh_source();
   void raise_conditions(const proto::MirrorReport& report, const CopyTotals& totals);
 
   Conditions& conditions_;

@@ -119,7 +119,7 @@ void SaslGate::handshake(const api::Request& request, api::Responder& responder)
   received_ = request.received;
   raw_ = request.version == 0;
   start_deadline();
-  take(session_.handshake(message.mechanism));
+  handle_step(session_.handshake(message.mechanism));
 }
 
 void SaslGate::authenticate(const api::Request& request, api::Responder& responder) {
@@ -128,17 +128,17 @@ void SaslGate::authenticate(const api::Request& request, api::Responder& respond
   responder_ = responder;
   is_handshake_ = false;
   received_ = request.received;
-  take(session_.receive(message.auth_bytes, received_));
+  handle_step(session_.receive(message.auth_bytes, received_));
 }
 
 void SaslGate::raw_frame(std::string_view message) {
   if (waiting_) return connection_.close_because("it sent a frame during a SASL login");
   received_ = facts_.loop->now();
   is_handshake_ = false;
-  take(session_.receive(message, received_));
+  handle_step(session_.receive(message, received_));
 }
 
-void SaslGate::take(sasl::Step step) {
+void SaslGate::handle_step(sasl::Step step) {
   switch (step.kind) {
     case sasl::Step::Kind::kReply:
       return respond(step);
@@ -168,7 +168,7 @@ void SaslGate::checked(const sasl::Verdict& verdict) {
   }
   waiting_ = false;
   grant_ = verdict.grant;
-  take(session_.checked(verdict, facts_.loop->now()));
+  handle_step(session_.checked(verdict, facts_.loop->now()));
   if (!waiting_) resume_();
 }
 

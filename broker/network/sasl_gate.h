@@ -53,7 +53,7 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   void authenticate(const api::Request& request, api::Responder& responder);
   void refuse_request(const api::Request& request);
 
-  void take(sasl::Step step);
+  void handle_step(sasl::Step step);
   void checked(const sasl::Verdict& verdict);
   void logged_in();
   void fail(sasl::Step step);

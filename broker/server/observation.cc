@@ -31,10 +31,10 @@ void BrokerObservation::show(Broker& broker) {
             parts.services->shares, *parts.client_table, *parts.telemetry},
         std::move(io_threads));
   }
-  look();
+  capture_state();
 }
 
-void BrokerObservation::look() {
+void BrokerObservation::capture_state() {
   if (broker_ == nullptr) return;
   SessionFacts facts;
   facts.serving = broker_->is_serving();

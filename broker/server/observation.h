@@ -30,7 +30,7 @@ class BrokerObservation final : public http::Observed {
   void show(Broker& broker);
 
   std::vector<Loop> loops() override { return loops_; }
-  void look() override;
+  void capture_state() override;
   void collect(const http::MetricsQuery& query, Exposition& into) override;
   http::Health ready() override;
   std::vector<std::string> backlog() override;

@@ -20,7 +20,7 @@ const char* method_of(Channel channel);
 struct UnaryService {
   std::shared_ptr<FairRunner> runner;
   std::shared_ptr<GrpcTransport::Unary> handler;
-  bool goes_on;  // a stream: the next request follows the response
+  bool is_stream;  // the next request follows the response
   GrpcTransport::Admit admit = nullptr;
 };
 using UnaryServices = std::map<std::string, UnaryService>;

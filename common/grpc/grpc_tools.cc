@@ -24,7 +24,7 @@ using google::protobuf::FileDescriptorProto;
 using HealthResponse = grpc::health::v1::HealthCheckResponse;
 using HealthState = HealthResponse::ServingStatus;
 
-constexpr Duration kLookEvery = std::chrono::milliseconds(250);
+constexpr Duration kHealthPollInterval = std::chrono::milliseconds(250);
 constexpr size_t kWatchersMax = 1'000;
 constexpr char kHealth[] = "grpc.health.v1.Health";
 constexpr char kReflection[] = "grpc.reflection.v1.ServerReflection";
@@ -126,7 +126,7 @@ class Health : public std::enable_shared_from_this<Health> {
     const HealthState state = state_of(*service);
     watcher->tell(response(state));
     watchers_.push_back({*std::move(service), state, std::move(watcher)});
-    if (watchers_.size() == 1) look_later();
+    if (watchers_.size() == 1) schedule_health_poll();
   }
 
  private:
@@ -156,13 +156,13 @@ class Health : public std::enable_shared_from_this<Health> {
     return *serving ? HealthResponse::SERVING : HealthResponse::NOT_SERVING;
   }
 
-  void look_later() {
-    loop_.after(kLookEvery, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->look();
+  void schedule_health_poll() {
+    loop_.after(kHealthPollInterval, [weak = weak_from_this()] {
+      if (const auto self = weak.lock()) self->notify_watchers();
     });
   }
 
-  void look() {
+  void notify_watchers() {
     std::erase_if(watchers_, [](const Watching& one) { return one.watcher->is_gone(); });
     for (Watching& one : watchers_) {
       const HealthState state = state_of(one.service);
@@ -170,7 +170,7 @@ class Health : public std::enable_shared_from_this<Health> {
       one.told = state;
       one.watcher->tell(response(state));
     }
-    if (!watchers_.empty()) look_later();
+    if (!watchers_.empty()) schedule_health_poll();
   }
 
   Executor& loop_;

@@ -43,8 +43,8 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
   }
 
   void read() {
-    call_->usage->begin(service_.goes_on ? GrpcUsage::Stage::kListening
-                                         : GrpcUsage::Stage::kReading);
+    call_->usage->begin(service_.is_stream ? GrpcUsage::Stage::kListening
+                                           : GrpcUsage::Stage::kReading);
     queue_->start([self = shared_from_this()](bool ok) { ok ? self->received() : self->no_more(); },
                   [this](void* tag) { call_->stream.Read(&request_, tag); });
   }
@@ -82,7 +82,7 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
 
   // The caller is gone; or, of a stream, has asked all that it wanted to.
   void no_more() {
-    if (!service_.goes_on) return;
+    if (!service_.is_stream) return;
     answered_ = true;
     queue_->start([self = shared_from_this()](bool) {},
                   [this](void* tag) { call_->stream.Finish(grpc::Status::OK, tag); });
@@ -90,7 +90,7 @@ class UnaryCall final : public std::enable_shared_from_this<UnaryCall> {
 
   void answer(absl::StatusOr<std::string> response) {
     call_->usage->hold(response.ok() ? response->size() : 0);
-    if (response.ok() && service_.goes_on) {
+    if (response.ok() && service_.is_stream) {
       queue_->start(
           [self = shared_from_this()](bool ok) {
             if (ok) self->read();

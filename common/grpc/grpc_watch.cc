@@ -49,14 +49,14 @@ void GrpcWatch::tell(std::string state) {
   const MutexLock lock(mutex_);
   if (gone_ || end_.has_value()) return;
   news_ = std::move(state);
-  go_on();
+  write_next();
 }
 
 void GrpcWatch::end(absl::Status status) {
   const MutexLock lock(mutex_);
   if (gone_ || end_.has_value()) return;
   end_ = std::move(status);
-  go_on();
+  write_next();
 }
 
 bool GrpcWatch::is_gone() const {
@@ -69,7 +69,7 @@ bool GrpcWatch::has_unsent() const {
   return news_.has_value();
 }
 
-void GrpcWatch::go_on() {
+void GrpcWatch::write_next() {
   if (busy_ || gone_) return;
   const auto completion = [self = shared_from_this()](bool ok) { self->done(ok); };
   if (news_.has_value()) {
@@ -93,7 +93,7 @@ void GrpcWatch::done(bool ok) {
   gone_ = gone_ || !ok || finished_;
   if (gone_) return release();
   call_->usage->hold(0);
-  go_on();
+  write_next();
 }
 
 void GrpcWatch::client_left() {

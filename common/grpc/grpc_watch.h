@@ -39,7 +39,7 @@ class GrpcWatch final : public GrpcTransport::Watcher,
 
   void read(FairRunner& runner, std::shared_ptr<GrpcTransport::Watch> handler);
   // Starts the next operation, unless one is in flight.
-  void go_on() REQUIRES(mutex_);
+  void write_next() REQUIRES(mutex_);
   void done(bool ok);
   void client_left();
   void release() REQUIRES(mutex_);

@@ -19,7 +19,7 @@ namespace {
 // A voter that stays silent this long after a removal was requested counts as down: the leader has
 // sent it many heartbeats by then.
 constexpr Duration kSilent = std::chrono::seconds(2);
-constexpr Duration kLookAgain = std::chrono::milliseconds(25);
+constexpr Duration kPollInterval = std::chrono::milliseconds(25);
 
 std::string name_of(ControllerId id) { return absl::StrCat("controller ", id.value()); }
 
@@ -203,7 +203,7 @@ void QuorumChanges::consider() {
   const Failure failure = check_majority(change, node_->status(), self_, since);
   if (!failure.failed()) return begin(change);
   if (since >= kSilent) return ended(absl::FailedPreconditionError(failure.message));
-  under_way_->look.after(kLookAgain, [this] { consider(); });
+  under_way_->look.after(kPollInterval, [this] { consider(); });
 }
 
 void QuorumChanges::begin(const QuorumChange& change) {

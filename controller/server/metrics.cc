@@ -77,7 +77,7 @@ ClusterFacts collect_cluster_facts(const metadata::Image& image) {
   return out;
 }
 
-void UncleanElections::look(const metadata::Image& image) {
+void UncleanElections::update(const metadata::Image& image) {
   for (const auto& [name, id] : image.topics_by_name()) {
     const metadata::TopicImage& topic = *image.topic(id);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {

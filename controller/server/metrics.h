@@ -36,7 +36,7 @@ ClusterFacts collect_cluster_facts(const metadata::Image& image);
 // the image shows those of every controller. Deleting a topic does not lower the count.
 class UncleanElections {
  public:
-  void look(const metadata::Image& image);
+  void update(const metadata::Image& image);
   int64_t count() const { return count_; }
 
  private:

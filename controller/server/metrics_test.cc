@@ -66,18 +66,18 @@ TEST_F(ControllerMetricsTest, UncleanElectionsAreCountedFromTheFirstLookOn) {
   const auto before = static_cast<int64_t>(cluster_.partition("fast").lineage.value());
   ASSERT_GT(before, 0);
   UncleanElections elections;
-  elections.look(metadata::Image());  // of a controller with an empty disk
-  elections.look(cluster_.image());
+  elections.update(metadata::Image());  // of a controller with an empty disk
+  elections.update(cluster_.image());
   EXPECT_EQ(elections.count(), 0);  // history
-  elections.look(cluster_.image());
+  elections.update(cluster_.image());
   EXPECT_EQ(elections.count(), 0);
   unclean();
-  elections.look(cluster_.image());
+  elections.update(cluster_.image());
   EXPECT_EQ(elections.count(),
             static_cast<int64_t>(cluster_.partition("fast").lineage.value()) - before);
   EXPECT_GT(elections.count(), 0);
   const int64_t counted = elections.count();
-  elections.look(cluster_.image());
+  elections.update(cluster_.image());
   EXPECT_EQ(elections.count(), counted);
 }
 

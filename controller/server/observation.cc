@@ -9,10 +9,10 @@ namespace barnabas::controller {
 void ControllerObservation::show(Controller& controller, raft::Node& node) {
   controller_ = &controller;
   node_ = &node;
-  look();
+  capture_state();
 }
 
-void ControllerObservation::look() {
+void ControllerObservation::capture_state() {
   if (controller_ == nullptr) return;
   ControllerFacts facts;
   facts.started = true;
@@ -20,7 +20,7 @@ void ControllerObservation::look() {
   facts.sessions = static_cast<int64_t>(controller_->sessions());
   facts.cluster = collect_cluster_facts(controller_->committed_image());
   facts.moves = controller_->move_totals();
-  unclean_elections_.look(controller_->committed_image());
+  unclean_elections_.update(controller_->committed_image());
   facts.unclean_elections = unclean_elections_.count();
   facts.last_backup = controller_->last_backup();
   facts.quorum = node_->status();

@@ -22,7 +22,7 @@ class ControllerObservation final : public http::Observed {
   void show(Controller& controller, raft::Node& node);
 
   std::vector<Loop> loops() override { return {{"controller", &loop_}}; }
-  void look() override;
+  void capture_state() override;
   void collect(const http::MetricsQuery& query, Exposition& into) override;
   http::Health ready() override;
   http::Health startup() override;

@@ -196,14 +196,14 @@ absl::Status ControllerProcess::open_port() {
 // Retries the start while the disk is full, so a restarted controller recovers without an operator,
 // as a running one does. The other controllers run the quorum meanwhile.
 void ControllerProcess::begin() {
-  constexpr auto kLookAgain = std::chrono::seconds(1);
+  constexpr auto kRetryInterval = std::chrono::seconds(1);
   if (stopping_) return;
   const absl::Status status = start();
   if (status.ok()) return;
   if (directory_ == nullptr || !storage::lacks_room(status)) return events_.ended(status);
   LOG_IF(ERROR, !std::exchange(lacks_space_, true))
       << status.message() << ": this controller waits until that is done";
-  thread_.loop().after(kLookAgain, [this] { begin(); });
+  thread_.loop().after(kRetryInterval, [this] { begin(); });
 }
 
 absl::Status ControllerProcess::start() {

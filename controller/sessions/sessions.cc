@@ -360,9 +360,9 @@ void Sessions::join(Session& session, Incarnation who) {
 }
 
 const std::vector<std::string>& Sessions::controllers() {
-  constexpr Duration kLookEvery = std::chrono::milliseconds(500);
+  constexpr Duration kRefreshInterval = std::chrono::milliseconds(500);
   const Instant now = loop_.now();
-  if (controllers_looked_at_.has_value() && now - *controllers_looked_at_ < kLookEvery) {
+  if (controllers_looked_at_.has_value() && now - *controllers_looked_at_ < kRefreshInterval) {
     return controllers_;
   }
   controllers_looked_at_ = now;

@@ -19,7 +19,7 @@ void DiskTrouble::storage_failed(const absl::Status& status) {
   if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
     suspend(status);
   } else {
-    stop_for_good(status);
+    stop_permanently(status);
   }
 }
 
@@ -33,7 +33,7 @@ void DiskTrouble::suspend(const absl::Status& status) {
 }
 
 // P13: a failed fsync is never retried. A new process must find out what the disk holds.
-void DiskTrouble::stop_for_good(const absl::Status& status) {
+void DiskTrouble::stop_permanently(const absl::Status& status) {
   LOG(ERROR) << "controller " << self_ << " stops permanently: " << status;
   fatal_ = status;
   reason_ = std::string(status.message());

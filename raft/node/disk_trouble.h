@@ -34,7 +34,7 @@ class DiskTrouble {
 
  private:
   void suspend(const absl::Status& status);
-  void stop_for_good(const absl::Status& status);
+  void stop_permanently(const absl::Status& status);
 
   const ControllerId self_;
   Executor& loop_;

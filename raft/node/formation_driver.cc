@@ -71,9 +71,9 @@ void FormationDriver::on_durable() {
 void FormationDriver::introduce_again() {
   introduce_timer_.cancel();
   // A node that is a voter in its own log but hears no leader may have been removed.
-  const bool settled =
+  const bool is_voter_with_leader =
       persistence_.formed() && driver_.is_voter() && driver_.core().leader().has_value();
-  if (!connections_.is_open() || settled) return;
+  if (!connections_.is_open() || is_voter_with_leader) return;
   FormationEffects effects;
   for (const ControllerId peer : connections_.reached()) formation_->reached(peer, effects);
   run(std::move(effects));

@@ -52,7 +52,7 @@ class Scan {
     any_file_ = true;
     size_t at = 0;
     while (at < bytes.size() && !broken()) {
-      const absl::StatusOr<size_t> size = take(bytes, at);
+      const absl::StatusOr<size_t> size = scan_entry(bytes, at);
       if (size.ok()) {
         at += *size;
       } else {
@@ -63,7 +63,7 @@ class Scan {
   }
 
   // The entry at `at`, if it continues the log; returns its size.
-  absl::StatusOr<size_t> take(const Buffer& bytes, size_t at) {
+  absl::StatusOr<size_t> scan_entry(const Buffer& bytes, size_t at) {
     ASSIGN_OR_RETURN(const kafka::BatchView batch,
                      kafka::BatchView::parse(bytes.view().substr(at)));
     ASSIGN_OR_RETURN(const StoredEntry stored, decode_entry(batch, bytes));

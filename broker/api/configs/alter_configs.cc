@@ -86,7 +86,7 @@ std::optional<Change::Operation> operation_of(int8_t number) {
   }
 }
 
-void take(const proto::AlteredResource& from, ResourceOutcome& outcome) {
+void copy_outcome(const proto::AlteredResource& from, ResourceOutcome& outcome) {
   outcome.error = static_cast<ErrorCode>(from.error().code());
   outcome.message = from.error().message();
 }
@@ -262,7 +262,7 @@ void ConfigChanges::carry_out(ConfigChanges changes, Services& services, const R
                 outcome.error = forwarded.error;
                 outcome.message = forwarded.message;
               } else if (static_cast<int>(i) < answered.size()) {
-                take(answered[static_cast<int>(i)], outcome);
+                copy_outcome(answered[static_cast<int>(i)], outcome);
               }
             }
             done(std::move(outcomes));

@@ -57,7 +57,7 @@ namespace {
 constexpr Duration kAskForRoomAgain = std::chrono::milliseconds(10);
 
 // The offset after the last batch in `records`, from which to watch for new records.
-Offset behind(const Buffer& records, Offset from) {
+Offset offset_after(const Buffer& records, Offset from) {
   kafka::BatchStream batches(records.view());
   while (const auto batch = batches.next()) from = std::max(from, batch->next_offset());
   return from;
@@ -196,7 +196,7 @@ void FetchCall::wait_for_records() {
 // Whether to read now. A fetch that has too little only counts new bytes, until they are enough.
 bool FetchCall::worth_reading() {
   // If nothing was found so far, a read covers only new records, which are usually enough.
-  if (total_bytes_ == 0 || enough()) return true;
+  if (total_bytes_ == 0 || can_complete()) return true;
   // A woken partition whose replica is gone cannot be counted, and its error must be sent.
   const bool lost = std::any_of(items_.begin(), items_.end(),
                                 [](const FetchItem& item) { return item.at.replica == nullptr; });
@@ -205,7 +205,7 @@ bool FetchCall::worth_reading() {
     item.answer = count_new_bytes(item);
     urgent_ |= needs_immediate_response(item);
   }
-  return enough();
+  return can_complete();
 }
 
 partition::FetchResult FetchCall::count_new_bytes(FetchItem& item) {
@@ -243,8 +243,8 @@ void FetchCall::read_from(size_t first) {
     if (cold.missed()) return read_uncached(i, std::move(cold));
     count_read(item);
   }
-  if (!enough()) count_the_rest();
-  if (enough()) return finish();
+  if (!can_complete()) count_the_rest();
+  if (can_complete()) return finish();
   forget_records();
   wait_for_records();
 }
@@ -264,7 +264,7 @@ void FetchCall::count_read(const FetchItem& item) {
 }
 
 // The reader thread gets copies, so the call is destroyed on its own loop if the client disconnects
-// meanwhile. enough() and watch_all() notice new records and the deadline afterwards.
+// meanwhile. can_complete() and watch_all() notice new records and the deadline afterwards.
 void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   on_reader_ = true;
   responder_.keep(shared_from_this());
@@ -296,7 +296,7 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
 void FetchCall::count_the_rest() {
   for (FetchItem& item : items_) {
     item.limit_left = item.max_bytes - std::min(item.max_bytes, item.answer.records.size());
-    item.counted = behind(item.answer.records, item.args.offset);
+    item.counted = offset_after(item.answer.records, item.args.offset);
     if (item.counted < item.answer.readable_end) count_new_bytes(item);
   }
 }
@@ -314,7 +314,7 @@ bool FetchCall::needs_immediate_response(const FetchItem& item) const {
          log_start_advanced(item);
 }
 
-bool FetchCall::nothing_asked() const {
+bool FetchCall::has_no_partitions() const {
   return session_ != nullptr ? session_->partitions().empty() : items_.empty();
 }
 
@@ -332,8 +332,8 @@ void FetchCall::add_woken_partitions() {
   if (items_.size() > known) find_replicas(known);
 }
 
-bool FetchCall::enough() const {
-  return urgent_ || nothing_asked() || total_bytes_ >= min_bytes_ ||
+bool FetchCall::can_complete() const {
+  return urgent_ || has_no_partitions() || total_bytes_ >= min_bytes_ ||
          connection_->loop->now() >= deadline_;
 }
 
@@ -366,7 +366,7 @@ bool FetchCall::watch_session() {
       entry.watched = !item.at.replica->watch(args, entry.watcher);
       news |= !entry.watched;
     }
-    const bool told = item.answer.high_watermark >= item.args.offset && !has_news(item);
+    const bool told = item.answer.high_watermark >= item.args.offset && !belongs_in_response(item);
     const bool has_records = item.args.offset < item.answer.readable_end;
     if (entry.watched && told && !has_records) session_->set_quiet(item.place, true);
     if (item.answer.out_of_sync) session_->recheck(entry.id);

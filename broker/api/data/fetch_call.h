@@ -92,16 +92,16 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void count_the_rest();
   void forget_records();
   bool needs_immediate_response(const FetchItem& item) const;
-  bool enough() const;
+  bool can_complete() const;
   bool watch_all();  // true: a partition has already changed
   bool watch_session();
   void add_woken_partitions();
-  bool nothing_asked() const;
+  bool has_no_partitions() const;
   void read_or_wait();
   void park();
   void finish();
   void answer_item(FetchItem& item, kafka::FetchResponse::PartitionData& out);
-  bool has_news(const FetchItem& item);
+  bool belongs_in_response(const FetchItem& item);
   bool log_start_advanced(const FetchItem& item) const;
   void refuse(kafka::ErrorCode error, const kafka::FetchRequest& message);
   void count(kafka::ErrorCode error) const;

@@ -13,7 +13,7 @@ using kafka::ErrorCode;
 using kafka::FetchRequest;
 using kafka::FetchResponse;
 
-bool FetchCall::has_news(const FetchItem& item) {
+bool FetchCall::belongs_in_response(const FetchItem& item) {
   const partition::FetchResult& answer = item.answer;
   if (!incremental_ || answer.error != ErrorCode::kNone || answer.diverging.has_value() ||
       answer.preferred != kNoBroker || !answer.records.empty()) {
@@ -83,7 +83,7 @@ void FetchCall::finish() {
                                       connection_->loop->now());
       }
     }
-    if (!has_news(item)) continue;
+    if (!belongs_in_response(item)) continue;
     if (first_error == ErrorCode::kNone) first_error = item.answer.error;
     const bool same_topic =
         !response.responses.empty() && response.responses.back().topic_id == item.topic_id &&

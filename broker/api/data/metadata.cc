@@ -207,14 +207,14 @@ std::vector<std::string> respond_or_list_missing(Services& services, const Reque
   return std::move(answer.wished());
 }
 
-constexpr Duration kLookAgain = std::chrono::milliseconds(2);
+constexpr Duration kFencingPollInterval = std::chrono::milliseconds(2);
 // A dead process's connections close one by one, so its clients may notice before this broker.
 constexpr Duration kMetadataRefreshDelay = std::chrono::milliseconds(5);
 // A request on a connection older than this is a refresh: periodic, or after losing a leader.
 constexpr Duration kBootstrapPeriod = std::chrono::milliseconds(100);
 
 // Whether this is the only live broker, so that there is no other broker's failure to wait for.
-bool alone(Services& services) {
+bool is_only_live_broker(Services& services) {
   bool others = false;
   services.session.with_image([&](const metadata::Image& image) {
     others = std::any_of(image.brokers().begin(), image.brokers().end(), [&](const auto& known) {
@@ -248,8 +248,8 @@ void respond_after_fencing(Duration wait, Services& services, Request request,
                     responder = std::move(responder)]() mutable {
     if (responder.abandoned()) return;
     if (is_fencing_pending(services)) {
-      return respond_after_fencing(kLookAgain, services, std::move(request), std::move(message),
-                                   std::move(responder));
+      return respond_after_fencing(kFencingPollInterval, services, std::move(request),
+                                   std::move(message), std::move(responder));
     }
     answer(services, std::move(request), std::move(message), std::move(responder));
   });
@@ -320,11 +320,12 @@ void handle_metadata(Services& services, Request request, Responder responder) {
   if (!decode(request, message, responder)) return;
   const bool brokers_only =
       message.topics.has_value() && message.topics->empty() && request.version > 0;
-  const bool asks_again =
-      request.received - request.connection->opened > kBootstrapPeriod && !alone(services);
+  const bool asks_again = request.received - request.connection->opened > kBootstrapPeriod &&
+                          !is_only_live_broker(services);
   if (!brokers_only && (asks_again || is_fencing_pending(services))) {
-    return respond_after_fencing(asks_again ? kMetadataRefreshDelay : kLookAgain, services,
-                                 std::move(request), std::move(message), std::move(responder));
+    return respond_after_fencing(asks_again ? kMetadataRefreshDelay : kFencingPollInterval,
+                                 services, std::move(request), std::move(message),
+                                 std::move(responder));
   }
   answer(services, std::move(request), std::move(message), std::move(responder));
 }

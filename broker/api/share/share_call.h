@@ -99,8 +99,8 @@ class ShareCall : public std::enable_shared_from_this<ShareCall> {
   std::optional<partition::FetchArgs> plan_read(ShareItem& item);
   // Both return true if the partition may have more.
   bool read(ShareItem& item);
-  bool take(ShareItem& item, const partition::FetchArgs& args,
-            const partition::FetchResult& answer);
+  bool handle_read_result(ShareItem& item, const partition::FetchArgs& args,
+                          const partition::FetchResult& answer);
   void end_pass();
   Instant collection_deadline() const;
   ShareItem& current() { return items_[(first_ + turn_) % items_.size()]; }

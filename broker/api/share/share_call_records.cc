@@ -133,7 +133,7 @@ bool ShareCall::read(ShareItem& item) {
   if (services_.readers != nullptr) args->cold = &cold;
   const partition::FetchResult answer = item.runner->replica().fetch(*args);
   args->cold = nullptr;
-  if (!cold.missed()) return take(item, *args, answer);
+  if (!cold.missed()) return handle_read_result(item, *args, answer);
 
   on_reader_ = true;
   responder_.hold_records(bytes_ + args->max_bytes);
@@ -150,15 +150,15 @@ bool ShareCall::read(ShareItem& item) {
         const std::shared_ptr<ShareCall> self = weak.lock();
         if (self == nullptr) return;
         self->on_reader_ = false;
-        if (!self->take(self->current(), args, *late)) ++self->turn_;
+        if (!self->handle_read_result(self->current(), args, *late)) ++self->turn_;
         self->continue_pass();
         self->finish_or_wait();
       });
   return false;
 }
 
-bool ShareCall::take(ShareItem& item, const partition::FetchArgs& args,
-                     const partition::FetchResult& answer) {
+bool ShareCall::handle_read_result(ShareItem& item, const partition::FetchArgs& args,
+                                   const partition::FetchResult& answer) {
   if (session_->fetches != fetch_number_) return false;
   const bool out_of_range = answer.error == ErrorCode::kOffsetOutOfRange;
   if (out_of_range && args.offset < answer.log_start) {

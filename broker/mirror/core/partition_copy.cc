@@ -156,7 +156,7 @@ PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask&
     has_epoch(local, next.source_epoch);
     return {};
   }
-  return take(local, next, now);
+  return accept_batches(local, next, now);
 }
 
 PartitionCopy::Step PartitionCopy::diverged(const CopyPosition& local, Offset at) {
@@ -213,8 +213,8 @@ PartitionCopy::Step PartitionCopy::failed(const CopyPosition& local, ErrorCode e
   return {.needs_start = true};
 }
 
-PartitionCopy::Step PartitionCopy::take(const CopyPosition& local, const Continuation& next,
-                                        Now now) {
+PartitionCopy::Step PartitionCopy::accept_batches(const CopyPosition& local,
+                                                  const Continuation& next, Now now) {
   if (next.batches.empty() && next.flaw != Continuation::Flaw::kNone) {
     refuse(local, next.flaw, now.time);
     return {};

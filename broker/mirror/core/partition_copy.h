@@ -118,7 +118,7 @@ class PartitionCopy {
   Step diverged(const CopyPosition& local, Offset at);
   void compare(const CopyPosition& local, const Fetched& data);
   void stop_as_diverged(const CopyPosition& local, Offset at);
-  Step take(const CopyPosition& local, const Continuation& next, Now now);
+  Step accept_batches(const CopyPosition& local, const Continuation& next, Now now);
   std::optional<Step> check_gap(const CopyPosition& local, Now now);
   void refuse(const CopyPosition& local, Continuation::Flaw flaw, Instant now);
   bool has_epoch(const CopyPosition& local, LeaderEpoch source);

@@ -39,7 +39,7 @@ Problem QuorumClient::too_late(const QuorumStep& step,
           "repeat the command to keep waiting; barnabas quorum status; --timeout gives more time"};
 }
 
-Result<proto::DescribeQuorumAnswer> QuorumClient::look(const std::string& tried) {
+Result<proto::DescribeQuorumAnswer> QuorumClient::describe(const std::string& tried) {
   // A node that lags behind may name a leader that is gone: either a new one is elected soon, or
   // there is no majority.
   const Milliseconds until = std::min(deadline_, patience_.now() + kCall);
@@ -64,7 +64,7 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
     const auto asked = client_.call(step.request, step.tried, std::min(left, kCall));
     if (asked.ok()) {
       last = asked.value().quorum_change();
-      if (last.state() == proto::QuorumChangeAnswer::DONE) return look(step.tried);
+      if (last.state() == proto::QuorumChangeAnswer::DONE) return describe(step.tried);
       if (last.state() == proto::QuorumChangeAnswer::UNKNOWN) {
         output_.note("the active controller has changed; retrying with the new one");
         patience_.wait(kPause);
@@ -73,7 +73,9 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
       continue;
     }
     const ExitCode exit = asked.problem().exit;
-    if (step.settled != ExitCode::kOk && exit == step.settled) return look(step.tried);
+    if (step.already_done != ExitCode::kOk && exit == step.already_done) {
+      return describe(step.tried);
+    }
     const bool patient = step.not_yet != ExitCode::kOk && exit == step.not_yet;
     if (!patient || patience_.now() - begun >= kNotYet) return asked.problem();
     patience_.wait(kPause);

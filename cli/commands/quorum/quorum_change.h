@@ -17,10 +17,10 @@ namespace barnabas::cli {
 
 struct QuorumStep {
   proto::AdminRequest request;
-  std::string tried;                 // "add controller 4": completes "could not ..."
-  ExitCode settled = ExitCode::kOk;  // a refusal with this one means that it is so already
-  ExitCode not_yet = ExitCode::kOk;  // with this one: ask again for kNotYet
-  std::string waiting;               // what is waited for meanwhile
+  std::string tried;                      // "add controller 4": completes "could not ..."
+  ExitCode already_done = ExitCode::kOk;  // a refusal with this one means that it is so already
+  ExitCode not_yet = ExitCode::kOk;       // with this one: ask again for kNotYet
+  std::string waiting;                    // what is waited for meanwhile
 };
 
 // How long a controller that has just been started may take to introduce itself.
@@ -42,7 +42,7 @@ class QuorumClient {
   // The quorum as it is afterwards.
   Result<proto::DescribeQuorumAnswer> carry_out(const QuorumStep& step);
   // As its leader sees it.
-  Result<proto::DescribeQuorumAnswer> look(const std::string& tried);
+  Result<proto::DescribeQuorumAnswer> describe(const std::string& tried);
 
  private:
   static constexpr Milliseconds kWord{2000};

@@ -48,7 +48,7 @@ class Replacing {
         tried_(absl::StrCat("replace controller ", id)) {}
 
   int run() {
-    auto seen = look_until_clear();
+    auto seen = describe_until_clear();
     if (!seen.ok()) return output_.fail(seen.problem());
     proto::DescribeQuorumAnswer quorum = std::move(seen.value());
     Found found = find(quorum, id_);
@@ -78,10 +78,10 @@ class Replacing {
 
  private:
   // A node that has just been started may need a moment to introduce itself.
-  Result<proto::DescribeQuorumAnswer> look_until_clear() {
+  Result<proto::DescribeQuorumAnswer> describe_until_clear() {
     const Milliseconds start = patience_.now();
     while (true) {
-      auto seen = quorum_.look(tried_);
+      auto seen = quorum_.describe(tried_);
       if (!seen.ok()) return seen;
       const Found found = find(seen.value(), id_);
       if (found.voters.empty()) {
@@ -104,7 +104,7 @@ class Replacing {
     QuorumStep step;
     step.request.mutable_add_voter()->set_id(id_);
     step.tried = absl::StrCat("add controller ", id_, " with its new directory");
-    step.settled = ExitCode::kExists;
+    step.already_done = ExitCode::kExists;
     step.not_yet = ExitCode::kNotFound;
     step.waiting = absl::StrCat("controller ", id_, " is being added");
     return step;
@@ -115,7 +115,7 @@ class Replacing {
     step.request.mutable_remove_voter()->set_id(id_);
     step.request.mutable_remove_voter()->set_directory(directory);
     step.tried = absl::StrCat("remove the former controller ", id_);
-    step.settled = ExitCode::kNotFound;
+    step.already_done = ExitCode::kNotFound;
     step.waiting = absl::StrCat("the former controller ", id_, " is being removed");
     return step;
   }

@@ -65,7 +65,7 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   QuorumClient quorum(client, output, patience, timeout);
   QuorumStep step;
   step.tried = absl::StrCat("add controller ", options.id);
-  const auto before = quorum.look(step.tried);
+  const auto before = quorum.describe(step.tried);
   if (!before.ok()) return output.fail(before.problem());
   if (votes(before.value(), options.id, "")) {
     Problem problem{ExitCode::kExists, step.tried,
@@ -79,7 +79,7 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
     return output.fail(problem);
   }
   step.request.mutable_add_voter()->set_id(options.id);
-  step.settled = ExitCode::kExists;
+  step.already_done = ExitCode::kExists;
   step.not_yet = ExitCode::kNotFound;
   step.waiting = absl::StrCat("controller ", options.id, " has not contacted the quorum yet");
   const auto after = quorum.carry_out(step);
@@ -106,7 +106,7 @@ int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions
   QuorumClient quorum(client, output, patience, timeout);
   QuorumStep step;
   step.tried = absl::StrCat("remove controller ", options.id);
-  const auto before = quorum.look(step.tried);
+  const auto before = quorum.describe(step.tried);
   if (!before.ok()) return output.fail(before.problem());
   if (!votes(before.value(), options.id, options.directory)) {
     return output.fail({ExitCode::kNotFound, step.tried,
@@ -117,7 +117,7 @@ int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions
   }
   step.request.mutable_remove_voter()->set_id(options.id);
   step.request.mutable_remove_voter()->set_directory(options.directory);
-  step.settled = ExitCode::kNotFound;
+  step.already_done = ExitCode::kNotFound;
   step.waiting = absl::StrCat("controller ", options.id, " is being removed");
   const auto after = quorum.carry_out(step);
   if (!after.ok()) return output.fail(refused(after.problem(), options.id));
@@ -136,7 +136,7 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
   step.tried = options.to.has_value()
                    ? absl::StrCat("transfer leadership to controller ", *options.to)
                    : "transfer leadership";
-  const auto before = quorum.look(step.tried);
+  const auto before = quorum.describe(step.tried);
   if (!before.ok()) return output.fail(before.problem());
   const int32_t leader = before.value().leader();
   std::optional<int32_t> to = options.to;

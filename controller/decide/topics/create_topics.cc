@@ -149,7 +149,7 @@ class Names {
                          " ('.' and '_' count as one).")};
   }
   // Reserves the name of a topic that passed all checks, also with validate_only.
-  void take(const std::string& name) { taken_.emplace(collision_key(name), name); }
+  void reserve(const std::string& name) { taken_.emplace(collision_key(name), name); }
 
  private:
   void fill() {
@@ -223,7 +223,7 @@ Decided<proto::CreateTopicsAnswer> decide_create_topics(const Image& image,
       set_error(answer->mutable_error(), failure);
       continue;
     }
-    names.take(asked.name());
+    names.reserve(asked.name());
     if (!command.validate_only()) room -= assignment.size();
     const Uuid id = Uuid::make(random);
     answer->set_partitions(static_cast<int32_t>(assignment.size()));
