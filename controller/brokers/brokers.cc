@@ -251,8 +251,9 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
     if (!handle_directories(who, heartbeat)) return;
     broker = ledger_.working().broker(who.broker);
   }
+  bool may_unfence = true;
   if (heartbeat.offline_replicas_size() > 0) {
-    handle_offline_replicas(who, heartbeat);
+    may_unfence = handle_offline_replicas(who, heartbeat);
     if (!ledger_.is_active()) return;
     broker = ledger_.working().broker(who.broker);
   }
@@ -268,7 +269,8 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
     stop_after_.try_emplace(who, ledger_.working().index());
     return;
   }
-  if (heartbeat.ready() && broker->fenced && heartbeat.applied() >= who.epoch.value()) {
+  if (may_unfence && heartbeat.ready() && broker->fenced &&
+      heartbeat.applied() >= who.epoch.value()) {
     const proto::Decision decision = decide_unfence(ledger_.working(), who, limits_);
     if (decision.records().empty()) return;
     LOG(INFO) << "broker " << who.broker << " is unfenced";
@@ -276,29 +278,24 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   }
 }
 
-// Runs before the broker is unfenced, so that a replica that it has lost is not elected.
-void Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat) {
+// False: the change was not appended. The broker must not be unfenced before it is, because a
+// replica that it has lost could be elected.
+bool Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat) {
   const proto::Decision decision =
       decide_offline_replicas(ledger_.working(), who, heartbeat.offline_replicas(), limits_);
-  if (decision.records().empty()) return;
+  if (decision.records().empty()) return true;
   LOG(WARNING) << "broker " << who.broker << " cannot serve " << decision.records_size()
                << " replica(s) that were in sync or eligible; one reports: "
                << heartbeat.offline_replicas(0).reason();
-  ledger_.commit(decision, [](CommitResult) {});
+  return ledger_.try_append(decision);
 }
 
 // False: a change was not appended. The broker must not be unfenced before it is, because a failed
 // directory would count as having served in this epoch.
 bool Brokers::handle_directories(Incarnation who, const proto::Heartbeat& heartbeat) {
-  const auto append = [this](const proto::Decision& decision) {
-    if (decision.records().empty()) return true;
-    const LogIndex index = ledger_.next_index();
-    ledger_.commit(decision, [](CommitResult) {});
-    return ledger_.is_active() && ledger_.working().index() >= index;
-  };
-  return append(decide_directory_states(ledger_.working(), who, heartbeat, limits_)) &&
-         append(decide_directory_placement(ledger_.working(), who, heartbeat.directories(), usage_,
-                                           limits_));
+  return ledger_.try_append(decide_directory_states(ledger_.working(), who, heartbeat, limits_)) &&
+         ledger_.try_append(decide_directory_placement(ledger_.working(), who,
+                                                       heartbeat.directories(), usage_, limits_));
 }
 
 // Runs after every heartbeat. The bounded waits need no timer, because the broker to be elected
@@ -309,10 +306,7 @@ void Brokers::elect_best_copies() {
   if (decision.records().empty()) return;
   LOG(INFO) << "electing the best copy of " << decision.records_size()
             << " partition(s) after unclean restarts";
-  const LogIndex index = ledger_.next_index();
-  ledger_.commit(decision, [](CommitResult) {});
-  // If Raft refused the decision because too much is in flight, retry at the next heartbeat.
-  if (!ledger_.is_active() || ledger_.working().index() < index) return;
+  if (!ledger_.try_append(decision)) return;  // the next heartbeat retries
   tasks_.post([this] { elect_best_copies(); });
 }
 

@@ -108,7 +108,7 @@ class Brokers {
   bool must_wait(const Waiting& waiting) const;
   void fence(const std::vector<Incarnation>& gone, const char* why);
   void change(Incarnation who, const proto::Heartbeat& heartbeat);
-  void handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat);
+  bool handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat);
   bool handle_directories(Incarnation who, const proto::Heartbeat& heartbeat);
   void elect_best_copies();
   void probe(Incarnation who, absl::AnyInvocable<void(Probe)> done);

@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/rules/partition_change.h"
+#include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "metadata/records.h"
 
@@ -151,6 +152,12 @@ class Proposals {
         metadata::topic_settings(image_, image_.topic(id.topic)->name);
     const std::optional<proto::PartitionChange> change = partition_change(
         id, now, rules_of(settings, now.replication_factor(), eligibility), intent);
+    // Proposals are independent. Refusing the whole decision would make the broker send all of them
+    // again, and stall the sound ones for good.
+    if (change && PartitionEpoch{change->partition_epoch()} == kRefusedEpoch) {
+      return set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
+                       "The change would break an invariant of the partition.");
+    }
     *answer.mutable_state() = metadata::partition_record(id, change ? changed(now, *change) : now);
     if (change) *out_.decision.add_records()->mutable_partition_change() = *change;
   }

@@ -92,6 +92,13 @@ void Ledger::commit(const proto::Decision& decision, Done done) {
   if (decision.has_unfinished()) unfinished_ = true;
 }
 
+bool Ledger::try_append(const proto::Decision& decision) {
+  if (decision.records().empty()) return true;
+  const LogIndex index = next_index();
+  commit(decision, [](CommitResult) {});
+  return is_active() && working_->index() >= index;
+}
+
 void Ledger::read(Done done) {
   auto once = std::make_shared<Completion>(std::move(done), loop_);
   node_->read_index([once](const absl::Status& status) {

@@ -85,6 +85,8 @@ class Ledger final : public raft::StateMachine {
   using Done = absl::AnyInvocable<void(CommitResult)>;
   // An empty decision appends nothing (S3). `done` never runs before this call returns.
   void commit(const proto::Decision& decision, Done done);
+  // For a caller that does not wait for the commit. True if working() includes the decision now.
+  [[nodiscard]] bool try_append(const proto::Decision& decision);
   // When `done` says kCommitted, committed() holds everything that was committed when read()
   // was called.
   void read(Done done);

@@ -5,6 +5,7 @@
 
 #include "common/invariant.h"
 #include "common/sim/probes.h"
+#include "controller/decide/rules/partition_invariants.h"
 #include "controller/testing/controller_fixture.h"
 
 namespace barnabas::controller {
@@ -38,6 +39,24 @@ TEST_F(RefusedDecisionTest, AMoveThatCompletesWithoutItsNewReplicaIsRefused) {
 
   EXPECT_EQ(ask(move).error().code(), 0);
   EXPECT_TRUE(partition().has_move());
+}
+
+TEST_F(RefusedDecisionTest, AChangeThatWasBuiltByHandIsCheckedToo) {
+  lead_with_brokers();
+  ASSERT_EQ(ask(create("foo")).error().code(), 0);
+  run(seconds(1));
+  proto::Decision decision;
+  proto::PartitionChange& change = *decision.add_records()->mutable_partition_change();
+  change.set_topic_id(image().topic_by_name("foo")->id.bytes());
+  change.set_partition_epoch(partition().partition_epoch.next().value());
+  EXPECT_TRUE(check_decision(image(), decision));
+
+  proto::Decision twice = decision;
+  twice.MergeFrom(decision);
+  EXPECT_FALSE(check_decision(image(), twice));
+
+  change.mutable_in_sync();  // empty, although there is a leader
+  EXPECT_FALSE(check_decision(image(), decision));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -145,6 +146,23 @@ Violation transition_violation(const PartitionImage& before, const PartitionImag
   return removal_violation(before, after, rules);
 }
 
+// Also for the records that partition_change() did not make.
+Violation record_violation(const PartitionImage& before, const proto::PartitionChange& change,
+                           const PartitionImage& after) {
+  if (change.partition_epoch() != before.partition_epoch.next().value()) {
+    return "the partition epoch does not rise by one (I31)";
+  }
+  if ((change.has_leader_epoch() && after.leader_epoch <= before.leader_epoch) ||
+      (change.has_lineage() && after.lineage <= before.lineage)) {
+    return "the leader epoch or the lineage does not rise (I31)";
+  }
+  if (change.has_leader() && !change.has_leader_epoch()) {
+    return "an election keeps the leader epoch (I32)";
+  }
+  const Violation violation = state_violation(after);
+  return violation != nullptr && state_violation(before) == nullptr ? violation : nullptr;
+}
+
 std::string partition_text(const metadata::TopicPartition& id) {
   return absl::StrCat("partition ", id.topic.text(), "-", id.index.value());
 }
@@ -175,25 +193,27 @@ bool check_partition_change(const metadata::TopicPartition& id, const PartitionI
 }
 
 bool check_decision(const metadata::Image& image, const proto::Decision& decision) {
+  std::map<metadata::TopicPartition, PartitionImage> states;  // after the records so far
   for (const proto::Record& record : decision.records()) {
     if (record.has_partition() && record.partition().partition_epoch() == kRefusedEpoch.value()) {
       return false;
     }
     if (!record.has_partition_change()) continue;
     const proto::PartitionChange& change = record.partition_change();
-    const PartitionEpoch epoch{change.partition_epoch()};
-    if (epoch == kRefusedEpoch) return false;
+    if (change.partition_epoch() == kRefusedEpoch.value()) return false;
     const metadata::TopicPartition id = metadata::partition_id(change.topic_id(), change.index());
-    const PartitionImage* const before = image.partition(id);
+    const auto known = states.find(id);
+    const PartitionImage* const before =
+        known != states.end() ? &known->second : image.partition(id);
     if (before == nullptr) continue;  // this decision creates it
-    if (epoch <= before->partition_epoch ||
-        (change.has_leader_epoch() && change.leader_epoch() <= before->leader_epoch.value()) ||
-        (change.has_lineage() && change.lineage() <= before->lineage.value())) {
-      report_broken_invariant(
-          absl::StrCat(partition_text(id), ": an epoch or the lineage does not rise (I31). State: ",
-                       state_text(id, *before), ". Change: ", change.ShortDebugString()));
+    PartitionImage after = changed(*before, change);
+    if (const Violation violation = record_violation(*before, change, after)) {
+      report_broken_invariant(absl::StrCat(partition_text(id), ": ", violation,
+                                           ". State: ", state_text(id, *before),
+                                           ". Change: ", change.ShortDebugString()));
       return false;
     }
+    states.insert_or_assign(id, std::move(after));
   }
   return true;
 }

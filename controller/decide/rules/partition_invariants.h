@@ -26,8 +26,8 @@ inline constexpr PartitionEpoch kRefusedEpoch{-1};
                                           const PartitionRules& rules,
                                           const PartitionIntent& intent);
 
-// For each decision, whatever made it. False if a record has kRefusedEpoch, or changes a partition
-// state that is older than the one in `image`.
+// For each decision, whatever made it. False if a record has kRefusedEpoch, does not follow the
+// partition's current state, or makes a sound partition inconsistent.
 [[nodiscard]] bool check_decision(const metadata::Image& image, const proto::Decision& decision);
 
 }  // namespace barnabas::controller
