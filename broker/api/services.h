@@ -79,9 +79,8 @@ class TransactionVerifier;
 struct Options {
   BrokerId self;
   std::string cluster_id;
-  bool auto_create_topics = true;  // auto.create.topics.enable
-  bool delete_topics = true;       // delete.topic.enable
-  bool advertise_reached = true;   // advertised.listeners=auto
+  metadata::BrokerSettings settings;  // as the broker started; runtime changes are not here
+  bool advertise_reached = true;      // advertised.listeners=auto
   AuthorizerConfig access;
   bool brokers_use_plaintext = true;  // the inter-broker listener's protocol is PLAINTEXT
   struct BrokerLogins {
@@ -95,7 +94,6 @@ struct Options {
   broker::RegistrySettings registry;
   std::shared_ptr<GuessLog> guesses = std::make_shared<GuessLog>();
   std::shared_ptr<UnreachedClients> unreached = std::make_shared<UnreachedClients>();
-  size_t fetch_max_bytes = metadata::BrokerSettings().fetch_max_bytes;
   bool rack_aware_fetch = false;  // replica.selector.class=...RackAwareReplicaSelector
   // For DescribeConfigs. `file`: the settings in this broker's file. `chosen`: the values computed
   // at startup for keys that have no constant default.

@@ -62,8 +62,7 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
 api::Options api_options(const BrokerConfig& config) {
   api::Options out;
   out.self = config.node;
-  out.auto_create_topics = config.auto_create_topics;
-  out.delete_topics = config.delete_topics;
+  out.settings = config;
   out.access = config.authorizer;
   out.brokers_use_plaintext = inter_broker_protocol(config) == SecurityProtocol::kPlaintext;
   out.broker_logins = {config.logins_may_be_brokers, config.inter_broker_listener, ""};
@@ -79,7 +78,6 @@ api::Options api_options(const BrokerConfig& config) {
   }
   out.advertised_map = config.advertised_map;
   out.registry = config.registry;
-  out.fetch_max_bytes = config.fetch_max_bytes;
   out.rack_aware_fetch = config.rack_aware_fetch;
   out.file = config.file;
   out.topic_defaults = config.topic_defaults;

@@ -239,7 +239,7 @@ TEST_F(Metadata, ARequestForATopicBeingCreatedGetsItAtOnce) {
 }
 
 TEST_F(Metadata, NothingIsCreatedWhereTheBrokerDoesNotAllowIt) {
-  port.options().auto_create_topics = false;
+  port.options().settings.auto_create_topics = false;
   EXPECT_EQ(call(named({"new"}), 9).body.topics[0].error_code, 3);
   EXPECT_TRUE(port.session.admin_requests.empty());
 }

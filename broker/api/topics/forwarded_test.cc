@@ -208,7 +208,7 @@ TEST_F(Forwarded, OnlyMetadataCreatesTopicsThatAreAskedFor) {
 }
 
 TEST_F(Forwarded, DeletionCanBeSwitchedOff) {
-  port.options().delete_topics = false;
+  port.options().settings.delete_topics = false;
   constexpr int16_t kInvalidRequest = 42;  // clients of those days know no other code for it
   DeleteTopicsRequest message;
   message.topic_names = {"board"};
