@@ -15,7 +15,7 @@ namespace barnabas::coordinator {
 
 struct LogPosition {
   LeaderEpoch leading_in = kNoLeaderEpoch;  // -1: this replica does not lead
-  Offset start;
+  Offset local_start;
   Offset high_watermark;
   Offset end;
 };

@@ -21,7 +21,7 @@ absl::StatusOr<LogLoader::Progress> LogLoader::step(size_t bytes, Sink sink) {
   }
   if (!end_.has_value()) {
     end_ = position.end;
-    next_ = position.start;
+    next_ = position.local_start;
   }
   if (next_ >= *end_) {
     if (position.high_watermark >= *end_) return Progress::kLoaded;

@@ -52,9 +52,9 @@ class LogCopy : public storage::Logs, public testing::WithParamInterface<uint64_
 TEST_P(LogCopy, S49_ACopyOfAChangingLogEqualsItAfterAPowerCut) {
   const std::unique_ptr<Random> random = seeded_random(GetParam());
   const auto some_offset = [&] {
-    return advance(log_->start(),
+    return advance(log_->local_start(),
                    static_cast<int64_t>(random->below(
-                       static_cast<uint64_t>(distance(log_->start(), log_->end())) + 1)));
+                       static_cast<uint64_t>(distance(log_->local_start(), log_->end())) + 1)));
   };
   for (int32_t step = 0; step < 150; ++step) {
     if (random->chance(60)) append(1, 1 + random->below(300), step);

@@ -99,7 +99,7 @@ void ReplicaMove::plan_round() {
         }
         const storage::Log& log = parts.replica.log();
         work.round_bytes = work.reader.begin_round(log);
-        return log.next_gap(log.start()).has_value()
+        return log.next_gap(log.local_start()).has_value()
                    ? absl::FailedPreconditionError("the replica has damage that awaits repair")
                    : absl::OkStatus();
       },

@@ -5,8 +5,10 @@
 namespace barnabas::scrub {
 
 void RepairTarget::inspect(absl::FunctionRef<void(storage::LogDamage&)> use) const {
-  MutexLock lock(parts_.mutex);
-  if (!parts_.replica.is_out_of_service()) use(parts_.replica.log().damage());
+  partition::ReplicaStep step(parts_);
+  if (parts_.replica.is_out_of_service()) return;
+  use(parts_.replica.log().damage());
+  if (parts_.has_broken_invariant()) parts_.after_step(step.outcome);
 }
 
 void RepairTarget::change(Change use) const {

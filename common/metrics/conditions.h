@@ -156,7 +156,7 @@ inline constexpr ConditionType kConditionTypes[] = {
      "client.memory.max.bytes"},
     {"tiered_store_failing", Severity::kDegraded,
      "tiered topics grow on the local disk, and reads of tiered records and new replicas wait",
-     "correct what the error names; the broker keeps trying. See docs/guide/tiered-storage.md"},
+     "fix the reported error; the broker keeps trying. See docs/guide/tiered-storage.md"},
     {"tiered_store_mismatch", Severity::kDegraded,
      "this broker does not have the cluster's object store, so its partitions are not uploaded",
      "give every broker the same remote.storage.url, and mount a directory on all of them"},
@@ -174,17 +174,17 @@ inline constexpr ConditionType kConditionTypes[] = {
      "bring the disk back, free space, uncordon or add a directory, or move the replicas to other "
      "brokers. See docs/guide/disks.md"},
     {"log_directory_move_failed", Severity::kWarning, "the replica stays in its old log directory",
-     "correct what the error names, and request the move again"},
+     "fix the reported error, and request the move again"},
     {"only_replica_offline", Severity::kDegraded,
      "the partition has no other replica, so clients cannot use it",
-     "correct what the error names, and restart the broker unless it only lacked space. See "
+     "fix the reported error, and restart the broker unless it only lacked space. See "
      "docs/guide/damage.md"},
     {"replica_offline", Severity::kWarning, "this replica cannot lead or follow",
-     "correct what the error names, and restart this broker unless it only lacked space. A damaged "
+     "fix the reported error, and restart this broker unless it only lacked space. A damaged "
      "replica is copied again once another one leads. See docs/guide/damage.md"},
     {"schemas_unavailable", Severity::kDegraded,
      "this broker serves only the schemas that it knows, and records with other ids must wait",
-     "bring back the leader of _schemas, or correct what the error names"},
+     "bring back the leader of _schemas, or fix the reported error"},
     {"schemas_read_only", Severity::kWarning, "the schema registry refuses changes",
      "correct what the message names. See docs/guide/schemas.md"},
     {"schemas_at_risk", Severity::kWarning,
@@ -196,7 +196,7 @@ inline constexpr ConditionType kConditionTypes[] = {
      "docs/guide/schemas.md"},
     {"mirror_failing", Severity::kWarning,
      "the copy falls behind its source, or lacks a part of it",
-     "correct what the error names; the broker keeps trying. barnabas mirror status shows more"},
+     "fix the reported error; the broker keeps trying. barnabas mirror status shows more"},
     {"mirror_stopped", Severity::kDegraded,
      "a mirrored partition gets no more records, because the source no longer continues it",
      "barnabas mirror status names the cause; see \"Stopped partitions\" in docs/guide/mirror.md"},
@@ -205,7 +205,7 @@ inline constexpr ConditionType kConditionTypes[] = {
      "upgrade the source, or make sure that neither happens until the mirror is promoted"},
     {"runtime_setting_failed", Severity::kDegraded,
      "the broker does not use a value that was set at runtime",
-     "correct what the error names, or remove the value with barnabas config set --unset; the "
+     "fix the reported error, or remove the value with barnabas config set --unset; the "
      "broker keeps trying"},
     {"kerberos_failing", Severity::kDegraded, "clients cannot log in with Kerberos",
      "restore the keytab; no restart is needed. See docs/guide/kerberos.md"},

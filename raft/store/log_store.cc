@@ -124,7 +124,7 @@ absl::StatusOr<LogIndex> LogStore::drop_below(LogIndex index) {
   ASSIGN_OR_RETURN(const std::vector<storage::DeletedFile> deleted,
                    log_->take_deleted(SIZE_MAX, Instant{}));
   for (const storage::DeletedFile& file : deleted) RETURN_IF_ERROR(file.remove());
-  return LogIndex{log_->start().value()};
+  return LogIndex{log_->local_start().value()};
 }
 
 void LogStore::sync(EntryId last, Synced done) {

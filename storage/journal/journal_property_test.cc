@@ -159,7 +159,7 @@ class World {
   // followed.
   std::vector<Replica::Batch> check(const Log& log, const std::vector<Replica::Batch>& durable) {
     std::vector<Replica::Batch> found;
-    Offset at = log.start();
+    Offset at = log.local_start();
     while (at < log.end()) {
       const auto bytes = log.read(at, 1, log.end(), /*at_least_one=*/true);
       if (!bytes.ok() || bytes->empty()) {

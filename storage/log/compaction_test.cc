@@ -40,7 +40,7 @@ struct Contents {
 // Everything in the log; checks on the way that its batches follow each other.
 Contents contents_of(const Log& log) {
   Contents out;
-  Offset at = log.start();
+  Offset at = log.local_start();
   while (at < log.end()) {
     const auto bytes = log.read(at, 500, log.end(), true);
     EXPECT_TRUE(bytes.ok()) << bytes.status();

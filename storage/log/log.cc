@@ -73,12 +73,13 @@ absl::Status Log::recover(const RecoveryHints& hints) {
   txn_indexes_.recovered(found.txn_indexes);
   report_ = found.report;
   damage_.recovered(hints.keep_gaps, found.lone_epoch);
-  start_ = found.start;
+  local_start_ = found.start;
   end_ = found.end;
   flush_.set_synced_end(end_);
   check_offsets();
   if (found.names_unsynced) {
-    flush_.void_journal_from(start_);  // it may hold batches of an earlier log of this partition
+    flush_.void_journal_from(
+        local_start_);  // it may hold batches of an earlier log of this partition
     RETURN_IF_ERROR(files_.mark_directory_new());
   } else if (active().size() == 0) {
     flush_.set_early_name(active().base(), FlushState::Name::kDurable);
@@ -93,7 +94,7 @@ absl::Status Log::recover(const RecoveryHints& hints) {
 
 void Log::check_offsets() {
   invariants_.require(segments_.size() > 0, "a log has no segment");
-  invariants_.require(start_ <= end_, "a log starts above its end");
+  invariants_.require(local_start_ <= end_, "a log starts above its end");
   invariants_.require(durable_end() <= end_, "a log is durable beyond its end (S17)");
   invariants_.require(file_synced_end() <= durable_end(),
                       "a log's files are synced beyond its durable end");
@@ -200,6 +201,7 @@ absl::StatusOr<Appended> Log::append_as_follower(std::string_view bytes, WallTim
 // `epoch` applies to all batches; with kNoLeaderEpoch, each batch carries its own.
 absl::Status Log::append(const Batches& batches, absl::Span<const std::string_view> pieces,
                          size_t size, LeaderEpoch epoch, WallTime now) {
+  if (invariants_.broken() != nullptr) return absl::FailedPreconditionError(invariants_.broken());
   epochs_.prepare_append(epoch == kNoLeaderEpoch ? batches.front().leader_epoch() : epoch, end_);
   RETURN_IF_ERROR(files_.failed_with(files_.mark_identity_dirty()));
   RETURN_IF_ERROR(files_.failed_with(epochs_.write_if_owed()));

@@ -144,8 +144,8 @@ class Log {
   static absl::StatusOr<std::unique_ptr<Log>> open(Disk& disk, std::string directory,
                                                    LogOptions options, RecoveryHints hints);
 
-  Offset start() const { return start_; }
-  Offset readable_start() const { return std::max(start_, segments_[0].base()); }
+  Offset local_start() const { return local_start_; }
+  Offset readable_start() const { return std::max(local_start_, segments_[0].base()); }
   Offset end() const { return end_; }
   Offset durable_end() const { return flush_.durable_end(); }
   Offset file_synced_end() const { return flush_.file_synced_end(); }
@@ -225,8 +225,8 @@ class Log {
   absl::Status restart_at(Offset at);
   // Raises the local start to `to` (<= end()), never lowers it. Drops only whole segments.
   absl::Status advance_start(Offset to);
-  // The local start that `rules` call for; start() if nothing has expired. Offsets at or above
-  // `limit` are kept.
+  // The local start that `rules` call for; local_start() if nothing has expired. Offsets at or
+  // above `limit` are kept.
   absl::StatusOr<Offset> retention_start(const RetentionRules& rules, Offset limit, WallTime now);
   // Rolls the active segment if all of it is below the local start. Its file can be deleted
   // once a flush round has made the new segment's name durable.
@@ -265,7 +265,7 @@ class Log {
   // append.
   bool has_staged_segments() const { return active().staged(); }
   // For a log that was copied to this disk: the journal may hold batches of an earlier copy (S22).
-  void void_journal() { flush_.void_journal_from(start_); }
+  void void_journal() { flush_.void_journal_from(local_start_); }
   // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
   absl::Status close();
 
@@ -318,7 +318,7 @@ class Log {
   LogCompaction compaction_{*this};
   LogDamage damage_{*this};
 
-  Offset start_{0};
+  Offset local_start_{0};
   Offset end_{0};
   std::optional<WallTime> active_since_;  // see active_since()
   RecoveryReport report_;

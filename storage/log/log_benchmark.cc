@@ -74,7 +74,7 @@ void cold(const std::string& directory, size_t read_bytes, const char* what) {
   for (const char* pass : {" first pass", " second pass"}) {
     const Usage begin = Usage::now();
     size_t total = 0;
-    for (Offset from = log->start(); from < log->end();) {
+    for (Offset from = log->local_start(); from < log->end();) {
       const Buffer got = must(log->read(from, read_bytes, log->end(), true));
       total += got.size();
       kafka::BatchStream walk(got.view());

@@ -31,7 +31,7 @@ std::optional<SegmentSnapshot> LogDamage::segment_at(Offset offset) const {
       .base = segment.base(),
       .end = {segment.size(), closed ? log_.segments_[at + 1].base() : log_.end_},
       .closed = closed,
-      .local_start = log_.start_,
+      .local_start = log_.local_start_,
       .file_synced_end = log_.flush_.file_synced_end(),
       .epochs = log_.epochs_.cache(),
       .index_interval_bytes = log_.home_.index_interval_bytes,
@@ -153,7 +153,7 @@ absl::StatusOr<std::vector<std::string>> LogDamage::restore_side_files() {
   RETURN_IF_ERROR(log_.files_.usable());
   ASSIGN_OR_RETURN(std::vector<std::string> damaged, log_.snapshots_.drop_damaged());
   // Without records, an epoch in the file would protect nothing.
-  if (log_.start_ < log_.end_) RETURN_IF_ERROR(log_.epochs_.restore(damaged));
+  if (log_.local_start_ < log_.end_) RETURN_IF_ERROR(log_.epochs_.restore(damaged));
   return damaged;
 }
 

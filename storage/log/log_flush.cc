@@ -14,8 +14,8 @@ std::optional<FlushWork> Log::make_journal_work(size_t room) {
   kafka::BatchStream stream(batches->view());
   while (const auto batch = stream.next()) next = batch->next_offset();
   if (next != end_) return std::nullopt;  // does not fit into `room`
-  FlushWork work = flush_.begin_journal_round(*batches, end_);
-  work.write_back = page_cache_.take_write_back(active());
+  std::optional<FlushWork> work = flush_.begin_journal_round(*batches, end_);
+  if (work.has_value()) work->write_back = page_cache_.take_write_back(active());
   return work;
 }
 

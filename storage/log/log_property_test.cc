@@ -75,10 +75,10 @@ class LogHistory {
     ASSERT_LE(log_->durable_end(), log_->end());
     std::string expected;
     for (const TwinBatch& batch : twin_) {
-      if (batch.next > log_->start().value()) expected += batch.bytes;
+      if (batch.next > log_->local_start().value()) expected += batch.bytes;
     }
     std::string all;
-    Offset from = log_->start();
+    Offset from = log_->local_start();
     while (from < log_->end()) {
       const auto got = log_->read(from, 1 + random_->below(2000), log_->end(), true);
       ASSERT_TRUE(got.ok()) << got.status();
@@ -120,7 +120,7 @@ class LogHistory {
 
   void adopt_undone_truncation() {
     std::string all;
-    Offset from = log_->start();
+    Offset from = log_->local_start();
     while (from < log_->end()) {
       const auto got = log_->read(from, 100000, log_->end(), true);
       ASSERT_TRUE(got.ok()) << got.status();
@@ -130,7 +130,7 @@ class LogHistory {
     const auto begins_with_all = [&](const std::vector<TwinBatch>& batches) {
       std::string bytes;
       for (const TwinBatch& batch : batches) {
-        if (batch.next > log_->start().value()) bytes += batch.bytes;
+        if (batch.next > log_->local_start().value()) bytes += batch.bytes;
       }
       return bytes.starts_with(all);
     };
@@ -219,7 +219,7 @@ class LogHistory {
 
   void truncate() {
     if (twin_.empty()) return;
-    const int64_t lowest = std::max(log_->start().value(), end() - 40);
+    const int64_t lowest = std::max(log_->local_start().value(), end() - 40);
     const int64_t to =
         lowest + static_cast<int64_t>(random_->below(static_cast<uint64_t>(end() - lowest + 1)));
     if (to == end()) return;
@@ -240,9 +240,9 @@ class LogHistory {
 
   void advance_start() {
     if (random_->chance(70) || twin_.empty()) return;
-    const int64_t to =
-        log_->start().value() + static_cast<int64_t>(random_->below(
-                                    static_cast<uint64_t>(end() - log_->start().value() + 1)));
+    const int64_t to = log_->local_start().value() +
+                       static_cast<int64_t>(random_->below(
+                           static_cast<uint64_t>(end() - log_->local_start().value() + 1)));
     // As a broker does: never above the high watermark, which is durable.
     if (to > durable_) return;
     start_hint_ = to;
@@ -262,24 +262,24 @@ class LogHistory {
   void check_timestamps_and_epochs() {
     int64_t largest = -1;
     for (const TwinBatch& each : twin_) {
-      if (each.next <= log_->start().value()) continue;
+      if (each.next <= log_->local_start().value()) continue;
       const kafka::BatchView batch = *kafka::BatchView::parse(each.bytes);
       ASSERT_EQ(log_->epoch_before(Offset{each.next}), batch.leader_epoch());
       if (batch.max_timestamp() <= largest) continue;
       largest = batch.max_timestamp();
       const auto hit = log_->find_timestamp(largest, log_->end());
       ASSERT_TRUE(hit.ok() && hit->has_value()) << largest;
-      ASSERT_EQ((*hit)->offset, std::max(Offset{each.base}, log_->start()));
+      ASSERT_EQ((*hit)->offset, std::max(Offset{each.base}, log_->local_start()));
     }
   }
 
   void read_somewhere() {
     if (twin_.empty()) return;
     const TwinBatch& batch = twin_[random_->below(twin_.size())];
-    if (batch.next <= log_->start().value()) return;
+    if (batch.next <= log_->local_start().value()) return;
     const int64_t from = std::max(batch.base + static_cast<int64_t>(random_->below(
                                                    static_cast<uint64_t>(batch.next - batch.base))),
-                                  log_->start().value());
+                                  log_->local_start().value());
     const auto got = log_->read(Offset{from}, batch.bytes.size(), log_->end(), true);
     ASSERT_TRUE(got.ok()) << got.status();
     ASSERT_EQ(got->view(), batch.bytes);

@@ -80,7 +80,7 @@ TEST_F(LogRetention, WhatIsNotBelowTheLimitStays) {
 TEST_F(LogRetention, TheLastFileGoesOnceTheNextNameIsOnDisk) {
   append_dated(2);
   ASSERT_TRUE(log_->advance_start(start_by(0, -1, 1'000'000)).ok());
-  EXPECT_EQ(log_->start(), log_->end());
+  EXPECT_EQ(log_->local_start(), log_->end());
   ASSERT_TRUE(log_->roll_if_all_deleted().ok());
   EXPECT_EQ(remove_deleted(9), 1u);
   EXPECT_EQ(count(kLogSuffix), 2u) << "the name of the new one may yet be lost";
@@ -108,7 +108,7 @@ TEST_F(LogRetention, ALogThatLostAllItsRecordsGoesOnWhereItWasAfterACrash) {
     log_.reset();
     disk_.crash(*random);
     open({.clean = false, .recovery_point = end, .local_start = end});
-    EXPECT_EQ(log_->start(), end);
+    EXPECT_EQ(log_->local_start(), end);
     EXPECT_EQ(log_->end(), end);
   }
 }

@@ -66,7 +66,7 @@ TEST_F(LogRolling, APowerCutDuringABurstLeavesAPrefixOfTheLog) {
     disk.crash(*random);
     const auto opened = Log::open(disk, kDirectory, options_, {.recovery_point = durable});
     ASSERT_TRUE(opened.ok()) << seed << ": " << opened.status();
-    EXPECT_EQ((*opened)->start(), Offset{0}) << seed;
+    EXPECT_EQ((*opened)->local_start(), Offset{0}) << seed;
     EXPECT_GE((*opened)->end(), durable) << seed;
   }
 }

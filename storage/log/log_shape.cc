@@ -31,7 +31,7 @@ absl::Status Log::truncate(Offset to) {
   // A segment with gaps takes no appends.
   if (!last.active()) segments_.add(new_end);
   dropped_tail(new_end);
-  start_ = std::min(start_, new_end);
+  local_start_ = std::min(local_start_, new_end);
   check_offsets();
   RETURN_IF_ERROR(epochs_.truncate_end(new_end));
   return files_.failed_halfway(snapshots_.drop_above(new_end));
@@ -68,7 +68,7 @@ absl::Status Log::restart_at(Offset at) {
   if (!file.ok()) return files_.failed_halfway(file.status());
   files_.mark_dirty(*file);
   dropped_tail(at);
-  start_ = at;
+  local_start_ = at;
   flush_.set_synced_end(at);
   check_offsets();
   RETURN_IF_ERROR(epochs_.truncate_end(Offset{INT64_MIN}));
@@ -102,8 +102,8 @@ absl::Status Log::advance_start(Offset to) {
     return absl::OutOfRangeError(absl::StrCat("the log ", directory(), " ends at ", end_.value(),
                                               ": it cannot start at ", to.value()));
   }
-  if (to <= start_) return absl::OkStatus();
-  start_ = to;
+  if (to <= local_start_) return absl::OkStatus();
+  local_start_ = to;
   check_offsets();
   return drop_unreadable();
 }
@@ -112,7 +112,7 @@ absl::Status Log::advance_start(Offset to) {
 absl::Status Log::drop_unreadable() {
   size_t dropped = 0;
   // The next segment's name must be durable, or a crash could leave no trace of the log.
-  while (dropped + 1 < segments_.size() && segments_[dropped + 1].base() <= start_ &&
+  while (dropped + 1 < segments_.size() && segments_[dropped + 1].base() <= local_start_ &&
          flush_.name_is_durable(segments_[dropped + 1])) {
     RETURN_IF_ERROR(files_.failed_with(set_aside(segments_[dropped])));
     ++dropped;
@@ -127,8 +127,8 @@ absl::Status Log::drop_unreadable() {
 absl::StatusOr<Offset> Log::retention_start(const RetentionRules& rules, Offset limit,
                                             WallTime now) {
   RETURN_IF_ERROR(files_.usable());
-  Retention retention(rules, start_, limit, size_bytes(), now);
-  Offset to = start_;
+  Retention retention(rules, local_start_, limit, size_bytes(), now);
+  Offset to = local_start_;
   for (size_t i = 0; i < segments_.size(); ++i) {
     Segment& segment = segments_[i];
     SegmentFacts facts;
@@ -154,7 +154,7 @@ absl::StatusOr<Offset> Log::retention_start(const RetentionRules& rules, Offset 
 
 absl::Status Log::roll_if_all_deleted() {
   RETURN_IF_ERROR(files_.usable());
-  if (start_ < end_) return absl::OkStatus();
+  if (local_start_ < end_) return absl::OkStatus();
   if (active().size() == 0) {
     // A truncation or crash emptied it. Older segments can be deleted once its name is durable.
     const bool named = flush_.has_early_name(active().base());
@@ -194,7 +194,7 @@ absl::StatusOr<std::vector<DeletedFile>> Log::take_deleted(size_t at_most, Insta
 }
 
 bool Log::has_deletions() const {
-  return !deleted_.empty() || (segments_.size() > 1 && segments_[1].base() <= start_);
+  return !deleted_.empty() || (segments_.size() > 1 && segments_[1].base() <= local_start_);
 }
 
 EpochEnd Log::epoch_end(LeaderEpoch asked) const {
@@ -203,7 +203,7 @@ EpochEnd Log::epoch_end(LeaderEpoch asked) const {
 }
 
 LeaderEpoch Log::epoch_before(Offset offset) const {
-  if (offset <= start_ || offset > end_) return kNoLeaderEpoch;
+  if (offset <= local_start_ || offset > end_) return kNoLeaderEpoch;
   return epochs_.cache().epoch_at(advance(offset, int64_t{-1}));
 }
 

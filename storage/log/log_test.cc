@@ -236,7 +236,7 @@ TEST_F(Logs, F33_ARestartOnAFullDiskIsWholeAndOnlyTheNextAppendWaitsForSpace) {
   ASSERT_TRUE(flush());
   disk_.set_capacity(1);
   EXPECT_TRUE(log_->restart_at(Offset{100}).ok());
-  EXPECT_EQ(log_->start(), Offset{100});
+  EXPECT_EQ(log_->local_start(), Offset{100});
   EXPECT_EQ(log_->end(), Offset{100});
   EXPECT_TRUE(absl::IsResourceExhausted(
       log_->append_as_leader(client_batch(1, "x"), LeaderEpoch{2}, wall(0)).status()));
@@ -373,10 +373,10 @@ TEST_F(Logs, TheStartAdvancesByWholeSegmentsAndNeverGoesBack) {
   append_segments(10);
   const uint64_t size = log_->size_bytes();
   ASSERT_TRUE(log_->advance_start(Offset{9}).ok());
-  EXPECT_EQ(log_->start(), Offset{9});
+  EXPECT_EQ(log_->local_start(), Offset{9});
   EXPECT_LT(log_->size_bytes(), size);
   ASSERT_TRUE(log_->advance_start(Offset{3}).ok());
-  EXPECT_EQ(log_->start(), Offset{9});
+  EXPECT_EQ(log_->local_start(), Offset{9});
   EXPECT_TRUE(absl::IsOutOfRange(log_->read(Offset{8}, 1, Offset{99}, true).status()));
   EXPECT_FALSE(read(9).empty());
   EXPECT_TRUE(absl::IsOutOfRange(log_->advance_start(Offset{21})));
@@ -384,19 +384,19 @@ TEST_F(Logs, TheStartAdvancesByWholeSegmentsAndNeverGoesBack) {
   EXPECT_GT(remove_deleted(100), 0u);
   for (const std::string& name : names()) EXPECT_FALSE(name.ends_with(".deleted"));
   open({.clean = true, .recovery_point = Offset{20}, .local_start = Offset{9}});
-  EXPECT_EQ(log_->start(), Offset{9});
+  EXPECT_EQ(log_->local_start(), Offset{9});
 }
 
 TEST_F(Logs, ARestartDropsEverythingAndRemembersWhereItGoesOn) {
   append_segments(5);
   ASSERT_TRUE(log_->restart_at(Offset{1000}).ok());
-  EXPECT_EQ(log_->start(), Offset{1000});
+  EXPECT_EQ(log_->local_start(), Offset{1000});
   EXPECT_EQ(log_->end(), Offset{1000});
   EXPECT_EQ(log_->durable_end(), Offset{1000});
   flush();
   disk_.crash(*seeded_random(1));
   open({});
-  EXPECT_EQ(log_->start(), Offset{1000});
+  EXPECT_EQ(log_->local_start(), Offset{1000});
   append(2);
   EXPECT_EQ(log_->end(), Offset{1002});
 }

@@ -33,7 +33,7 @@ absl::StatusOr<std::unique_ptr<storage::Log>> open_log(storage::Disk& disk,
 
 // A read may fail, but returns only intact batches, and skips none. Returns whether all succeeded.
 bool read_whole_log(const storage::Log& log) {
-  for (Offset next = log.start(); next < log.end();) {
+  for (Offset next = log.local_start(); next < log.end();) {
     const auto bytes = log.read(next, 200, log.end(), /*at_least_one=*/true);
     if (!bytes.ok()) return false;
     CHECK(!bytes->empty());

@@ -327,7 +327,7 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
   if (state.is_promoted()) {
     // An unclean election can move the end. A trim hides it.
     const bool differs = state.copied_end == kNoOffset || local.end < state.copied_end ||
-                         (local.end > state.copied_end && local.end > local.start);
+                         (local.end > state.copied_end && local.end > local.log_start);
     if (!differs || local.high_watermark < local.end) return;
     const LeaderEpoch source = source_epoch_of(local);
     MirrorState& next = propose(local);
@@ -354,7 +354,7 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
 Offset PartitionCopy::start_to_follow(const CopyPosition& local) const {
   if (local.mirror->origin == kNoOffset || local.mirror->is_stopped()) return kNoOffset;
   INJECTED_BUG("mirror: keeps what the source has deleted", return kNoOffset);
-  return source_start_ > local.start ? source_start_ : kNoOffset;
+  return source_start_ > local.log_start ? source_start_ : kNoOffset;
 }
 
 // ---- Promotion ----

@@ -13,7 +13,7 @@ namespace barnabas::mirror {
 struct CopyPosition {
   metadata::Mirror mirror{};  // never empty
   LeaderEpoch leader_epoch{0};
-  Offset start{0};
+  Offset log_start{0};
   Offset high_watermark{0};
   // Where the copied batches end, and the local leader epoch of the last one; -1: it has none.
   Offset end{0};

@@ -66,7 +66,7 @@ std::optional<CopyPosition> MirrorTarget::position() const {
   const storage::Log& log = replica.log();
   CopyPosition position{.mirror = core.state().mirror,
                         .leader_epoch = core.leader_epoch(),
-                        .start = replica.log_start(),
+                        .log_start = replica.log_start(),
                         .high_watermark = core.high_watermark(),
                         .end = log.end(),
                         .open_transactions = parts.producers.state().transactions().open_count(),
@@ -74,7 +74,7 @@ std::optional<CopyPosition> MirrorTarget::position() const {
                         .delete_retention_ms = replica.settings().delete_retention_ms};
   if (position.mirror->is_promoted()) {
     const LeaderEpoch last_copied{position.mirror->promoted_epoch.value() - 1};
-    position.end = std::max(log.epoch_end(last_copied).end, log.start());
+    position.end = std::max(log.epoch_end(last_copied).end, log.local_start());
   } else {
     position.obstacle = copy_obstacle(parts);
     position.conflict = partition::with_history(log, [&](const partition::LogHistory& history) {

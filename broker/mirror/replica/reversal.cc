@@ -21,7 +21,7 @@ Reversal reversal_of(const partition::LogHistory& log, const metadata::MirrorSta
   const bool differs = mirror.kept_epoch != kNoLeaderEpoch &&
                        (log.epoch_before(std::min(log.end, mirror.kept_end)) > mirror.kept_epoch ||
                         (cuts && !log.has_epoch(mirror.kept_epoch)));
-  if (differs || log.start > mirror.kept_end) {
+  if (differs || log.local_start > mirror.kept_end) {
     return {.conflict = absl::StrCat("this log no longer has the records below offset ",
                                      mirror.kept_end.value(), " that the source copied from it")};
   }

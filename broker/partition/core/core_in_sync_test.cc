@@ -108,7 +108,7 @@ TEST(CoreInSync, AReplicaJoinsOnceItHasLetGoOfWhatTheLeaderHasDeleted) {
   replica.append(10);
   replica.flush();
   replica.has(kB, 10);
-  replica.log.start = Offset{4};
+  replica.log.local_start = Offset{4};
   replica.core.follower_starts_at(kC, Offset{3});
   EXPECT_FALSE(replica.has(kC, 10).propose.has_value());
   replica.core.follower_starts_at(kC, Offset{4});

@@ -15,7 +15,7 @@ bool may_hold_lost_history(const FollowerFacts& log) {
   if (log.is_compacted) return true;
   INJECTED_BUG("partition: a follower never goes below its log start", return false);
   // An empty log has no record to compare, but it still has producers and transactions.
-  return log.start == log.end;
+  return log.local_start == log.end;
 }
 
 bool has_records_to_keep(const FollowerFacts& log) {
@@ -30,22 +30,24 @@ FollowerPlan plan_restart(const FollowerFacts& log, Offset at, const char* reaso
 // The leader cannot continue this log (must_start_again() in replica_reads.cc).
 FollowerPlan plan_out_of_range(const FollowerFacts& log, const replication::FetchPosition& asked,
                                const LeaderFacts& leader) {
-  if (leader.start == kNoOffset) return {FollowerAction::kWait};
-  if (leader.start > asked.offset) {
-    return plan_restart(log, leader.start, "the leader has deleted the records that follow");
+  if (leader.local_start == kNoOffset) return {FollowerAction::kWait};
+  if (leader.local_start > asked.offset) {
+    return plan_restart(log, leader.local_start, "the leader has deleted the records that follow");
   }
   // The leader's log is older than this one, and says nothing about it.
   if (asked.last_epoch > asked.leader_epoch) return {FollowerAction::kWait};
-  if (leader.start < log.start) {
+  if (leader.local_start < log.local_start) {
     if (log.may_be_elected && !leader.may_truncate_to_start) return {FollowerAction::kWait};
-    return plan_restart(log, leader.start, "the leader has records that were deleted here");
+    return plan_restart(log, leader.local_start, "the leader has records that were deleted here");
   }
-  if (leader.start < asked.offset || log.start == log.end) return {FollowerAction::kWait};
+  if (leader.local_start < asked.offset || log.local_start == log.end)
+    return {FollowerAction::kWait};
   // Everything here is committed, so its producers and transactions are still the leader's.
   if (log.high_watermark >= log.end && !log.missed_unclean_election) {
-    return {FollowerAction::kRaiseStart, leader.start};
+    return {FollowerAction::kRaiseStart, leader.local_start};
   }
-  return plan_restart(log, leader.start, "the leader has deleted the records to compare it with");
+  return plan_restart(log, leader.local_start,
+                      "the leader has deleted the records to compare it with");
 }
 
 }  // namespace
@@ -80,7 +82,8 @@ bool is_current(const FollowerFacts& log, const replication::FetchPosition& aske
 
 FollowerPlan plan_follower(const FollowerFacts& log, const replication::FetchPosition& asked,
                            const LeaderFacts& leader) {
-  const Offset leader_start = leader.start != kNoOffset ? leader.start : log.start;
+  const Offset leader_start =
+      leader.local_start != kNoOffset ? leader.local_start : log.local_start;
   const bool diverges = leader.agreement_end.value_or(log.end) < log.end;
   if (asked.offset == kBeyondEveryLog) {
     if (diverges) return {FollowerAction::kTruncate, *leader.agreement_end};

@@ -19,7 +19,7 @@ namespace barnabas::partition {
 inline constexpr Offset kBeyondEveryLog{INT64_MAX / 2};
 
 struct FollowerFacts {
-  Offset start{0};
+  Offset local_start{0};
   Offset end{0};
   Offset high_watermark{0};
   LeaderEpoch last_record_epoch = kNoLeaderEpoch;
@@ -42,7 +42,7 @@ struct FollowerFacts {
 // A leader's response, as far as the plan depends on it.
 struct LeaderFacts {
   bool is_out_of_range = false;
-  Offset start = kNoOffset;
+  Offset local_start = kNoOffset;
   // Set if the logs diverge: the offset up to which their epochs agree.
   std::optional<Offset> agreement_end{};
   bool may_truncate_to_start = true;  // S13

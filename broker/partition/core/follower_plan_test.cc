@@ -26,9 +26,9 @@ TEST(FollowerPlans, S32_EveryStateOfTheLogHasItsAction) {
     compacted_and_away(log);
     log.keeps_dropped_records = true;
   };
-  const auto starts_at = [](int64_t start) { return LeaderFacts{.start = Offset{start}}; };
+  const auto starts_at = [](int64_t start) { return LeaderFacts{.local_start = Offset{start}}; };
   const auto diverges_at = [](int64_t end) {
-    return LeaderFacts{.start = Offset{0}, .agreement_end = Offset{end}};
+    return LeaderFacts{.local_start = Offset{0}, .agreement_end = Offset{end}};
   };
   const auto out_of_range = [](int64_t start, bool may_truncate = true) {
     return LeaderFacts{true, Offset{start}, std::nullopt, may_truncate};
@@ -63,7 +63,7 @@ TEST(FollowerPlans, S32_EveryStateOfTheLogHasItsAction) {
       {"empty after an unclean election",
        [](auto& log) {
          log.missed_unclean_election = true;
-         log.start = log.end;
+         log.local_start = log.end;
          log.last_record_epoch = kNoLeaderEpoch;
        },
        starts_at(0), kRestart, 0},

@@ -13,7 +13,7 @@ namespace barnabas::partition {
 
 // The leader epochs of a log's records.
 struct LogHistory {
-  Offset start;
+  Offset local_start;
   Offset end;
   // The epoch of the record just below an offset; -1: the log has no such record.
   absl::FunctionRef<LeaderEpoch(Offset)> epoch_before;

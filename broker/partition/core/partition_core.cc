@@ -401,7 +401,7 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
     return false;
   }
   // Otherwise deleted records would reappear if this follower became the leader.
-  if (std::max(follower.local_start(), Offset{0}) < log.start) return false;
+  if (std::max(follower.local_start(), Offset{0}) < log.local_start) return false;
   if (!durable() && state_.is_adding(follower.broker()) && !may_replace_old_replicas(follower)) {
     return false;
   }
@@ -530,6 +530,7 @@ void PartitionCore::truncated(Offset to) {
 void PartitionCore::fence(std::string trouble, Effects& effects) {
   if (role_ == Role::kFenced) return;
   stop_leading(effects);
+  effects.propose.reset();  // it may rest on the broken state
   role_ = Role::kFenced;
   trouble_ = std::move(trouble);
   effects.role_changed = true;

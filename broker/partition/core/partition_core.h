@@ -43,7 +43,7 @@ enum class Role { kIdle, kFollowing, kLeading, kFenced };
 
 // The log's offsets at the time of the step. The durable end comes from the log itself (S17).
 struct LogView {
-  Offset start;
+  Offset local_start;
   Offset end;
   Offset durable_end;
   LeaderEpoch last_epoch;

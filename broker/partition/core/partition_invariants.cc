@@ -11,7 +11,7 @@ namespace barnabas::partition {
 const char* PartitionCore::check_invariants(const LogView& log) {
   if (role_ == Role::kFenced) return invariants_.broken();
   const Offset committed = high_watermark();
-  invariants_.require(log.start <= log.end && log.durable_end <= log.end,
+  invariants_.require(log.local_start <= log.end && log.durable_end <= log.end,
                       "the log start offset or the durable end is above the log end offset");
   invariants_.require(committed <= log.end, "the high watermark is above the log end offset");
   invariants_.require(committed >= std::exchange(checked_high_watermark_, committed),

@@ -76,7 +76,7 @@ std::vector<AbortedIndex::Summary> AbortedIndex::summaries() const {
 absl::Status AbortedIndex::restore(const storage::Log& log, const std::vector<Summary>& summaries) {
   parts_.clear();
   for (const Summary& summary : summaries) {
-    if (summary.last < log.start()) continue;
+    if (summary.last < log.local_start()) continue;
     parts_.push_back({.summary = summary, .first = summary.last});
     RETURN_IF_ERROR(load(log, parts_.back()));
   }
@@ -125,6 +125,7 @@ void AbortedIndex::evict(const Part* in_use) {
 }
 
 absl::Status AbortedIndex::store(storage::Log& log) {
+  if (invariants_.broken() != nullptr) return absl::FailedPreconditionError(invariants_.broken());
   for (const Offset base : log.txn_indexes().bases()) {
     if (!has_segment(base)) RETURN_IF_ERROR(log.txn_indexes().write(base, ""));
   }

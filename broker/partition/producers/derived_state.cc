@@ -68,7 +68,7 @@ Offset DerivedState::last_stable(const storage::Log& log, Offset committed) cons
   for (const Skipped& range : skipped_) {
     if (range.first_open != kNoOffset) stable = std::min(stable, range.first_open);
   }
-  return std::min(committed, std::max(stable, log.start()));
+  return std::min(committed, std::max(stable, log.local_start()));
 }
 
 // ---- Recovery ----
@@ -103,7 +103,7 @@ absl::Status DerivedState::replay(const storage::Log& log, Offset not_after, Wal
     if (at == before) break;  // compaction may leave nothing up to the end
   }
   producers_.expire_guards(log.end());
-  log_start_moved(log.start());
+  log_start_moved(log.local_start());
   return absl::OkStatus();
 }
 

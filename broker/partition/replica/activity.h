@@ -49,7 +49,7 @@ class Activity {
   static State state_of(const Replica& replica) {
     const storage::Log& log = replica.log();
     const PartitionCore& core = replica.core();
-    return {log.start(),           log.end(),
+    return {log.local_start(),     log.end(),
             log.file_synced_end(), log.compaction().compacted_to(),
             core.high_watermark(), core.partition_epoch(),
             core.lineage(),        replica.settings_version()};

@@ -21,21 +21,21 @@ absl::Status free_active_segment(storage::Log& log) {
 }  // namespace
 
 Offset LogStartMover::wanted_start() const {
-  return std::max(log().start(), std::min(wanted_start_, replica_.committed_end()));
+  return std::max(log().local_start(), std::min(wanted_start_, replica_.committed_end()));
 }
 
 // An earlier leader deleted these records, and this leader missed that. The follower is in the ISR
 // or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
 void LogStartMover::adopt(Offset start) {
-  if (start <= log().start() || !core_.leading() || start > core_.epoch_start()) return;
+  if (start <= log().local_start() || !core_.leading() || start > core_.epoch_start()) return;
   INJECTED_BUG("partition: a leader keeps what its ISR has deleted", return);
   if (replica_.verified_data()) want(start);
 }
 
 void LogStartMover::ask_for_start(Outcome& outcome) {
-  if (wanted_start_ <= log().start() || wanted_start_ <= asked_start_) return;
+  if (wanted_start_ <= log().local_start() || wanted_start_ <= asked_start_) return;
   const Offset due = wanted_start();
-  if (due <= log().start() || due <= asked_start_) return;
+  if (due <= log().local_start() || due <= asked_start_) return;
   asked_start_ = due;
   outcome.start_due = true;
 }
@@ -43,14 +43,14 @@ void LogStartMover::ask_for_start(Outcome& outcome) {
 std::optional<Offset> LogStartMover::due() const {
   if (replica_.is_out_of_service()) return std::nullopt;
   const Offset due = wanted_start();
-  return due > log().start() ? std::optional<Offset>(due) : std::nullopt;
+  return due > log().local_start() ? std::optional<Offset>(due) : std::nullopt;
 }
 
 bool LogStartMover::move(Offset to, Outcome& outcome) {
   if (replica_.is_out_of_service()) return false;
   // Check the target again: a new leader with a different log may have been elected meanwhile.
   to = std::min(to, wanted_start());
-  if (to <= log().start()) return false;
+  if (to <= log().local_start()) return false;
   if (!replica_.require(to <= core_.high_watermark(), "uncommitted records would be deleted")) {
     return true;
   }
@@ -104,8 +104,8 @@ void LogStartMover::check_retention(Outcome& outcome) {
         replica_.committed_end(), replica_.expiry_time());
     if (!to.ok()) {
       replica_.read_failed(to.status(), "applying retention", outcome);
-    } else if (*to > log().start()) {
-      LOG(INFO) << replica_.context() << ": records " << log().start() << " to " << *to
+    } else if (*to > log().local_start()) {
+      LOG(INFO) << replica_.context() << ": records " << log().local_start() << " to " << *to
                 << " are no longer kept (retention.ms=" << replica_.settings().retention_ms
                 << ", retention.bytes=" << replica_.settings().retention_bytes << ")";
       want(*to);
@@ -140,7 +140,7 @@ void LogStartMover::trim(Offset to) {
 }
 
 Offset LogStartMover::low_watermark() const {
-  const Offset local = core_.lowest_start(log().start());
+  const Offset local = core_.lowest_start(log().local_start());
   return replica_.remote() == nullptr ? local : std::min(local, replica_.remote()->range().start);
 }
 

@@ -96,7 +96,7 @@ absl::Status ProducerTracker::tick() {
   derived_.producers().expire(replica_.expiry_time(),
                               std::chrono::duration_cast<std::chrono::milliseconds>(
                                   replica_.environment().upkeep->producer_expiry.load()));
-  derived_.aborted().drop_below(log().start());
+  derived_.aborted().drop_below(log().local_start());
   // The newest part of the index stays in memory, and is written whole.
   const bool large =
       derived_.aborted().newest_count(log().active_segment_base()) >= AbortedIndex::kMaxCached;
@@ -128,7 +128,7 @@ absl::Status ProducerTracker::inherit(std::string_view snapshot) {
 // ---- Transactions ----
 
 Offset ProducerTracker::last_stable(Offset committed) const {
-  if (rebuild_pending_) return std::min(committed, log().start());
+  if (rebuild_pending_) return std::min(committed, log().local_start());
   return derived_.last_stable(log(), committed);
 }
 
@@ -143,6 +143,8 @@ absl::StatusOr<storage::AbortedLookup> ProducerTracker::aborted(Offset from, Off
     found = derived_.aborted().overlapping(log(), from, to);
   }
   RETURN_IF_ERROR(found.status());
+  // The index may lack a transaction, whose records a consumer would take for committed.
+  if (const char* const broken = broken_invariant()) return absl::FailedPreconditionError(broken);
   return storage::AbortedLookup(*std::move(found));
 }
 
@@ -197,7 +199,7 @@ uint64_t ProducerTracker::appended(std::string_view batches, Offset first, bool 
 
 void ProducerTracker::log_restarted() {
   derived_.clear();
-  derived_.set_known_from(log().start());
+  derived_.set_known_from(log().local_start());
   rebuild_pending_ = false;
   newest_snapshot_ = Offset{0};
   snapshot_base_ = log().active_segment_base();

@@ -82,7 +82,7 @@ class ProducerTracker {
   // Call rebuild() next.
   void log_truncated() { newest_snapshot_ = Offset{0}; }  // truncation may have removed it
   void log_restarted();
-  void log_start_moved() { derived_.log_start_moved(log().start()); }
+  void log_start_moved() { derived_.log_start_moved(log().local_start()); }
 
   // Each writes a snapshot if one is needed.
   void before_log_start_moves(Offset to);

@@ -34,14 +34,14 @@ WallTime Replica::expiry_time() const {
 }
 
 Offset Replica::log_start() const {
-  if (remote_ == nullptr) return log_->start();
+  if (remote_ == nullptr) return log_->local_start();
   // A log that was trimmed before it got a remote log may start after that one's end. A follower
   // cannot tell that from a commit that it has not seen yet. If the remote log has records, the gap
   // is a fault and no trim: the metadata may be older than the store (S63).
   const RemoteRange remote = remote_->range();
   const bool was_trimmed =
-      core_.leading() && remote.start == remote.end && remote.end < log_->start();
-  return was_trimmed ? log_->start() : remote.start;
+      core_.leading() && remote.start == remote.end && remote.end < log_->local_start();
+  return was_trimmed ? log_->local_start() : remote.start;
 }
 
 Offset Replica::committed_end() const {
@@ -143,7 +143,7 @@ PartitionView Replica::view() const {
   out.trouble = core_.trouble();
   if (log_ == nullptr) return out;
   out.log_start = log_start();
-  out.local_start = log_->start();
+  out.local_start = log_->local_start();
   out.tier = core_.state().tier;
   out.durable_end = log_->durable_end();
   out.log_end = log_->end();

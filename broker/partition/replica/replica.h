@@ -72,7 +72,7 @@ class Replica {
   }
   void drop_log() { log_.reset(); }
   LogView log_view() const {
-    return {log_->start(), log_->end(), log_->durable_end(), log_->last_epoch()};
+    return {log_->local_start(), log_->end(), log_->durable_end(), log_->last_epoch()};
   }
   RemoteLog* remote() const { return remote_.get(); }  // nullptr: the partition has none
   void set_remote(std::unique_ptr<RemoteLog> remote) { remote_ = std::move(remote); }
@@ -80,7 +80,7 @@ class Replica {
   std::shared_ptr<const RemoteReader> remote_reader() const {
     return remote_ == nullptr || !has_log() ? nullptr : remote_->reader();
   }
-  // As clients see it. log().start() is the local start.
+  // As clients see it. log().local_start() is the local start.
   Offset log_start() const;
   // Retention and compaction stay below this offset: records there are committed and, in durable
   // mode, on this disk.
@@ -110,7 +110,10 @@ class Replica {
   bool require(bool holds, const char* failure) const {
     return invariants_.require(holds, failure);
   }
-  bool has_broken_invariant() const { return invariants_.broken() != nullptr; }
+  bool has_broken_invariant() const {
+    return invariants_.broken() != nullptr ||
+           (log_ != nullptr && log_->broken_invariant() != nullptr);
+  }
   // Checks the core, and returns the first broken invariant of the core, the log or require().
   const char* check_invariants();
   void fence(const std::string& trouble, Outcome& outcome);

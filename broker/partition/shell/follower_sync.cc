@@ -96,16 +96,16 @@ FollowerFacts FollowerSync::facts() const {
   const ProducerState& producers = producers_.state();
   // A log that has just restarted has only the producers that it inherited from its remote log.
   const bool has_own_producers = producers.size() > 0 && restarted_in_ != core_.state().lineage;
-  return {.start = log().start(),
+  return {.local_start = log().local_start(),
           .end = log().end(),
           .high_watermark = core_.high_watermark(),
           .last_record_epoch = log().epoch_before(log().end()),
           .has_agreed = core_.has_agreed(),
           .may_be_elected = may_be_elected(),
           .missed_unclean_election = core_.lineage().value_or(Lineage{0}) < core_.state().lineage,
-          .is_compacted =
-              replica_.settings().compacted || log().compaction().compacted_to() > log().start(),
-          .is_blank = log().start() == log().end() && log().last_epoch() == kNoLeaderEpoch &&
+          .is_compacted = replica_.settings().compacted ||
+                          log().compaction().compacted_to() > log().local_start(),
+          .is_blank = log().local_start() == log().end() && log().last_epoch() == kNoLeaderEpoch &&
                       !has_own_producers,
           .has_open_transactions = producers.transactions().open_count() > 0,
           .compaction_in_doubt = compaction_in_doubt_,
@@ -129,8 +129,9 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   if (yields_to_producers()) return std::nullopt;
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;  // S42
   const FollowerFacts own = facts();
-  FetchPosition position{core_.leader_epoch(), own.end,       own.last_record_epoch, own.start,
-                         own.high_watermark,   own.has_agreed};
+  FetchPosition position{core_.leader_epoch(),  own.end,
+                         own.last_record_epoch, own.local_start,
+                         own.high_watermark,    own.has_agreed};
   if (must_find_divergence(own)) {
     position.offset = kBeyondEveryLog;
   } else if (must_restart(own)) {
@@ -149,7 +150,7 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   const FollowerFacts own = facts();
   if (!is_current(own, asked)) return std::nullopt;
   LeaderFacts told{.is_out_of_range = data.error == ErrorCode::kOffsetOutOfRange,
-                   .start = data.local_start};
+                   .local_start = data.local_start};
   if (data.error != ErrorCode::kNone && !told.is_out_of_range) return AfterFetch::kWait;
   if (data.diverging.has_value()) told.agreement_end = agreement_end(*data.diverging);
   if (told.is_out_of_range) told.may_truncate_to_start = core_.may_truncate(data.local_start);
@@ -198,13 +199,13 @@ Offset FollowerSync::agreement_end(const storage::EpochEnd& leader_end) const {
 
 AfterFetch FollowerSync::truncate_in_steps(Offset to, Offset leader_start, Outcome& outcome) {
   INJECTED_BUG("partition: a follower never goes below its log start", {
-    to = std::max(to, log().start());
+    to = std::max(to, log().local_start());
     if (to >= log().end()) return AfterFetch::kWait;
   });
   to = kept_tail_.next_cut(to);
   if (cuts_committed_records(core_, to)) compaction_in_doubt_ = true;
   if (const auto later = keep_tail(to, outcome)) return *later;
-  const FollowerPlan plan = plan_truncation(log().start(), to, leader_start);
+  const FollowerPlan plan = plan_truncation(log().local_start(), to, leader_start);
   if (plan.action != FollowerPlan::Action::kTruncate) {
     if (!check_truncation(to, outcome).ok()) return AfterFetch::kWait;
     return restart(plan.offset, plan.reason, outcome);
@@ -225,7 +226,7 @@ std::optional<AfterFetch> FollowerSync::keep_tail(Offset from, Outcome& outcome)
 
 absl::Status FollowerSync::check_truncation(Offset to, Outcome& outcome) {
   if (!replica_.require(core_.role() == Role::kFollowing, "a leader's log would be truncated")) {
-    return absl::FailedPreconditionError("this replica is no follower");
+    return absl::FailedPreconditionError("this replica is not a follower");
   }
   if (core_.may_truncate(to)) return absl::OkStatus();
   std::string trouble =
@@ -334,8 +335,8 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
 
 AfterFetch FollowerSync::restart(Offset leader_start, const char* why, Outcome& outcome) {
   LOG(INFO) << replica_.context() << ": starting again at " << leader_start
-            << ", the leader's log start; this log held " << log().start() << " to " << log().end()
-            << ", and " << why;
+            << ", the leader's log start; this log held " << log().local_start() << " to "
+            << log().end() << ", and " << why;
   if (absl::Status status = restart_log_at(leader_start, outcome); !status.ok()) {
     replica_.log_failed(status, "starting again", outcome);
     return AfterFetch::kWait;
@@ -345,7 +346,7 @@ AfterFetch FollowerSync::restart(Offset leader_start, const char* why, Outcome& 
 
 absl::Status FollowerSync::restart_log_at(Offset at, Outcome& outcome) {
   // A crash may leave the old log with the lower start. Its snapshots lack the transactions there.
-  if (at < log().start()) RETURN_IF_ERROR(log().snapshots().drop_all());
+  if (at < log().local_start()) RETURN_IF_ERROR(log().snapshots().drop_all());
   RETURN_IF_ERROR(recovery_point_.lower_for_restart(at));
   const Offset old_end = log().end();
   const absl::Status restarted = log().restart_at(at);
@@ -364,7 +365,7 @@ absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome
   const absl::StatusOr<kafka::BatchView> first = kafka::BatchView::parse(records);
   if (!first.ok()) return absl::OkStatus();  // the append rejects it
   const FollowerPlan plan =
-      plan_append(log().start(), log().end(), first->base_offset(), first->last_offset());
+      plan_append(log().local_start(), log().end(), first->base_offset(), first->last_offset());
   if (plan.action == FollowerPlan::Action::kAppend) return absl::OkStatus();
   reached("partition: a log begins in the middle of a batch");
   return restart_log_at(plan.offset, outcome);
@@ -386,11 +387,11 @@ std::optional<DurableReport> FollowerSync::report_due(BrokerId leader) const {
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;
   // In `replicated` mode the leader needs no durable end, but may wait for the log start offset.
   const Offset told_start = reported_.has_value() ? reported_->local_start : Offset{0};
-  if (!core_.reports_durable_end() && log().start() == told_start && !has_compaction_news())
+  if (!core_.reports_durable_end() && log().local_start() == told_start && !has_compaction_news())
     return std::nullopt;
   const Offset durable_end = log().durable_end();
   DurableReport due{core_.leader_epoch(), durable_end, log().epoch_before(durable_end),
-                    log().start()};
+                    log().local_start()};
   if (has_compaction_news()) due.compacted_to = log().compaction().compacted_to();
   if (reported_ == due) return std::nullopt;
   return due;

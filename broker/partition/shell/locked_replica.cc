@@ -32,7 +32,7 @@ void LockedReplica::update(const metadata::PartitionImage& state, BrokerEpoch ow
                           state.leader_epoch > replica.core().leader_epoch();
   const bool restarted = is_elected && prepare_to_lead(state, outcome);
   replica.update(state, own_epoch, epochs, traffic, outcome);
-  if (restarted) replica.core().restarted_at(replica.log().start());
+  if (restarted) replica.core().restarted_at(replica.log().local_start());
   for (PartitionFeature* feature : context.environment.features) {
     feature->state_changed(*this, outcome);
   }
@@ -65,6 +65,10 @@ bool LockedReplica::prepare_to_lead(const metadata::PartitionImage& state, Outco
 }
 
 // ---- Effects ----
+
+bool LockedReplica::has_broken_invariant() const {
+  return replica.has_broken_invariant() || producers.broken_invariant() != nullptr;
+}
 
 const char* LockedReplica::check_invariants() {
   if (replica.is_out_of_service()) return nullptr;

@@ -53,6 +53,8 @@ struct LockedReplica {
   // Ends each step. Fences the replica if an invariant is broken (S13), and then applies the step's
   // effects to the log, the parked requests and the waiters.
   void after_step(Outcome& outcome) REQUIRES(mutex);
+  // For a step that changes no replication state, and needs after_step() only in this case.
+  bool has_broken_invariant() const REQUIRES(mutex);
   // nullptr: all have held, or the replica is out of service already.
   const char* check_invariants() REQUIRES(mutex);
   // After unlocking.
@@ -123,7 +125,7 @@ template <class Use>
 auto with_history(const storage::Log& log, Use use) {
   const auto epoch_before = [&](Offset offset) { return log.epoch_before(offset); };
   const auto has_epoch = [&](LeaderEpoch epoch) { return log.epoch_end(epoch).epoch == epoch; };
-  return use(LogHistory{log.start(), log.end(), epoch_before, has_epoch});
+  return use(LogHistory{log.local_start(), log.end(), epoch_before, has_epoch});
 }
 
 }  // namespace barnabas::partition

@@ -18,7 +18,7 @@ absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
     metadata::TopicSettings settings) {
   // The checkpoint is only a past high watermark, so clamp it to the log's range. Records lost in
   // an unclean stop must be replicated again.
-  const Offset mark = std::clamp(high_watermark, log->start(), log->end());
+  const Offset mark = std::clamp(high_watermark, log->local_start(), log->end());
   auto shell = std::make_shared<PartitionShell>(std::move(environment), id, std::move(topic),
                                                 std::move(log), mark, lineage, std::move(settings));
   MutexLock lock(shell->parts_.mutex);
@@ -151,7 +151,7 @@ FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
     if (!serve_fetch(parts_.replica, parts_.producers, args, cold, answer, outcome)) return answer;
     // A consumer's read changes nothing, unless it finds the replica broken.
     if (!args.replica.has_value() && !outcome.effects.role_changed &&
-        !parts_.replica.has_broken_invariant()) {
+        !parts_.has_broken_invariant()) {
       return answer;
     }
     if (args.replica.has_value()) parts_.log_start.adopt(args.local_start);
@@ -301,7 +301,7 @@ CheckpointView PartitionShell::checkpoint() {
   if (!parts_.replica.is_out_of_service()) {
     parts_.replica.log().save_index(parts_.context.environment.rescan_bytes).IgnoreError();
   }
-  if (parts_.replica.has_broken_invariant()) parts_.after_step(step.outcome);
+  if (parts_.has_broken_invariant()) parts_.after_step(step.outcome);
   return out;
 }
 

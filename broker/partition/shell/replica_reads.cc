@@ -18,7 +18,7 @@ namespace {
 
 // Followers and repairs see only the local log.
 Offset start_for(const Replica& replica, const FetchArgs& args) {
-  return args.replica.has_value() || args.with_emptied ? replica.log().start()
+  return args.replica.has_value() || args.with_emptied ? replica.log().local_start()
                                                        : replica.log_start();
 }
 
@@ -38,14 +38,14 @@ std::optional<storage::EpochEnd> divergence(const storage::Log& log, const Fetch
   INJECTED_BUG("partition: a follower never hears that it diverges", return std::nullopt);
   const storage::EpochEnd ours = log.epoch_end(args.last_fetched_epoch);
   // This log has deleted the earlier records and their epochs, so there is nothing to compare.
-  if (ours.end == kNoOffset && args.offset == log.start()) return std::nullopt;
+  if (ours.end == kNoOffset && args.offset == log.local_start()) return std::nullopt;
   if (ours.epoch < args.last_fetched_epoch || ours.end < args.offset) return ours;
   return std::nullopt;
 }
 
 // Equal epochs of the record below an offset mean equal logs below it.
 bool agrees(const storage::Log& log, Offset end, LeaderEpoch epoch_before) {
-  if (end <= log.start()) return true;
+  if (end <= log.local_start()) return true;
   return end <= log.end() && log.epoch_before(end) == epoch_before;
 }
 
@@ -70,11 +70,11 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
   const storage::Log& log = replica.log();
   if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
     return false;
-  if (args.local_start > log.start()) {
+  if (args.local_start > log.local_start()) {
     INJECTED_BUG("partition: a follower never goes below its log start", return false);
     return true;
   }
-  if (args.offset != log.start() || args.last_fetched_epoch == kNoLeaderEpoch) return false;
+  if (args.offset != log.local_start() || args.last_fetched_epoch == kNoLeaderEpoch) return false;
   INJECTED_BUG("partition: a follower continues a log that cannot be compared", return false);
   return args.last_fetched_epoch < log.first_epoch() || divergence(log, args).has_value();
 }
@@ -153,8 +153,9 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   }
   answer.log_start = start_for(replica, args);
   // A follower that ends in the deleted range has nothing to truncate that matters.
-  const bool in_deleted = (follower ? replica.verified_data() : answer.log_start < log.start()) &&
-                          args.offset <= log.start();
+  const bool in_deleted =
+      (follower ? replica.verified_data() : answer.log_start < log.local_start()) &&
+      args.offset <= log.local_start();
   if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
     if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
     answer.diverging = diverging;
@@ -163,7 +164,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   if (args.offset < answer.log_start || args.offset > log.end()) {
     return reject(ErrorCode::kOffsetOutOfRange);
   }
-  if (args.offset < log.start()) {
+  if (args.offset < log.local_start()) {
     // A follower's metadata may not show the remote records yet.
     if (!core.leading()) return reject(ErrorCode::kNotLeaderOrFollower);
     answer.readable_end = args.read_committed ? answer.last_stable_offset : answer.high_watermark;
@@ -207,7 +208,8 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
     }
   }
   if (follower && answer.error == ErrorCode::kNone) {
-    const bool proved = args.last_fetched_epoch != kNoLeaderEpoch || args.offset <= log.start() ||
+    const bool proved = args.last_fetched_epoch != kNoLeaderEpoch ||
+                        args.offset <= log.local_start() ||
                         is_emptied(replica, args.replica->broker, args.offset, args.local_start);
     core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
                           replica.clock().now(), outcome.effects, args.asked);

@@ -129,7 +129,7 @@ void TierRetention::add_to(TierWork& work) const {
   INJECTED_BUG("tier: uploads uncommitted records", safe = log().durable_end());
   // Whole segments only, and the active one once local retention no longer keeps it.
   const auto whole_segments_below = [&](Offset offset) {
-    if (offset == wanted_local_start() || offset <= log().start()) return offset;
+    if (offset == wanted_local_start() || offset <= log().local_start()) return offset;
     return log().segments().holding(offset).base();
   };
   work.upload_end = whole_segments_below(std::min(safe, upload_limit()));

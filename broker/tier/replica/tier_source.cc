@@ -21,7 +21,7 @@ TierWork TierSource::work() const {
   MutexLock lock(parts.mutex);
   TierWork work;
   if (parts.replica.is_out_of_service()) return work;
-  work.local_start = parts.replica.log().start();
+  work.local_start = parts.replica.log().local_start();
   work.last_epoch = parts.replica.log().last_epoch();
   const TieredLog* const tiered = TieredLog::of(parts.replica);
   if (tiered == nullptr) return work;
@@ -42,7 +42,7 @@ absl::StatusOr<TierFacts> TierSource::facts(LeaderEpoch epoch, Offset from, Offs
     return absl::AbortedError("this broker no longer leads");
   }
   // A trim drops the aborted transactions too. If it stays in the range, it keeps those after it.
-  if (parts.replica.log().start() > std::max(from, remote->range().start)) {
+  if (parts.replica.log().local_start() > std::max(from, remote->range().start)) {
     return absl::AbortedError("the log was trimmed");
   }
   ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, parts.producers.aborted(from, to));

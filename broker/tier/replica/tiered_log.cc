@@ -11,15 +11,15 @@ namespace {
 // Whether the log holds the same records as the tier, up to the tier's end.
 bool continues_tier(const partition::LogHistory& log, const metadata::TierState& tier) {
   if (log.end < tier.end) return false;
-  if (tier.last_epoch == kNoLeaderEpoch || log.start > tier.end) return true;
-  if (log.start < tier.end) return log.epoch_before(tier.end) == tier.last_epoch;
+  if (tier.last_epoch == kNoLeaderEpoch || log.local_start > tier.end) return true;
+  if (log.local_start < tier.end) return log.epoch_before(tier.end) == tier.last_epoch;
   return log.end == tier.end || log.epoch_before(tier.end.next()) >= tier.last_epoch;
 }
 
 }  // namespace
 
 std::shared_ptr<const partition::RemoteReader> TieredLog::reader() const {
-  const Offset local_start = replica_.log().start();
+  const Offset local_start = replica_.log().local_start();
   if (replica_.log_start() >= local_start) return nullptr;
   return std::make_shared<TieredReads>(loader_, replica_.context().id, tier_, local_start,
                                        replica_.core().leading());
@@ -43,8 +43,8 @@ partition::LeaderPlan plan_tiered_leadership(const partition::LogHistory& log,
   reached("tier: a leader started again at the tiered end");
   return {partition::LeaderPlan::Action::kRestart, tier.end,
           absl::StrCat("leading from offset ", tier.end.value(),
-                       ", where the tiered records end; this log held ", log.start.value(), " to ",
-                       log.end.value(), " and does not continue them")};
+                       ", where the tiered records end; this log held ", log.local_start.value(),
+                       " to ", log.end.value(), " and does not continue them")};
 }
 
 partition::LeaderPlan TierFeature::plan_leadership(const partition::LogHistory& log,

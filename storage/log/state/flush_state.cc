@@ -47,8 +47,8 @@ void FlushState::advance_early_name(Name from, Name to) {
   if (early_name_.has_value() && early_name_->state == from) early_name_->state = to;
 }
 
-FlushWork FlushState::begin_journal_round(const Buffer& batches, Offset end) {
-  CHECK(can_journal());  // or last_durable_ is empty
+std::optional<FlushWork> FlushState::begin_journal_round(const Buffer& batches, Offset end) {
+  if (!last_durable_.has_value()) return std::nullopt;
   FlushWork work;
   work.ticket = {incarnation_, generation_, end, /*journaled=*/true, last_};
   work.journal = {.log = {}, .first = durable_end_, .before = *last_durable_, .batches = batches};

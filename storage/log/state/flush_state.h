@@ -39,8 +39,8 @@ class FlushState {
 
   // False before a new file's first records: replay needs their predecessor in the segment.
   bool can_journal() const { return last_durable_.has_value(); }
-  // `batches`: all from durable_end() to the log end offset `end`.
-  FlushWork begin_journal_round(const Buffer& batches, Offset end);
+  // `batches`: all from durable_end() to the log end offset `end`. nullopt: not can_journal().
+  std::optional<FlushWork> begin_journal_round(const Buffer& batches, Offset end);
   // Makes the offsets below `to` durable in the log's own files.
   FlushWork begin_sync_round(Offset to, Offset end, bool has_journal);
   bool issued(const FlushTicket& ticket) const { return ticket.incarnation == incarnation_; }
