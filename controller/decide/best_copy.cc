@@ -33,7 +33,7 @@ void BestCopyElections::report(const metadata::Image& image, Incarnation who,
     Election& election = elections_[id];
     if (election.epoch != partition->leader_epoch) election = {partition->leader_epoch, {}, {}};
     std::erase_if(election.copies, [&](const Copy& copy) { return copy.who.broker == who.broker; });
-    election.copies.push_back({who, Offset{log.local_start()}, Offset{log.end()},
+    election.copies.push_back({who, Offset{log.start()}, Offset{log.end()},
                                LeaderEpoch{log.last_epoch()}, Offset{log.intact_end()},
                                LeaderEpoch{log.intact_epoch()}});
     idle_at_.reset();

@@ -56,8 +56,7 @@ std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
         if (log.directory() < 0 || log.directory() >= command.directories_size()) continue;
         ReportedTopic& reported = out[id];
         reported.name = topic.name();
-        const ReportedLog copy{log.last_epoch(), log.local_start(), log.end(), lineage,
-                               log.directory()};
+        const ReportedLog copy{log.last_epoch(), log.start(), log.end(), lineage, log.directory()};
         const auto [known, is_new] = reported.partitions[log.partition()].try_emplace(broker, copy);
         // A directory that was offline holds older copies of the replicas that were rebuilt.
         if (!is_new)

@@ -13,9 +13,9 @@
 #include "client/kafka_admin/fetch_partition.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/config/providers.h"
-#include "common/topic_names.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::cli {
 namespace {
@@ -97,12 +97,12 @@ class SourceCheck {
     for (const auto& topic : response.value().body.topics) {
       const std::string name(topic.name.value_or(""));
       if (!selection_.has_topic(name)) {
-        if (name != kSchemasTopic) continue;
+        if (name != metadata::kSchemasTopic) continue;
         facts_.warnings.emplace_back(
             "the source has a schema registry's topic, _schemas, which is not selected");
         continue;
       }
-      if (name == kSchemasTopic && !link_.prefix.empty()) {
+      if (name == metadata::kSchemasTopic && !link_.prefix.empty()) {
         facts_.warnings.emplace_back(
             "the registry here does not serve _schemas under a prefix; import the source's schemas "
             "before any is registered here, or the copied records' ids name other schemas");
