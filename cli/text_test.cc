@@ -125,7 +125,7 @@ TEST(InputLayout, NamesItsFirstMistake) {
   EXPECT_NE(check_input_layout("%k %k").find("twice"), std::string::npos);
   EXPECT_NE(check_input_layout("%o").find("cannot be read"), std::string::npos);
   EXPECT_NE(check_input_layout("none").find("no field"), std::string::npos);
-  EXPECT_NE(check_input_layout("%v\\q").find("\\q is nothing"), std::string::npos);
+  EXPECT_NE(check_input_layout("%v\\q").find("\\q is not a valid"), std::string::npos);
   EXPECT_NE(check_input_layout("%").find("ends in the middle"), std::string::npos);
 }
 
@@ -154,9 +154,9 @@ TEST(Data, ObjectsAreWrittenFieldByField) {
 
 TEST(Layout, NamesItsFirstMistake) {
   EXPECT_EQ(check_layout("%t %p %o %k %v %T %% \\n \\t \\\\"), "");
-  EXPECT_NE(check_layout("%x").find("%x is nothing"), std::string::npos);
+  EXPECT_NE(check_layout("%x").find("%x is not a field"), std::string::npos);
   EXPECT_NE(check_layout("100%").find("ends in the middle"), std::string::npos);
-  EXPECT_NE(check_layout("\\q").find("\\q is nothing"), std::string::npos);
+  EXPECT_NE(check_layout("\\q").find("\\q is not a valid"), std::string::npos);
 }
 
 TEST(Position, IsStartEndACountAnOffsetOrATime) {

@@ -163,7 +163,7 @@ TEST_F(ShareStateTest, RecordsThatReplaceATruncatedTailAreDelivered) {
   // An unclean election: the log loses the offsets from 4 on, and then grows past its old end.
   const auto lose_tail = [&] {
     port.lead(port.job(0), -1);
-    partition::change_log(*replica, [](storage::Log& log) { return log.truncate(Offset{4}); });
+    partition::truncate_log(*replica, Offset{4});
     proto::PartitionChange change;
     change.set_lineage(port.session.image.partition(port.job(0))->lineage.value() + 1);
     port.change_partition(port.job(0), change);

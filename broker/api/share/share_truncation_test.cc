@@ -67,8 +67,7 @@ class TruncationHistory {
     undelivered_.erase(undelivered_.lower_bound(end.value()), undelivered_.end());
     const metadata::TopicPartition id = port_.job(0);
     port_.lead(id, -1);
-    partition::change_log(*port_.partitions.find(id),
-                          [&](storage::Log& log) { return log.truncate(end); });
+    partition::truncate_log(*port_.partitions.find(id), end);
     proto::PartitionChange change;
     change.set_lineage(port_.session.image.partition(id)->lineage.value() + 1);
     port_.change_partition(id, change);
