@@ -126,7 +126,7 @@ concept HasSettingAt =
 // The numbers of the lines on which `Settings` has a row.
 template <class Settings>
 inline constexpr auto kSettingLines = []<int... Line>(std::integer_sequence<int, Line...>) {
-  constexpr std::array kHasRow = {HasSettingAt<Settings, Line>...};
+  constexpr std::array<bool, kMaxSettingLines> kHasRow = {HasSettingAt<Settings, Line>...};
   std::pair<std::array<int, kMaxSettingLines>, size_t> found{};
   for (int line = 0; line < kMaxSettingLines; ++line) {
     if (kHasRow[static_cast<size_t>(line)]) found.first[found.second++] = line;
