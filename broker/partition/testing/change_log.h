@@ -21,10 +21,12 @@ inline void change_log(Partition& replica, absl::FunctionRef<absl::Status(storag
 
 // Drops the records from `end` on, as a follower does after an unclean election.
 inline void truncate_log(Partition& replica, Offset end) {
-  change_log(replica, [&](storage::Log& log) {
-    replica.locked().replica.core().truncated(end);
-    return log.truncate(end);
-  });
+  {
+    LockedReplica& parts = replica.locked();
+    MutexLock lock(parts.mutex);
+    parts.replica.core().truncated(end);
+  }
+  change_log(replica, [&](storage::Log& log) { return log.truncate(end); });
 }
 
 }  // namespace barnabas::partition
