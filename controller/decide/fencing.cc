@@ -66,7 +66,7 @@ void sweep_partitions_of(const Image& image, const std::vector<const BrokerImage
       held->erase(std::unique(held->begin(), held->end()), held->end());
     }
     for (const TopicPartition& id : *held) {
-      if (!sweep.add(id, {})) break;
+      if (!sweep.repair(id)) break;
     }
   }
   if (sweep.complete()) return;

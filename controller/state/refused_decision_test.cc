@@ -41,6 +41,31 @@ TEST_F(RefusedDecisionTest, AMoveThatCompletesWithoutItsNewReplicaIsRefused) {
   EXPECT_TRUE(partition().has_move());
 }
 
+TEST_F(RefusedDecisionTest, ARefusedChangeDoesNotStopTheFailoverOfOtherPartitions) {
+  lead_with_brokers();
+  ASSERT_EQ(ask(create("foo")).error().code(), 0);
+  ASSERT_EQ(ask(create("bar", 3, 3)).error().code(), 0);
+  run(seconds(1));
+  const BrokerId added{partition().leader.value() % 3 + 1};
+  proto::AdminRequest move;
+  proto::Reassignment& entry = *move.mutable_alter_reassignments()->add_partitions();
+  entry.set_topic("foo");
+  entry.add_replicas(partition().leader.value());
+  entry.add_replicas(added.value());
+  ASSERT_EQ(ask(move).error().code(), 0);
+  const metadata::PartitionImage before = partition();
+
+  const Planted bug("controller: a move completes too early");
+  kill_broker(added.value());
+  ASSERT_TRUE(run_until([&] { return image().broker(added)->fenced; }, seconds(30)));
+  for (const metadata::PartitionImage& other : image().topic_by_name("bar")->partitions) {
+    EXPECT_NE(other.leader, added);
+    EXPECT_NE(other.leader, kNoBroker);
+  }
+  EXPECT_EQ(partition(), before);
+  EXPECT_THAT(first_broken_invariant(), ::testing::HasSubstr("partition foo-0: "));
+}
+
 TEST_F(RefusedDecisionTest, AChangeThatWasBuiltByHandIsCheckedToo) {
   lead_with_brokers();
   ASSERT_EQ(ask(create("foo")).error().code(), 0);

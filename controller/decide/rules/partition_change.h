@@ -46,6 +46,7 @@ struct PartitionRules {
   metadata::Durability durability_wanted = metadata::Durability::kDurable;
   EligibilityLookup eligibility;
   int32_t min_in_sync_setting = 1;  // not capped: a move can change the number of replicas
+  std::string_view topic = {};  // for the report of a broken invariant; without it, the topic id
 };
 // The eligibility of one replica. In an offline directory it is as on a fenced broker (S47).
 inline BrokerEligibility eligibility_of(const PartitionRules& rules,

@@ -2,10 +2,12 @@
 
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 #include <algorithm>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/invariant.h"
@@ -20,6 +22,9 @@ namespace {
 
 // Names the invariant that does not hold. nullptr: all hold.
 using Violation = const char*;
+
+// Named limit. A refused decision is made again and again.
+constexpr int kMaxLoggedStates = 20;
 
 bool has_duplicate(const std::vector<BrokerId>& list) {
   return absl::c_any_of(list, [&](BrokerId id) { return absl::c_count(list, id) > 1; });
@@ -163,8 +168,13 @@ Violation record_violation(const PartitionImage& before, const proto::PartitionC
   return violation != nullptr && state_violation(before) == nullptr ? violation : nullptr;
 }
 
-std::string partition_text(const metadata::TopicPartition& id) {
-  return absl::StrCat("partition ", id.topic.text(), "-", id.index.value());
+// `details` go only to the log, because `status` shows the report.
+void report_violation(const metadata::TopicPartition& id, std::string_view topic,
+                      Violation violation, const std::string& details) {
+  const std::string name = topic.empty() ? id.topic.text() : std::string(topic);
+  LOG_FIRST_N(ERROR, kMaxLoggedStates)
+      << "partition " << name << "-" << id.index << ": " << details;
+  report_broken_invariant(absl::StrCat("partition ", name, "-", id.index.value(), ": ", violation));
 }
 
 std::string state_text(const metadata::TopicPartition& id, const PartitionImage& partition) {
@@ -176,8 +186,7 @@ std::string state_text(const metadata::TopicPartition& id, const PartitionImage&
 bool check_new_partition(const metadata::TopicPartition& id, const PartitionImage& partition) {
   const Violation violation = state_violation(partition);
   if (violation == nullptr) return true;
-  report_broken_invariant(absl::StrCat("new ", partition_text(id), ": ", violation,
-                                       ". State: ", state_text(id, partition)));
+  report_violation(id, "", violation, "new state " + state_text(id, partition));
   return false;
 }
 
@@ -187,8 +196,8 @@ bool check_partition_change(const metadata::TopicPartition& id, const PartitionI
   Violation violation = state_violation(after);
   if (violation == nullptr) violation = transition_violation(before, after, rules, intent);
   if (violation == nullptr || state_violation(before) != nullptr) return true;
-  report_broken_invariant(absl::StrCat(partition_text(id), ": ", violation, ". Before: ",
-                                       state_text(id, before), ". After: ", state_text(id, after)));
+  report_violation(id, rules.topic, violation,
+                   absl::StrCat("from ", state_text(id, before), " to ", state_text(id, after)));
   return false;
 }
 
@@ -208,9 +217,10 @@ bool check_decision(const metadata::Image& image, const proto::Decision& decisio
     if (before == nullptr) continue;  // this decision creates it
     PartitionImage after = changed(*before, change);
     if (const Violation violation = record_violation(*before, change, after)) {
-      report_broken_invariant(absl::StrCat(partition_text(id), ": ", violation,
-                                           ". State: ", state_text(id, *before),
-                                           ". Change: ", change.ShortDebugString()));
+      const metadata::TopicImage* const topic = image.topic(id.topic);
+      report_violation(
+          id, topic == nullptr ? "" : topic->name, violation,
+          absl::StrCat("state ", state_text(id, *before), ", change ", change.ShortDebugString()));
       return false;
     }
     states.insert_or_assign(id, std::move(after));

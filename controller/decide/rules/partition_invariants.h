@@ -1,7 +1,7 @@
 // The invariants of a partition, checked where a decision creates or changes one. A record that
 // breaks one gets kRefusedEpoch, and the ledger then refuses its whole decision. Leaving out only
-// that record would be unsafe: a broker could register while its untrusted replica stays in the
-// ISR.
+// that record can be unsafe: a broker could register while its untrusted replica stays in the ISR.
+// Fencing and ISR changes do leave it out (PartitionSweep::repair(), alter_partition.cc).
 //
 // metadata/apply.cc checks fewer of them, because it also replays the records of older releases.
 

@@ -1,5 +1,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 
+#include "controller/decide/rules/partition_invariants.h"
+
 namespace barnabas::controller {
 
 using metadata::TopicPartition;
@@ -13,14 +15,15 @@ void PartitionSweep::load_topic(const Uuid& topic) {
 PartitionRules PartitionSweep::rules(const TopicPartition& id) {
   load_topic(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
-  return rules_of(settings_, now.replication_factor(), eligibility_);
+  PartitionRules out = rules_of(settings_, now.replication_factor(), eligibility_);
+  out.topic = topic_->name;
+  return out;
 }
 
 bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& intent) {
   load_topic(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
-  std::optional<proto::PartitionChange> change = partition_change(
-      id, now, rules_of(settings_, now.replication_factor(), eligibility_), intent);
+  std::optional<proto::PartitionChange> change = partition_change(id, now, rules(id), intent);
   if (!change) return true;
   if (room_ == 0) {
     complete_ = false;
@@ -28,6 +31,17 @@ bool PartitionSweep::add(const TopicPartition& id, const PartitionIntent& intent
   }
   --room_;
   *decision_.add_records()->mutable_partition_change() = *std::move(change);
+  return true;
+}
+
+bool PartitionSweep::repair(const TopicPartition& id) {
+  const int before = decision_.records_size();
+  if (!add(id, {})) return false;
+  if (decision_.records_size() > before &&
+      decision_.records(before).partition_change().partition_epoch() == kRefusedEpoch.value()) {
+    decision_.mutable_records()->RemoveLast();
+    ++room_;
+  }
   return true;
 }
 
@@ -41,7 +55,7 @@ bool Repair::walk(const metadata::Image& image, PartitionSweep& sweep) {
     const metadata::PartitionList& partitions = image.topic(topic->second)->partitions;
     for (; i < partitions.size(); ++i) {
       if (at_.pass == Pass::kLeaders && may_lead(partitions[i].leader)) continue;
-      if (sweep.add({topic->second, PartitionIndex{static_cast<int32_t>(i)}}, {})) continue;
+      if (sweep.repair({topic->second, PartitionIndex{static_cast<int32_t>(i)}})) continue;
       at_.topic = topic->first;
       at_.partition = i;
       return false;

@@ -23,6 +23,9 @@ class PartitionSweep {
   // Adds the change that the intent asks for, if there is one. Returns false if it does not fit; it
   // is then left to Repair.
   bool add(const metadata::TopicPartition& id, const PartitionIntent& intent);
+  // Likewise without an intent. A change that would break an invariant is left out, so that one
+  // partition cannot hold up the failover of the others. That is as safe as one that does not fit.
+  bool repair(const metadata::TopicPartition& id);
 
   PartitionRules rules(const metadata::TopicPartition& id);
   bool complete() const { return complete_; }
