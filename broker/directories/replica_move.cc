@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include "broker/directories/move_source.h"
 #include "common/probe.h"
 #include "common/status.h"
 
@@ -91,17 +92,9 @@ void ReplicaMove::start() {
 void ReplicaMove::plan_round() {
   run(
       from_,
-      [replica = replica_](Work& work) {
-        const partition::LockedReplica& parts = replica->locked();
-        MutexLock lock(parts.mutex);
-        if (parts.replica.is_out_of_service()) {
-          return absl::FailedPreconditionError("the replica is out of service");
-        }
-        const storage::Log& log = parts.replica.log();
-        work.round_bytes = work.reader.begin_round(log);
-        return log.next_gap(log.local_start()).has_value()
-                   ? absl::FailedPreconditionError("the replica has damage that awaits repair")
-                   : absl::OkStatus();
+      [replica = replica_](Work& work) -> absl::Status {
+        ASSIGN_OR_RETURN(work.round_bytes, begin_copy_round(*replica, work.reader));
+        return absl::OkStatus();
       },
       &ReplicaMove::round_planned);
 }

@@ -375,6 +375,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
   virtual absl::StatusOr<Buffer> read_log(Offset from, size_t max_bytes, Offset below) = 0;
   virtual DurableReportAnswer report(const ReplicaIdentity& from, const DurableReport& report) = 0;
   // Only for a class that gives one feature its narrow interface (shell/locked_replica.h).
+  // narrow_interfaces_test.sh lists the callers.
   virtual LockedReplica& locked() = 0;
 
   // ---- Stop ----
