@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "broker/api/current_settings.h"
 #include "broker/api/log_levels.h"
 #include "broker/api/networks.h"
 #include "broker/api/request_metrics.h"
@@ -25,7 +26,6 @@
 #include "common/clock.h"
 #include "common/config/access_config.h"
 #include "common/ids.h"
-#include "metadata/broker_settings.h"
 #include "metadata/feature_levels.h"
 #include "metadata/image.h"
 
@@ -79,8 +79,8 @@ class TransactionVerifier;
 struct Options {
   BrokerId self;
   std::string cluster_id;
-  metadata::BrokerSettings settings;  // as the broker started; runtime changes are not here
-  bool advertise_reached = true;      // advertised.listeners=auto
+  CurrentSettings settings;
+  bool advertise_reached = true;  // advertised.listeners=auto
   AuthorizerConfig access;
   bool brokers_use_plaintext = true;  // the inter-broker listener's protocol is PLAINTEXT
   struct BrokerLogins {

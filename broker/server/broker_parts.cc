@@ -62,7 +62,6 @@ group::CoordinatorOptions group_options(const BrokerConfig& config) {
 api::Options api_options(const BrokerConfig& config) {
   api::Options out;
   out.self = config.node;
-  out.settings = config;
   out.access = config.authorizer;
   out.brokers_use_plaintext = inter_broker_protocol(config) == SecurityProtocol::kPlaintext;
   out.broker_logins = {config.logins_may_be_brokers, config.inter_broker_listener, ""};
@@ -119,9 +118,9 @@ absl::Status add_log_dirs(BrokerParts& broker) {
 }
 
 void add_runtime_settings(BrokerParts& broker) {
-  auto& runtime =
-      broker.list.make<RuntimeSettings>(broker.config, broker.seams.network,
-                                        *broker.seams.conditions, broker.log_dirs->online().size());
+  auto& runtime = broker.list.make<RuntimeSettings>(broker.config, broker.options.settings,
+                                                    broker.seams.network, *broker.seams.conditions,
+                                                    broker.log_dirs->online().size());
   broker.runtime = &runtime;
   broker.list.add({
       .before_replicas =

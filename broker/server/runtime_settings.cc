@@ -14,18 +14,20 @@
 
 namespace barnabas::broker {
 
-RuntimeSettings::RuntimeSettings(const BrokerConfig& file, NetworkSeams network,
-                                 Conditions& conditions, size_t directories)
+RuntimeSettings::RuntimeSettings(const BrokerConfig& file, api::CurrentSettings for_handlers,
+                                 NetworkSeams network, Conditions& conditions, size_t directories)
     : file_(file),
+      for_handlers_(std::move(for_handlers)),
       network_(std::move(network)),
       conditions_(conditions),
       directories_(directories),
       upkeep_(std::make_shared<partition::UpkeepSettings>()),
       current_(file) {
-  update_upkeep();
+  publish();
 }
 
-void RuntimeSettings::update_upkeep() {
+void RuntimeSettings::publish() {
+  for_handlers_.set(current_);
   upkeep_->producer_expiry = current_.producer_expiry;
   upkeep_->compaction_pause = current_.compaction_pause;
   upkeep_->compaction_bytes_per_second = std::max<uint64_t>(
@@ -61,7 +63,7 @@ void RuntimeSettings::apply() {
     network_.limit_connections(next);
   }
   current_ = std::move(next);
-  update_upkeep();
+  publish();
   LOG_IF(WARNING, !status.ok() && status != failure_)
       << "a value that was set at runtime is not in force: " << status.message();
   failure_ = status;

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "broker/api/current_settings.h"
 #include "broker/config/config.h"
 #include "broker/partition/replica/upkeep_settings.h"
 #include "common/metrics/conditions.h"
@@ -25,8 +26,8 @@ struct NetworkSeams {
 class RuntimeSettings {
  public:
   // `file` must outlive this object. `directories`: how many share the limits of compaction.
-  RuntimeSettings(const BrokerConfig& file, NetworkSeams network, Conditions& conditions,
-                  size_t directories);
+  RuntimeSettings(const BrokerConfig& file, api::CurrentSettings for_handlers, NetworkSeams network,
+                  Conditions& conditions, size_t directories);
 
   const std::shared_ptr<partition::UpkeepSettings>& upkeep() const { return upkeep_; }
   // The file with the values in force.
@@ -39,10 +40,11 @@ class RuntimeSettings {
 
  private:
   void apply();
-  void update_upkeep();
+  void publish();
   void report_ignored();
 
   const BrokerConfig& file_;
+  api::CurrentSettings for_handlers_;
   const NetworkSeams network_;
   Conditions& conditions_;
   const size_t directories_;

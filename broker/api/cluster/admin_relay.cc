@@ -49,7 +49,7 @@ std::optional<proto::AdminAnswer> check_relayable(const Options& options,
   if (operation.has_transfer_leadership() && !operation.transfer_leadership().has_to()) {
     return relay_error(kInvalidRequest, "A relayed transfer must name the new leader.");
   }
-  if (operation.has_delete_topics() && !options.settings.delete_topics) {
+  if (operation.has_delete_topics() && !options.settings->delete_topics) {
     return relay_error(kTopicDeletionDisabled, "delete.topic.enable is false on this broker.");
   }
   return std::nullopt;

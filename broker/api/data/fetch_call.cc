@@ -100,7 +100,7 @@ void FetchCall::run(const FetchRequest& message) {
   rack_ = std::string(message.rack_id);
   min_bytes_ = static_cast<size_t>(std::max(message.min_bytes, 0));
   max_bytes_ = std::min(static_cast<size_t>(std::max(message.max_bytes, 0)),
-                        services_.options.settings.fetch_max_bytes);
+                        services_.options.settings->fetch_max_bytes);
   if (quota::ClientThrottle* throttle = connection_->throttle.get()) {
     if (replica_.has_value()) throttle->exempt();
     max_bytes_ = std::min(max_bytes_, throttle->max_fetch_bytes());

@@ -239,7 +239,9 @@ TEST_F(Fetch, MaxBytesBoundsTheWhole) {
     if (by_client) {
       message.max_bytes = 2500;
     } else {
-      port.options().settings.fetch_max_bytes = 2500;
+      metadata::BrokerSettings settings;
+      settings.fetch_max_bytes = 2500;
+      port.options().settings.set(settings);
     }
     const auto answer = call(message, 11);
     const auto& out = answer.body.responses[0].partitions;

@@ -155,7 +155,7 @@ void MetadataResponseBuilder::add_asked(const MetadataRequest::MetadataRequestTo
   // Internal topics are not auto-created here. They are created on first use, with their settings.
   const bool allowed = (request_.version < 4 || message_.allow_auto_topic_creation) &&
                        !is_internal_topic(*asked.name);
-  if (allowed && services_.options.settings.auto_create_topics) {
+  if (allowed && services_.options.settings->auto_create_topics) {
     if (!access_.allows(Operation::kCreate, Resource::kCluster) &&
         !access_.check(Operation::kCreate, Resource::kTopic, *asked.name)) {
       return add_failed(asked.name, Uuid(), ErrorCode::kTopicAuthorizationFailed);
@@ -282,7 +282,7 @@ bool names_unknown_topic(Services& services, const Request& request,
                          const MetadataRequest& message) {
   if (!message.topics.has_value()) return false;
   const acl::Access access = access_of(services, *request.connection, "Metadata");
-  const bool creates = services.options.settings.auto_create_topics &&
+  const bool creates = services.options.settings->auto_create_topics &&
                        (request.version < 4 || message.allow_auto_topic_creation);
   bool found = false;
   services.session.with_image([&](const metadata::Image& image) {

@@ -239,7 +239,9 @@ TEST_F(Metadata, ARequestForATopicBeingCreatedGetsItAtOnce) {
 }
 
 TEST_F(Metadata, NothingIsCreatedWhereTheBrokerDoesNotAllowIt) {
-  port.options().settings.auto_create_topics = false;
+  metadata::BrokerSettings settings;
+  settings.auto_create_topics = false;
+  port.options().settings.set(settings);
   EXPECT_EQ(call(named({"new"}), 9).body.topics[0].error_code, 3);
   EXPECT_TRUE(port.session.admin_requests.empty());
 }

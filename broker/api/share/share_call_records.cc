@@ -38,8 +38,8 @@ void ShareCall::begin_fetch() {
   fetch_number_ = ++session_->fetches;
   if (message_.max_records <= 0 || message_.max_bytes <= 0) return;
   if (std::ranges::none_of(items_, &ShareItem::fetched)) return;
-  max_bytes_ =
-      std::min(static_cast<size_t>(message_.max_bytes), services_.options.settings.fetch_max_bytes);
+  max_bytes_ = std::min(static_cast<size_t>(message_.max_bytes),
+                        services_.options.settings->fetch_max_bytes);
   if (const quota::ClientThrottle* throttle = connection_->throttle.get()) {
     max_bytes_ = std::min(max_bytes_, throttle->max_fetch_bytes());
   }

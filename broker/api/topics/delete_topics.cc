@@ -96,7 +96,7 @@ void handle_delete_topics(Services& services, Request request, Responder respond
   proto::DeleteTopicsRequest& remove = *admin.mutable_delete_topics();
   for (const auto& [topic, times] : asked) {
     Outcome outcome = judge(topic, times);
-    if (!services.options.settings.delete_topics) {
+    if (!services.options.settings->delete_topics) {
       outcome = {
           topic,
           version < kKnowsDisabled ? ErrorCode::kInvalidRequest : ErrorCode::kTopicDeletionDisabled,

@@ -208,7 +208,9 @@ TEST_F(Forwarded, OnlyMetadataCreatesTopicsThatAreAskedFor) {
 }
 
 TEST_F(Forwarded, DeletionCanBeSwitchedOff) {
-  port.options().settings.delete_topics = false;
+  metadata::BrokerSettings settings;
+  settings.delete_topics = false;
+  port.options().settings.set(settings);
   constexpr int16_t kInvalidRequest = 42;  // clients of those days know no other code for it
   DeleteTopicsRequest message;
   message.topic_names = {"board"};
