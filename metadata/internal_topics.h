@@ -1,11 +1,13 @@
-// The settings that an internal topic has whatever the cluster's defaults.
+// The settings that an internal topic has whatever the cluster's defaults, and what it holds.
 
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "common/topic_names.h"
 #include "metadata/image.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::metadata {
 
@@ -23,6 +25,32 @@ inline ConfigMap internal_topic_configs(std::string_view topic) {
                     {"unclean.leader.election.enable", "false"}});
   }
   return configs;
+}
+
+// What is lost with the topic, besides its records. Empty for an ordinary topic.
+inline std::string deletion_warning(std::string_view topic) {
+  const auto loses = [&](const char* what) {
+    return "Deleting " + std::string(topic) + " loses " + what;
+  };
+  if (topic == kOffsetsTopic) {
+    return loses(
+        "every group and its committed offsets: consumers then start at auto.offset.reset, and "
+        "skip or repeat records");
+  }
+  if (topic == kTransactionStateTopic) {
+    return loses(
+        "every transactional id and the state of its transaction: open transactions then hang, "
+        "and block read_committed consumers");
+  }
+  if (topic == kShareStateTopic) {
+    return loses(
+        "the acknowledgements of every share group: its records are then skipped or delivered "
+        "again");
+  }
+  if (topic == kSchemasTopic) {
+    return loses("every registered schema: records that carry their ids can no longer be decoded");
+  }
+  return "";
 }
 
 }  // namespace barnabas::metadata

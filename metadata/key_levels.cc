@@ -12,6 +12,7 @@
 #include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
 #include "metadata/runtime_keys.h"
+#include "metadata/topic_settings.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -30,6 +31,7 @@ constexpr std::string_view kKafka44Keys[] = {"max.decompressed.message.bytes",
 
 Level level_of_key(std::string_view key) {
   if (key.starts_with("confluent.") || key.starts_with("schema.")) return Level::kSchemaRegistry;
+  if (key == TopicSettings::deletion_protection_row.name) return Level::kDeletionGuards;
   const bool is_new =
       std::ranges::any_of(kKafka44Keys, [&](std::string_view name) { return key.ends_with(name); });
   return is_new ? Level::kKafka44Settings : Level::kInitial;
@@ -38,8 +40,8 @@ Level level_of_key(std::string_view key) {
 }  // namespace
 
 bool is_described(const Image& image, std::string_view key) {
-  return is_finalized(image, Level::kKafka44Settings) ||
-         level_of_key(key) != Level::kKafka44Settings;
+  const Level level = level_of_key(key);
+  return level < Level::kKafka44Settings || is_finalized(image, level);
 }
 
 absl::Status check_key_level(const Image& image, std::string_view key) {

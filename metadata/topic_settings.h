@@ -161,6 +161,9 @@ struct TopicSettings {
           "or remote.copy.lag.ms has passed; -1: as local.retention.bytes.",
           .broker_key = "log.remote.copy.lag.bytes", .min = -1, .change = KeyChange::kBroker);
 
+  SETTING(bool, deletion_protection, "deletion.protection.enable", kBool, "false",
+          "Refuses every request to delete the topic. Retention and DeleteRecords still apply.");
+
   // Read by schema_settings.h.
   SETTING_KEY(kKeyValidation, "confluent.key.schema.validation", kBool, "false",
               "Refuses records whose key lacks the id of a schema in the key's subject.");

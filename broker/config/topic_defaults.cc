@@ -5,8 +5,25 @@
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/key_levels.h"
+#include "metadata/published_keys.h"
 
 namespace barnabas::broker {
+namespace {
+
+// Replication factors are published even at their defaults: controllers must not assume a default
+// for a broker that has not published yet.
+void add_published_keys(const BrokerConfig& config, metadata::ConfigMap& values) {
+  const auto add = [&](const metadata::ReplicationKey& of, int32_t factor) {
+    values[of.key] = std::to_string(factor);
+  };
+  add(metadata::kOffsetsReplication, config.offsets_replication);
+  add(metadata::kTransactionsReplication, config.transactions.log_replication);
+  add(metadata::kSharesReplication, config.shares.log_replication);
+  if (config.registry.listener) add(metadata::kSchemasReplication, config.registry.replication);
+  if (!config.delete_topics) values[metadata::kDeleteTopicEnable] = "false";
+}
+
+}  // namespace
 
 std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image& image,
                                                           const BrokerConfig& config) {
@@ -29,6 +46,9 @@ std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image&
   }
   std::erase_if(values,
                 [&](const auto& line) { return !metadata::is_described(image, line.first); });
+  if (metadata::is_finalized(image, metadata::Level::kDeletionGuards)) {
+    add_published_keys(config, values);
+  }
   for (const auto& [key, value] : values) {
     if (!finalized && (!metadata::is_shared_key(key) || stored.contains(key))) continue;
     proto::ConfigChange& change = *resource.add_changes();

@@ -1,5 +1,5 @@
-// Tells the controllers the topic defaults in this broker's file (metadata/default_layers.h), and
-// finds the lines that have no effect.
+// Tells the controllers the topic defaults in this broker's file (metadata/default_layers.h) and
+// the other lines that they act on (metadata/published_keys.h). Finds the lines without effect.
 
 #pragma once
 

@@ -337,6 +337,13 @@ TEST_F(VerbsTest, TopicDeleteOfAnUnknownTopicExitsWith3UnlessThatIsFine) {
   EXPECT_EQ(topic_delete(client, output(), {{"x"}, true}), 0);
 }
 
+TEST_F(VerbsTest, TopicDeleteSaysWhatAnInternalTopicHeld) {
+  given(proto::AdminRequest::kDeleteTopics,
+        R"(delete_topics { topics { name: "__consumer_offsets" } })");
+  EXPECT_EQ(run({"topic", "delete", "__consumer_offsets", "--yes"}), 0);
+  EXPECT_NE(err.str().find("every group and its committed offsets"), std::string::npos);
+}
+
 TEST_F(VerbsTest, BrokersThatRunAreFoundThroughTheControllers) {
   given(proto::AdminRequest::kDescribeCluster, kCluster);
   auto& cluster = *answers[proto::AdminRequest::kDescribeCluster].mutable_describe_cluster();

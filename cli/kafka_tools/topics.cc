@@ -14,6 +14,7 @@
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
+#include "metadata/internal_topics.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -155,12 +156,16 @@ absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
   return absl::OkStatus();
 }
 
-absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments) {
+absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto names, meant(cluster, arguments, /*must_exist=*/true));
   if (names.empty()) return absl::OkStatus();
   kafka::DeleteTopicsRequest request;
   request.timeout_ms = kTimeout;
-  for (const std::string& name : names) request.topics.emplace_back().name = name;
+  for (const std::string& name : names) {
+    request.topics.emplace_back().name = name;
+    const std::string warning = metadata::deletion_warning(name);
+    if (!warning.empty()) streams.err << "Warning: " << warning << '\n';
+  }
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
   for (const auto& topic : answer.body.responses) {
     if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
@@ -175,7 +180,7 @@ absl::Status run_topics(const Arguments& arguments, Streams streams) {
     streams.err << "Warning: --replication-factor has no effect without --create\n";
   if (arguments.has("list")) return list_topics(*cluster, arguments, streams);
   if (arguments.has("alter")) return alter_topics(*cluster, arguments);
-  if (arguments.has("delete")) return remove_topics(*cluster, arguments);
+  if (arguments.has("delete")) return remove_topics(*cluster, arguments, streams);
   ASSIGN_OR_RETURN(const auto names,
                    meant(*cluster, arguments, !described_topic_id(arguments).has_value()));
   return describe_topics(*cluster, arguments, names, streams);

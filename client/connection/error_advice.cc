@@ -197,7 +197,7 @@ constexpr ErrorAdvice kAdvice[] = {
      "the leader has no listener of the name that this request came in on",
      "the listeners of all brokers: the same names on each"},
     {kTopicDeletionDisabled, ExitCode::kPrecondition, "deletion of topics is switched off",
-     "delete.topic.enable=true on the brokers"},
+     "delete.topic.enable=true on all brokers and controllers"},
     {kFencedLeaderEpoch, ExitCode::kPrecondition,
      "the client's leader epoch is stale; it refreshes its metadata and retries", "retry"},
     {kUnknownLeaderEpoch, ExitCode::kPrecondition,

@@ -15,6 +15,7 @@
 #include "controller/decide/topics/create_topics.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
+#include "metadata/internal_topics.h"
 
 namespace barnabas::controller {
 namespace {
@@ -64,9 +65,12 @@ proto::Decision handle_restore_topics(const ChangeContext& context,
 proto::Decision handle_delete_topics(const ChangeContext& context,
                                      const proto::AdminRequest& request,
                                      proto::AdminAnswer& answer) {
-  return context.finish(
-      decide_delete_topics(context.image, request.delete_topics(), context.limits),
-      answer.mutable_delete_topics());
+  auto decided = decide_delete_topics(context.image, request.delete_topics(), context.limits);
+  for (const proto::DeletedTopic& topic : decided.answer.topics()) {
+    const std::string warning = metadata::deletion_warning(topic.name());
+    LOG_IF(WARNING, topic.error().code() == 0 && !warning.empty()) << warning;
+  }
+  return context.finish(std::move(decided), answer.mutable_delete_topics());
 }
 
 proto::Decision handle_alter_configs(const ChangeContext& context,

@@ -15,6 +15,7 @@
 #include "common/tls/config.h"
 #include "metadata/config_keys.h"
 #include "metadata/file_reader.h"
+#include "metadata/published_keys.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/server_config.h"
 
@@ -265,6 +266,7 @@ ControllerConfig check_config(const Properties& properties, std::vector<ConfigFi
   read_controller_settings(reader, config);
   read_sasl(reader, config);
   config.audit = read_audit_config(reader);
+  config.delete_topics = reader.boolean(metadata::kDeleteTopicEnable, true);
   config.memory = read_memory_config(reader);
   config.broker_defaults = metadata::read_topic_defaults(reader, config.broker_default_lines);
   findings.insert(findings.end(), reader.findings().begin(), reader.findings().end());

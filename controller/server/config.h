@@ -43,6 +43,7 @@ struct ControllerConfig : metadata::ControllerSettings {
   AuthorizerConfig authorizer;
   AuditConfig audit;
   MemoryConfig memory;
+  bool delete_topics = true;  // delete.topic.enable
   std::map<std::string, std::string> broker_defaults;
   std::map<std::string, std::string> broker_default_lines;  // where each default is set
   std::vector<std::string> remarks;                         // logged once at startup

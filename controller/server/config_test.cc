@@ -49,6 +49,13 @@ TEST(ControllerConfig, TheDefaultsThatAreShownAreThoseThatHold) {
   }
 }
 
+TEST(ControllerConfig, DeleteTopicEnableIsInForce) {
+  const auto config = parse("delete.topic.enable=false\n");
+  ASSERT_TRUE(config.ok()) << config.status();
+  EXPECT_FALSE(config->delete_topics);
+  EXPECT_TRUE(config->warnings.empty());
+}
+
 TEST(ControllerConfig, AnUnknownKeyIsRefusedWithItsLineAndTheNearestKey) {
   const std::string text = error("broker.session.timeout=1\n");
   EXPECT_TRUE(says(text, "broker.session.timeout.ms")) << text;

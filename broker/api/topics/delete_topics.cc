@@ -53,7 +53,9 @@ void send(const std::vector<Outcome>& outcomes, int16_t version, Responder& resp
     out.name = outcome.topic.name;
     if (!out.name.has_value() && version < 6) out.name = "";  // not nullable before version 6
     out.topic_id = outcome.topic.id;
-    out.error_code = code(outcome.error);
+    const bool is_unknown_error =
+        outcome.error == ErrorCode::kTopicDeletionDisabled && version < kKnowsDisabled;
+    out.error_code = code(is_unknown_error ? ErrorCode::kInvalidRequest : outcome.error);
     if (out.error_code != 0) out.error_message = outcome.text;
     response.throttle_time_ms = std::max(response.throttle_time_ms, throttle_ms(outcome.error));
   }
@@ -97,10 +99,8 @@ void handle_delete_topics(Services& services, Request request, Responder respond
   for (const auto& [topic, times] : asked) {
     Outcome outcome = judge(topic, times);
     if (!services.options.settings->delete_topics) {
-      outcome = {
-          topic,
-          version < kKnowsDisabled ? ErrorCode::kInvalidRequest : ErrorCode::kTopicDeletionDisabled,
-          "topic deletion is disabled: delete.topic.enable is false"};
+      outcome = {topic, ErrorCode::kTopicDeletionDisabled,
+                 "topic deletion is disabled: delete.topic.enable is false"};
     }
     if (outcome.error != ErrorCode::kNone) {
       refused.push_back(std::move(outcome));

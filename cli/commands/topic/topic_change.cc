@@ -14,6 +14,7 @@
 #include "cli/output/tally.h"
 #include "client/text/message_json.h"
 #include "kafka/errors.h"
+#include "metadata/internal_topics.h"
 
 namespace barnabas::cli {
 namespace {
@@ -69,6 +70,9 @@ int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOpt
   if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
   Tally tally(output);
   for (const proto::DeletedTopic& topic : answer.value().topics()) {
+    // --yes skips the question, which says the same.
+    const std::string warning = metadata::deletion_warning(topic.name());
+    if (topic.error().code() == 0 && !warning.empty()) output.err << "warning: " << warning << '\n';
     if (topic.error().code() == kUnknownTopic && options.if_exists) {
       tally.done();
       if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
@@ -123,11 +127,13 @@ void define_topic_delete(Command& command) {
   command.option("topics", options.names, "Topic names").required();
   command.option("--if-exists", options.if_exists, "Succeed if the topic does not exist");
   command.destroys([&](const Context&) {
-    const bool internal = std::ranges::any_of(
-        options.names, [](const std::string& name) { return name.starts_with("__"); });
-    return client::with_topics("deletes", options.names) +
-           " with all records and committed offsets" +
-           (internal ? ". An internal topic holds the state of all groups or transactions" : "");
+    std::string loss =
+        client::with_topics("deletes", options.names) + " with all records and committed offsets";
+    for (const std::string& name : options.names) {
+      const std::string warning = metadata::deletion_warning(name);
+      if (!warning.empty()) absl::StrAppend(&loss, ". ", warning);
+    }
+    return loss;
   });
   command.run = [&](const Context& context) {
     return topic_delete(context.client, context.output, options);

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
+#include <algorithm>
 #include <set>
 
 #include "cli/output/output.h"
@@ -15,6 +16,13 @@ namespace {
 
 bool is_operational(const std::string& key) {
   return key.ends_with(".replication.throttled.replicas") || key == "discard.damaged.offsets";
+}
+
+bool is_protected(const proto::TopicView& topic) {
+  return std::ranges::any_of(topic.configs(), [](const proto::ConfigEntry& entry) {
+    return entry.key() == metadata::TopicSettings::deletion_protection_row.name &&
+           entry.value() == "true";
+  });
 }
 
 TopicChange creation_of(const TopicSpec& spec) {
@@ -60,6 +68,8 @@ void plan_configs(const TopicSpec& spec, const proto::TopicView& topic, TopicPla
   }
   for (const auto& [key, value] : current) {
     if (spec.configs.contains(key) || is_operational(key)) continue;
+    // Only an explicit value lifts the protection, and not a file that is older than it.
+    if (key == metadata::TopicSettings::deletion_protection_row.name) continue;
     proto::ConfigChange& unset = *resource.add_changes();
     unset.set_key(key);
     unset.set_operation(proto::ConfigChange::DELETE);
@@ -118,7 +128,7 @@ TopicPlan plan_topics(const std::vector<TopicSpec>& wanted, const ClusterTopics&
   for (const auto& [name, topic] : existing) {
     // A mirror would create its topic again, and copy it from the start.
     if (topic.internal() || topic.has_mirror() || listed.contains(name)) continue;
-    if (name == metadata::kSchemasTopic) continue;
+    if (name == metadata::kSchemasTopic || is_protected(topic)) continue;
     TopicChange change{
         "delete", name,
         counted(topic.partition_count(), "partition", "partitions") + " and all records"};

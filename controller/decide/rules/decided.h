@@ -34,6 +34,7 @@ struct Limits {
   size_t max_preferred_elections = 1'000;
   int64_t producer_id_block = 1'000;
   uint64_t producer_id_starts = 1'000'000'000;  // from which a new cluster draws its first id
+  bool may_delete_topics = true;                // delete.topic.enable in this controller's file
 };
 
 struct Failure {

@@ -24,6 +24,7 @@
 #include "metadata/group_settings.h"
 #include "metadata/key_levels.h"
 #include "metadata/mirrors.h"
+#include "metadata/published_keys.h"
 #include "metadata/runtime_keys.h"
 #include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
@@ -47,10 +48,16 @@ bool is_one_broker(const Resource& resource) {
   return resource.first == ResourceType::kBroker && !resource.second.empty();
 }
 
+// The broker has checked the value of such a key, and readers ignore a malformed one.
+bool is_published(const Resource& resource, const std::string& key) {
+  return resource.first == ResourceType::kBrokerFile && metadata::is_published_key(key);
+}
+
 const ConfigKey* find_key(const Resource& resource, const std::string& key) {
   if (resource.first == ResourceType::kTopic) return metadata::find_topic_key(key);
   if (resource.first == ResourceType::kGroup) return metadata::find_group_key(key);
   if (resource.first == ResourceType::kClientMetrics) return metadata::find_client_metrics_key(key);
+  if (is_published(resource, key)) return metadata::find_static_broker_key(key);
   if (const ConfigKey* known = metadata::find_broker_key(key)) return known;
   if (const ConfigKey* runtime = metadata::find_runtime_key(key)) return runtime;
   const ConfigKey* of_file = metadata::find_static_broker_key(key);
@@ -59,6 +66,7 @@ const ConfigKey* find_key(const Resource& resource, const std::string& key) {
 }
 
 Failure check(const Resource& resource, const std::string& key, const std::string& value) {
+  if (is_published(resource, key)) return {};
   if (resource.first == ResourceType::kClientMetrics) {
     const absl::Status status = metadata::check_client_metrics_config(key, value);
     if (status.ok()) return {};

@@ -3,9 +3,14 @@
 #include <absl/strings/str_cat.h>
 
 #include <map>
+#include <optional>
+#include <string>
 
 #include "controller/decide/topics/tiers.h"
+#include "metadata/default_layers.h"
+#include "metadata/published_keys.h"
 #include "metadata/schema_settings.h"
+#include "metadata/topic_settings.h"
 
 namespace barnabas::controller {
 
@@ -29,7 +34,37 @@ Failure find(const Image& image, const proto::TopicName& asked, const TopicImage
   return {ErrorCode::kUnknownTopicId, "No topic has this id."};
 }
 
+Failure check_unprotected(const Image& image, const TopicImage& topic) {
+  const std::string key(metadata::TopicSettings::deletion_protection_row.name);
+  const metadata::ConfigMap& own =
+      metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic.name);
+  if (own.contains(key) && own.at(key) == "true") {
+    return {ErrorCode::kPolicyViolation,
+            absl::StrCat("Topic '", topic.name, "' is protected. To delete it, first set ", key,
+                         "=false on it.")};
+  }
+  if (topic.name == metadata::kSchemasTopic &&
+      metadata::schemas_owner(image) == metadata::SchemasOwner::kBuiltIn) {
+    return {ErrorCode::kPolicyViolation,
+            absl::StrCat("The schema registry keeps all schemas in this topic. To delete them, "
+                         "first set ",
+                         metadata::kSchemasOwnerKey, "=other on it.")};
+  }
+  return {};
+}
+
 }  // namespace
+
+Failure check_deletion_enabled(const Image& image, const Limits& limits) {
+  const auto disabled_by = [](const std::string& node) -> Failure {
+    return {ErrorCode::kTopicDeletionDisabled,
+            absl::StrCat("Topic deletion is disabled: the file of ", node, " has ",
+                         metadata::kDeleteTopicEnable, "=false.")};
+  };
+  if (!limits.may_delete_topics) return disabled_by("the active controller");
+  const std::optional<BrokerId> broker = metadata::broker_that_forbids_deletion(image);
+  return broker.has_value() ? disabled_by(absl::StrCat("broker ", broker->value())) : Failure();
+}
 
 Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
                                                         const proto::DeleteTopicsRequest& command,
@@ -41,13 +76,14 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     const TopicImage* topic = nullptr;
     if (!find(image, asked, &topic).failed()) ++named[topic->id];
   }
+  const Failure disabled = check_deletion_enabled(image, limits);
   size_t gone = 0;
   for (const proto::TopicName& asked : command.topics()) {
     proto::DeletedTopic* answer = out.answer.add_topics();
     answer->set_name(asked.name());
     answer->set_id(asked.id());
     const TopicImage* topic = nullptr;
-    Failure failure = find(image, asked, &topic);
+    Failure failure = disabled.failed() ? disabled : find(image, asked, &topic);
     if (!failure.failed() && gone >= limits.max_changes) {
       failure = {ErrorCode::kPolicyViolation,
                  absl::StrCat("One request deletes at most ", limits.max_changes, " topics.")};
@@ -55,14 +91,7 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     if (!failure.failed() && named[topic->id] > 1) {
       failure = {ErrorCode::kInvalidRequest, "The topic is named twice in one request."};
     }
-    if (!failure.failed() && topic->name == metadata::kSchemasTopic &&
-        metadata::schemas_owner(image) == metadata::SchemasOwner::kBuiltIn) {
-      failure = {
-          ErrorCode::kPolicyViolation,
-          absl::StrCat("The schema registry keeps all schemas in this topic. To delete them, "
-                       "first set ",
-                       metadata::kSchemasOwnerKey, "=other on it.")};
-    }
+    if (!failure.failed()) failure = check_unprotected(image, *topic);
     if (failure.failed()) {
       set_error(answer->mutable_error(), failure);
       continue;

@@ -7,6 +7,9 @@
 
 namespace barnabas::controller {
 
+// Fails if the file of this controller or of any registered broker has delete.topic.enable=false.
+Failure check_deletion_enabled(const metadata::Image& image, const Limits& limits);
+
 Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const metadata::Image& image,
                                                         const proto::DeleteTopicsRequest& command,
                                                         const Limits& limits);

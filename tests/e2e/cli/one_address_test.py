@@ -161,6 +161,8 @@ class OnlyTheBrokersHaveRules(harness.ClusterTest):
                      "node undrain 1"):
             run_cli(line, exit_code=5)
         run_cli("topic delete mine -y", exit_code=None)
+        # The controller's own file allows deletion, but the broker has published its line.
+        cli(self.cluster, "topic delete mine -y", "--controllers", self.cluster.controllers, exit_code=8)
         self.assertEqual(topics(self.cluster), ["mine", "secret"])
 
 
