@@ -17,7 +17,9 @@ Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const Top
   std::map<TopicPartition, Place>& places = found.value();
   std::map<TopicPartition, int64_t> before;
   for (const auto& [one, place] : places) {
-    if (place.code == 0 && place.offset > place.start) before[one] = place.offset;
+    // Also if the leader starts there: an earlier trim may have timed out, waiting for the others.
+    if (place.code == 0 && place.offset >= place.start && place.offset > 0)
+      before[one] = place.offset;
   }
   std::map<TopicPartition, OffsetAnswer> done;
   if (!dry_run && !before.empty()) {

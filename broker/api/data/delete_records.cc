@@ -1,5 +1,5 @@
-// DeleteRecords (21): deletes the records below an offset. Responds when the whole ISR of every
-// partition has advanced its log start offset, or when the request times out.
+// DeleteRecords (21): deletes the records below an offset. Responds when the ISR and ELR of every
+// partition have advanced their log start, or when the request times out.
 
 #include "kafka/messages/delete_records.h"
 

@@ -55,6 +55,16 @@ TEST(CoreLeader, S21_LosingTheLeadershipOrItsEpochEndsWhatIsParked) {
   EXPECT_FALSE(replica.follow(kC).leadership_ended);
 }
 
+TEST(CoreLeader, S65_TheLowestLogStartCountsTheElrButNoOtherReplica) {
+  CoreReplica replica;
+  replica.state.in_sync = {kSelf};
+  replica.state.eligible = {kB};
+  replica.lead();
+  EXPECT_EQ(replica.core.lowest_start(Offset{60}), Offset{0});
+  replica.core.follower_starts_at(kB, Offset{60});
+  EXPECT_EQ(replica.core.lowest_start(Offset{60}), Offset{60});
+}
+
 // ---- High watermark ----
 
 TEST(CoreLeader, TheHighWatermarkIsTheSmallestDurableEndOfTheInSyncSet) {

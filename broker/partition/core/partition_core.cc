@@ -287,7 +287,12 @@ void PartitionCore::forget_progress(BrokerId from, Instant now) {
 Offset PartitionCore::lowest_start(Offset own) const {
   Offset lowest = own;
   for (const FollowerProgress& follower : followers_) {
-    if (in_sync_.in_maximal(follower.broker())) lowest = std::min(lowest, follower.local_start());
+    if (in_sync_.in_maximal(follower.broker())) {
+      lowest = std::min(lowest, follower.local_start());
+    } else if (std::ranges::count(state_.eligible, follower.broker()) > 0) {
+      INJECTED_BUG("partition: a trim does not wait for the ELR", continue);
+      lowest = std::min(lowest, std::max(follower.local_start(), Offset{0}));
+    }
   }
   return lowest;
 }

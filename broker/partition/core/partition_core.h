@@ -109,7 +109,8 @@ class PartitionCore {
   void follower_starts_at(BrokerId from, Offset local_start);
   // Call when a replica outside the ISR is told to discard its log, which voids its progress.
   void forget_progress(BrokerId from, Instant now);
-  // The lowest log start offset in the maximal ISR, `own` included; kNoOffset if one is unknown.
+  // The lowest log start offset among the replicas that a clean election can choose (S65): the
+  // maximal ISR, with `own`, and the ELR. kNoOffset if that of an ISR member is unknown.
   Offset lowest_start(Offset own) const;
   void follower_compacted_to(BrokerId from, Offset offset);
   // Over all replicas, in sync or not: any of them may come back.

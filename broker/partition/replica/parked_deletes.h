@@ -1,4 +1,4 @@
-// DeleteRecords requests of one partition that wait for the whole ISR to advance its log start.
+// DeleteRecords requests of one partition that wait for the ISR and ELR to move their log start.
 // There are few, so they are kept in arrival order.
 //
 // Protected by the partition lock. Responses are collected as tasks, which the caller posts after

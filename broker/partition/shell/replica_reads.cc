@@ -63,6 +63,13 @@ bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset lo
   return end == local_start && end <= replica.log().end() && same_history;
 }
 
+// S65: a follower that starts again at a log start inside a batch must copy that whole batch, which
+// lowers its log start for a moment. So the start of its empty log proves nothing.
+void note_follower_start(PartitionCore& core, BrokerId follower, Offset end, Offset local_start) {
+  if (end == local_start && end < core.high_watermark() && !may_be_elected(core, follower)) return;
+  core.follower_starts_at(follower, local_start);
+}
+
 // S32: the follower cannot become equal to this log by appending to its own. It lacks records that
 // are still here, or it ends at our log start with a record that we can no longer compare.
 // Followers from before feature level 8 would repeat such a fetch forever.
@@ -176,7 +183,7 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
       core.forget_progress(args.replica->broker, replica.clock().now());
       return reject(ErrorCode::kOffsetOutOfRange);
     }
-    core.follower_starts_at(args.replica->broker, args.local_start);
+    note_follower_start(core, args.replica->broker, args.offset, args.local_start);
   }
   if (core.leading() && !args.nearby.empty()) {
     answer.preferred = core.best_follower(args.nearby, args.offset);
@@ -241,7 +248,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   answer.error = !replica.has_log() ? ErrorCode::kUnknownTopicOrPartition
                                     : core.check_replica(from, report.leader_epoch);
   if (answer.error != ErrorCode::kNone) return false;
-  core.follower_starts_at(from.broker, report.local_start);
+  note_follower_start(core, from.broker, report.durable_end, report.local_start);
   const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
                     is_emptied(replica, from.broker, report.durable_end, report.local_start);
   if (!same) answer.error = ErrorCode::kOffsetOutOfRange;

@@ -105,7 +105,7 @@ class Workload {
   const Operators& operators() const { return operators_; }
   DirectoryOperator& directories() { return directories_; }
   RiskyRecords& risky() { return risky_; }
-  const DeletedRecords& deleted() const { return deleted_; }
+  DeletedRecords& deleted() { return deleted_; }
   // Does this broker go by an older leader epoch than others, brokers or controllers?
   bool is_behind(BrokerId broker, const std::string& topic, int32_t partition);
 

@@ -327,6 +327,10 @@ void Run::look_at(const std::string& name) {
         partitions[i]->topic() == RiskyRecords::kTopic) {
       workload_.risky().judge_log_start(name, partitions[i]->id().index.value(), view.log_start);
     }
+    if (view.leading && partitions[i]->topic() == Trimmer::kTopic) {
+      workload_.deleted().leads({Trimmer::kTopic, partitions[i]->id().index.value()},
+                                view.leader_epoch, view.lineage, view.log_start);
+    }
     tiering_.ledger().shows(name, partitions[i]->id(), view,
                             view.leading && (!before.leading || before.epoch != replica.epoch));
     bounds_.shows(process, place, replica);

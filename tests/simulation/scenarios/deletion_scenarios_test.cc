@@ -45,6 +45,44 @@ TEST_F(DeletionScenario, ABlankReplicaFollowsALogThatHasLostItsBeginning) {
   finish();
 }
 
+// The leader trims below min ISR, and is then replaced by the ELR member that was away.
+TEST_F(DeletionScenario, S65_ACleanElectionUndoesNoAcknowledgedTrim) {
+  SwarmOptions thin = options(3);
+  thin.workload.min_in_sync = 2;
+  thin.workload.trims.every = seconds(1);
+  thin.workload.trims.everything_percent = 100;
+  set_up(thin);
+  ASSERT_TRUE(reaches([&] { return all_in_sync(); }, seconds(30))) << run_->report();
+  const std::string leader = leader_of(Trimmer::kTopic);
+  std::vector<std::string> followers = cluster().broker_names();
+  std::erase(followers, leader);
+  const auto stop = [&](const std::string& broker) {
+    cluster().stop(broker);
+    return reaches([&] { return !cluster().running(broker); }, seconds(30));
+  };
+  const auto untrimmed = [&] {
+    const auto replica = cluster().broker(leader)->partitions().find(
+        {image()->topic_by_name(Trimmer::kTopic)->id, PartitionIndex{0}});
+    return replica->view().high_watermark.value() - replica->view().log_start.value();
+  };
+  ASSERT_TRUE(stop(followers[0])) << run_->report();
+  pass(seconds(1));
+  ASSERT_TRUE(reaches([&] { return untrimmed() > 0; }, seconds(30))) << run_->report();
+  ASSERT_TRUE(stop(followers[1])) << run_->report();
+  ASSERT_EQ(partition(Trimmer::kTopic)->eligible, std::vector{Cluster::broker_id(followers[1])});
+  ASSERT_GT(untrimmed(), 0);
+  ASSERT_TRUE(reaches([&] { return untrimmed() == 0; }, seconds(30))) << run_->report();
+  pass(seconds(1));
+  ASSERT_TRUE(stop(leader)) << run_->report();
+  for (const std::string& follower : followers) cluster().start(follower);
+  ASSERT_TRUE(reaches([&] { return leader_of(Trimmer::kTopic) == followers[1]; }, seconds(30)))
+      << run_->report();
+  pass(seconds(1));
+  cluster().start(leader);
+  finish();
+  EXPECT_EQ(partition(Trimmer::kTopic)->lineage, Lineage(0));
+}
+
 // Those that read it all again in the end find that its beginning is gone.
 TEST_F(DeletionScenario, F51_ReadersOfWhatExpiresMissNothingThatIsYoung) {
   SwarmOptions short_lived = options(2);

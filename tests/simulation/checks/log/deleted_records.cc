@@ -19,10 +19,28 @@ void DeletedRecords::asking(const Partition& partition, Offset to) {
 
 void DeletedRecords::answered(const Partition& partition, Offset to, Offset low_watermark) {
   ++answered_;
+  Offset& start =
+      acknowledged_starts_[partition].try_emplace(newest_epochs_[partition], to).first->second;
+  start = std::max(start, to);
   if (low_watermark >= to) return;
   findings_.report("I53 what is said to be deleted is deleted at every replica in sync",
                    absl::StrCat(partition.first, "-", partition.second, ": asked for ", to.value(),
                                 ", and the lowest log start is ", low_watermark.value()));
+}
+
+void DeletedRecords::leads(const Partition& partition, LeaderEpoch epoch, Lineage lineage,
+                           Offset log_start) {
+  LeaderEpoch& newest = newest_epochs_.try_emplace(partition, epoch).first->second;
+  newest = std::max(newest, epoch);
+  if (lineage != Lineage{0}) return;  // an unclean election may bring records back
+  for (const auto& [since, start] : acknowledged_starts_[partition]) {
+    if (since > epoch || log_start >= start) continue;
+    return findings_.report(
+        "S65 a clean election does not undo an acknowledged DeleteRecords",
+        absl::StrCat(partition.first, "-", partition.second, ": the records below ", start.value(),
+                     " were deleted, and the leader of epoch ", epoch.value(), " starts at ",
+                     log_start.value()));
+  }
 }
 
 bool DeletedRecords::may_be_gone(const Partition& partition, Offset offset, Instant now) const {

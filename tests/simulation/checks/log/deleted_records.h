@@ -2,6 +2,8 @@
 // topic keeps records."
 //
 // Who deletes says so before asking; that an answer comes, or never does, changes nothing.
+//
+// S65: "A clean election does not undo an acknowledged DeleteRecords."
 
 #pragma once
 
@@ -30,6 +32,9 @@ class DeletedRecords {
   // The cluster says that it is.
   void answered(const Partition& partition, Offset to, Offset low_watermark);
 
+  // A replica leads with this log start. Call it for each new leader, and when the start changes.
+  void leads(const Partition& partition, LeaderEpoch epoch, Lineage lineage, Offset log_start);
+
   bool may_be_gone(const Partition& partition, Offset offset, Instant now) const;
   // A reader that stood at `position` was told that there is nothing before `start`.
   void skipped(const Partition& partition, Offset position, Offset start, Instant now);
@@ -41,6 +46,10 @@ class DeletedRecords {
   std::map<std::string, Duration> retention_;
   std::map<Partition, Offset> asked_;
   std::map<Partition, std::map<Offset, Instant>> sent_;  // of topics that keep records for a time
+  std::map<Partition, LeaderEpoch> newest_epochs_;
+  // The acknowledged log starts, by the newest leader epoch at that time. A replaced leader of an
+  // earlier epoch may not have noticed yet.
+  std::map<Partition, std::map<LeaderEpoch, Offset>> acknowledged_starts_;
   uint64_t answered_ = 0;
   uint64_t skips_ = 0;
 };

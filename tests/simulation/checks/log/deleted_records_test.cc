@@ -43,6 +43,18 @@ TEST(DeletedRecords, WhatIsOldMayGoAndWhatIsYoungMayNot) {
   EXPECT_TRUE(findings.any());
 }
 
+TEST(DeletedRecords, OnlyAReplacedOrUncleanLeaderMayHaveDeletedRecords) {
+  Findings findings;
+  DeletedRecords check(findings);
+  check.leads(kTrimmedPlace, LeaderEpoch{2}, Lineage{0}, Offset{5});
+  check.answered(kTrimmedPlace, Offset{5}, Offset{5});
+  check.leads(kTrimmedPlace, LeaderEpoch{1}, Lineage{0}, Offset{0});
+  check.leads(kTrimmedPlace, LeaderEpoch{4}, Lineage{1}, Offset{0});
+  EXPECT_FALSE(findings.any());
+  check.leads(kTrimmedPlace, LeaderEpoch{3}, Lineage{0}, Offset{4});
+  EXPECT_TRUE(findings.any());
+}
+
 TEST(DeletedRecords, AnAnswerBelowWhatWasAskedForIsALie) {
   Findings findings;
   DeletedRecords check(findings);
