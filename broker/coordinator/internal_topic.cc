@@ -123,8 +123,8 @@ void InternalTopic::ask(Executor& loop) {
                     << (replication < options_.replication
                             ? absl::StrCat(" (", std::string(names_.replication_setting), " is ",
                                            options_.replication,
-                                           ", but there are no more brokers now; add replicas "
-                                           "later with `barnabas partition move`)")
+                                           ", but there are no more brokers now; it grows as "
+                                           "brokers join)")
                             : std::string());
         } else if (error != kafka::ErrorCode::kTopicAlreadyExists) {
           LOG_EVERY_N(WARNING, 20)

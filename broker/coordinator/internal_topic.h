@@ -5,7 +5,8 @@
 // So a one-broker cluster works with the default settings and logs what it did, where Apache Kafka
 // would reject every request. A registered broker counts even while it is down, because its replica
 // catches up later. A broker that has just registered first waits for other brokers. Otherwise the
-// first client of a starting cluster would fix the replication factor at one.
+// first offsets of a starting cluster would have one copy. The controller adds replicas when more
+// brokers join (controller/moves/internal_growth.h).
 //
 // Thread-safe.
 

@@ -24,8 +24,8 @@ struct DirectoryLoad {
   bool takes(int64_t bytes) const { return !cordoned && room - reserve >= bytes; }
   // Most new replicas are empty, so room alone would put a whole topic on one disk.
   auto rank(int64_t bytes) const {
-    return std::tuple(!cordoned, takes(bytes), std::max<int64_t>(room, 0) / (replicas + 1),
-                      -replicas);
+    return std::tuple(!cordoned, takes(bytes), room >= bytes,
+                      std::max<int64_t>(room, 0) / (replicas + 1), -replicas);
   }
   void add(int64_t bytes) {
     room = std::max<int64_t>(room - std::max<int64_t>(bytes, 0), -1);

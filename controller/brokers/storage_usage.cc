@@ -25,6 +25,14 @@ void StorageUsage::report(BrokerId broker, const proto::Heartbeat& heartbeat) {
   disk.free_bytes = std::clamp<int64_t>(heartbeat.disk_free_bytes(), 0, kMaxReportedBytes);
   disk.total_bytes = std::clamp<int64_t>(heartbeat.disk_total_bytes(), 0, kMaxReportedBytes);
   disk.full = heartbeat.disk_full();
+  disk.directories.clear();
+  for (const auto& directory : heartbeat.directories().directories()) {
+    if (directory.failed() || directory.cordoned()) continue;
+    disk.directories.push_back(
+        {.id = Uuid::from_bytes(directory.id()).value_or(Uuid()),
+         .room_bytes = std::clamp<int64_t>(directory.room_bytes(), 0, kMaxReportedBytes),
+         .total_bytes = std::clamp<int64_t>(directory.total_bytes(), 0, kMaxReportedBytes)});
+  }
   disk.sizes_complete |= report.complete();
   for (const proto::TopicSizes& topic : report.topics()) {
     const absl::StatusOr<Uuid> id = Uuid::from_bytes(topic.topic_id());
@@ -56,6 +64,9 @@ StorageUsage::Disk StorageUsage::disk(BrokerId broker) const {
   const auto found = disks_.find(broker);
   Disk disk = found == disks_.end() ? Disk() : found->second;
   disk.reserve_bytes = reserve_of(disk.total_bytes);
+  for (Directory& directory : disk.directories) {
+    directory.reserve_bytes = reserve_of(directory.total_bytes);
+  }
   return disk;
 }
 

@@ -18,12 +18,21 @@ namespace barnabas::controller {
 
 class StorageUsage {
  public:
+  struct Directory {
+    Uuid id;
+    int64_t room_bytes = 0;
+    int64_t reserve_bytes = 0;
+    int64_t total_bytes = 0;
+  };
+  // The sums over a broker's log directories.
   struct Disk {
     int64_t free_bytes = 0;
     int64_t total_bytes = 0;  // 0: unknown
     bool full = false;
     int64_t reserve_bytes = 0;    // space that moves must leave free
     bool sizes_complete = false;  // the broker has reported every replica
+    // Those that take new replicas, if the broker has several. A replica must fit into one.
+    absl::InlinedVector<Directory, 4> directories = {};
   };
 
   void report(BrokerId broker, const proto::Heartbeat& heartbeat);

@@ -20,10 +20,33 @@ namespace {
 // A balance that an operator asks for ignores only differences this small.
 constexpr int64_t kIgnoredBytes = int64_t{1} << 20;
 
+int64_t room_in(const StorageUsage::Directory& directory, int64_t reserve_divisor) {
+  return std::max<int64_t>(directory.room_bytes - directory.reserve_bytes / reserve_divisor, 0);
+}
+
 int64_t room_on(const StorageUsage::Disk& disk, int64_t reserve_divisor) {
   if (disk.full) return -1;
   if (disk.total_bytes == 0) return plan::kUnlimitedRoom;
-  return std::max<int64_t>(disk.free_bytes - disk.reserve_bytes / reserve_divisor, 0);
+  if (disk.directories.empty()) {
+    return std::max<int64_t>(disk.free_bytes - disk.reserve_bytes / reserve_divisor, 0);
+  }
+  int64_t room = 0;
+  for (const auto& directory : disk.directories) room += room_in(directory, reserve_divisor);
+  return room;
+}
+
+int64_t largest_on(const StorageUsage::Disk& disk, int64_t reserve_divisor,
+                   const std::map<Uuid, int64_t>& incoming) {
+  if (disk.total_bytes == 0 || disk.directories.empty()) return plan::kUnlimitedRoom;
+  const auto bytes_for = [&](const Uuid& id) {
+    return incoming.contains(id) ? incoming.at(id) : 0;
+  };
+  int64_t largest = 0;
+  for (const auto& directory : disk.directories) {
+    largest = std::max(
+        largest, room_in(directory, reserve_divisor) - bytes_for(directory.id) - bytes_for(Uuid()));
+  }
+  return largest;
 }
 
 // Empty if the broker takes part in a balance.
@@ -46,6 +69,12 @@ void write_load(const plan::Load& load, proto::BrokerLoad* out) {
 int64_t room_for_plans(const StorageUsage::Disk& disk) { return room_on(disk, 1); }
 int64_t room_for_starts(const StorageUsage::Disk& disk) { return room_on(disk, 2); }
 
+int64_t largest_for_plans(const StorageUsage::Disk& disk) { return largest_on(disk, 1, {}); }
+int64_t largest_for_starts(const StorageUsage::Disk& disk,
+                           const std::map<Uuid, int64_t>& incoming) {
+  return largest_on(disk, 2, incoming);
+}
+
 ClusterLayout cluster_layout(const Image& image, const StorageUsage& usage,
                              const std::set<BrokerId>& leaving, Purpose purpose) {
   const bool balance = purpose == Purpose::kBalance;
@@ -54,7 +83,7 @@ ClusterLayout cluster_layout(const Image& image, const StorageUsage& usage,
     const bool frozen = !broker.may_lead() || broker.cordoned || (balance && broker.draining);
     const plan::Role role = frozen ? plan::Role::kFrozen : plan::Role::kActive;
     brokers[id] = {id, broker.rack, leaving.contains(id) ? plan::Role::kLeaving : role,
-                   room_for_plans(usage.disk(id))};
+                   room_for_plans(usage.disk(id)), largest_for_plans(usage.disk(id))};
   }
   const auto broker_entry = [&](BrokerId id) -> plan::Broker& {
     const auto found = brokers.find(id);

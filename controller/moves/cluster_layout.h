@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -18,6 +19,13 @@ int64_t room_for_plans(const StorageUsage::Disk& disk);
 // The same for starting a planned move, which may use half of the reserve: the space that other
 // moves of the plan will free is not free yet.
 int64_t room_for_starts(const StorageUsage::Disk& disk);
+
+// The largest replica that one of the broker's directories can take, by the same two rules.
+int64_t largest_for_plans(const StorageUsage::Disk& disk);
+// `incoming`: the bytes that running moves have yet to copy, by directory. Those of the zero id
+// have no directory yet, and count for each.
+int64_t largest_for_starts(const StorageUsage::Disk& disk,
+                           const std::map<Uuid, int64_t>& incoming = {});
 
 enum class Purpose { kBalance, kEvacuation };
 

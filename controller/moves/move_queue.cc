@@ -25,6 +25,12 @@ constexpr int64_t kContinuousIgnoredBytes = int64_t{64} << 20;
 struct Incoming {
   int64_t replicas = 0;
   int64_t bytes = 0;
+  std::map<Uuid, int64_t> by_directory;
+
+  void add(const Uuid& directory, int64_t size) {
+    bytes += size;
+    by_directory[directory] += size;
+  }
 };
 
 std::map<BrokerId, Incoming> running_copies(const Image& image, const StorageUsage& usage,
@@ -37,8 +43,8 @@ std::map<BrokerId, Incoming> running_copies(const Image& image, const StorageUsa
       if (partition->is_in_sync(replica)) continue;
       // A move without a leader copies nothing, and must not hold up the others.
       out[replica].replicas += partition->leader == kNoBroker ? 0 : 1;
-      out[replica].bytes += std::max<int64_t>(
-          usage.partition_bytes(id, *partition) - usage.replica_bytes(id, replica), 0);
+      const int64_t left = usage.partition_bytes(id, *partition) - usage.replica_bytes(id, replica);
+      out[replica].add(partition->directory_of(replica), std::max<int64_t>(left, 0));
     }
   }
   return out;
@@ -72,7 +78,8 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
     const int64_t size = usage.partition_bytes(id, *partition);
     const auto has_room = [&](BrokerId replica) {
       const StorageUsage::Disk disk = usage.disk(replica);
-      return disk.sizes_complete && room_for_starts(disk) >= incoming[replica].bytes + size;
+      return disk.sizes_complete && room_for_starts(disk) >= incoming[replica].bytes + size &&
+             largest_for_starts(disk, incoming[replica].by_directory) >= size;
     };
     if (!usage.disk(partition->leader).sizes_complete && !is_gone(partition->leader)) continue;
     if (!absl::c_all_of(added, has_room)) continue;
@@ -81,7 +88,7 @@ proto::Decision decide_move_starts(const Image& image, const StorageUsage& usage
     if (!sweep.add(id, start)) break;
     for (const BrokerId replica : added) {
       ++incoming[replica].replicas;
-      incoming[replica].bytes += size;
+      incoming[replica].add(Uuid(), size);
     }
   }
   return decision;

@@ -6,6 +6,7 @@
 #include "common/probe.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"
+#include "controller/moves/internal_growth.h"
 #include "controller/moves/move_queue.h"
 #include "controller/moves/progress.h"
 #include "metadata/recovery.h"
@@ -42,6 +43,7 @@ void Mover::active() {
     INJECTED_BUG("controller: a new controller forgets queued moves", moves_.clear());
   }
   read_settings();
+  growth_due_ = is_growth_due(image);
   evacuate_at_ = balanced_at_ = loop_.now();
   if (has_work()) step_at(loop_.now() + kStepDelay);
 }
@@ -73,6 +75,7 @@ void Mover::committed(const metadata::Delta& delta) {
   if (!delta.configs.empty() && delta.configs.rbegin()->first != metadata::ResourceType::kTopic) {
     read_settings();
   }
+  if (changed) growth_due_ = is_growth_due(image);
   if (changed && has_work()) {
     step_at(loop_.now() + kStepDelay + kStepDelayPerMove * static_cast<int64_t>(moves_.size()));
   }
@@ -93,7 +96,7 @@ void Mover::read_settings() {
 
 bool Mover::has_work() const {
   if (metadata::is_recovery_pending(ledger_.committed())) return false;
-  return !moves_.empty() || settings_.continuous || usage_.holds_sizes() ||
+  return !moves_.empty() || growth_due_ || settings_.continuous || usage_.holds_sizes() ||
          !decommissioning_brokers(ledger_.committed()).empty();
 }
 
@@ -115,9 +118,21 @@ void Mover::step() {
                                  limits_))) {
     return;
   }
-  decommission();
+  grow();
+  if (ledger_.is_active()) decommission();
   if (ledger_.is_active()) balance();
   if (ledger_.is_active() && has_work()) step_at(loop_.now() + kRetryDelay);
+}
+
+void Mover::grow() {
+  if (!growth_due_) return;
+  const proto::Decision decision = decide_internal_growth(ledger_.working(), limits_);
+  growth_due_ = !decision.records().empty();  // it may be refused
+  const auto moves = absl::c_count_if(decision.records(), [](const proto::Record& record) {
+    return record.has_partition_change();
+  });
+  LOG_IF(INFO, moves > 0) << "adding replicas to " << moves << " partition(s) of internal topics";
+  commit(decision);
 }
 
 void Mover::decommission() {

@@ -1,6 +1,7 @@
-// Drives moves on the active controller: starts queued ones, empties and removes decommissioning
-// brokers, and balances continuously if that is enabled. All pending work is in the metadata, so
-// the next active controller continues where this one stops. Without such work it sets no timer.
+// Drives moves on the active controller: starts queued ones, grows the internal topics, empties and
+// removes decommissioning brokers, and balances continuously if that is enabled. All pending work
+// is in the metadata, so the next active controller continues where this one stops. Without such
+// work it sets no timer.
 
 #pragma once
 
@@ -32,6 +33,7 @@ class Mover {
   bool has_work() const;
   void step_at(Instant when);
   void step();
+  void grow();
   void decommission();
   void balance();
   // False if this controller is no longer active.
@@ -43,6 +45,7 @@ class Mover {
   const Limits& limits_;
   metadata::BalanceSettings settings_;
   absl::btree_set<metadata::TopicPartition> moves_;  // queued or running, as committed
+  bool growth_due_ = false;
   Instant evacuate_at_;
   Instant balanced_at_;
   Timer timer_{loop_};

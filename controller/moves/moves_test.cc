@@ -2,11 +2,13 @@
 #include <gtest/gtest.h>
 
 #include "controller/decide/alter_partition.h"
+#include "controller/decide/features.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"
+#include "controller/moves/internal_growth.h"
 #include "controller/moves/move_queue.h"
 #include "controller/moves/progress.h"
 #include "controller/moves/reassign.h"
@@ -215,6 +217,117 @@ TEST_F(MovesTest, QueuedMovesStartAsSlotsAndDiskSpaceAllow) {
   ASSERT_EQ(list.moves_size(), 1);
   EXPECT_EQ(list.moves(0).blocked(), "broker 2 has too little free disk space");
   EXPECT_EQ(list.bytes_left(), 900);
+}
+
+// A broker with three directories, each with room for 450 bytes above its reserve.
+proto::Heartbeat three_directories(Random& random) {
+  proto::Heartbeat heartbeat;
+  heartbeat.set_disk_total_bytes(1500);
+  heartbeat.set_disk_free_bytes(1500);
+  for (int i = 0; i < 3; ++i) {
+    proto::LogDirectories::Directory& directory =
+        *heartbeat.mutable_directories()->add_directories();
+    directory.set_id(Uuid::make(random).bytes());
+    directory.set_room_bytes(500);
+    directory.set_total_bytes(500);
+  }
+  return heartbeat;
+}
+
+TEST_F(MovesTest, AReplicaMustFitIntoOneDirectory) {
+  cluster_.create("t", {{1}});
+  cluster_.report_size(1, cluster_.id("t"), 700);
+  for (int32_t broker = 2; broker <= 6; ++broker) {
+    cluster_.report(broker, three_directories(cluster_.random()));
+  }
+  EXPECT_NE(cluster_.decommission({1}).message.find("enough free disk space"), std::string::npos);
+  cluster_.move({2}, 0, queued_request());
+  cluster_.start_queued(10);
+  EXPECT_EQ(cluster_.list().moves().at(0).blocked(), "broker 2 has too little free disk space");
+  EXPECT_EQ(cluster_.list().running(), 0);
+  cluster_.report_size(1, cluster_.id("t"), 400);
+  cluster_.start_queued(10);
+  EXPECT_EQ(cluster_.list().running(), 1);
+}
+
+TEST_F(MovesTest, MovesWithoutADirectoryCountForEveryDirectory) {
+  cluster_.create("t", {{1}, {1}});
+  for (int32_t i = 0; i < 2; ++i) {
+    cluster_.report_size(1, cluster_.id("t", i), 300);
+    cluster_.move({2}, i, queued_request());
+  }
+  cluster_.report(2, three_directories(cluster_.random()));
+  cluster_.start_queued(10);
+  EXPECT_EQ(cluster_.list().running(), 1);
+}
+
+class InternalGrowth : public ::testing::Test {
+ protected:
+  static constexpr char kTopic[] = "__consumer_offsets";
+
+  InternalGrowth() {
+    cluster_.commit(decide_bootstrap(cluster_.image(), {}, metadata::kNewestMetadataVersion));
+    join(1, "a");
+    cluster_.create(kTopic, {{1}, {1}});
+    grow();
+  }
+  ~InternalGrowth() override { EXPECT_EQ(cluster_.broken(), ""); }
+
+  void join(int32_t broker, const std::string& rack, const std::string& factor = "2") {
+    cluster_.start(broker, {.rack = rack});
+    cluster_.set_config(proto::RESOURCE_BROKER_FILE, std::to_string(broker),
+                        "offsets.topic.replication.factor", factor);
+  }
+  void grow() { cluster_.commit(decide_internal_growth(cluster_.image(), cluster_.limits)); }
+  void cancel_moves() {
+    proto::AlterReassignmentsRequest request;
+    for (int32_t i = 0; i < 2; ++i) {
+      proto::Reassignment& entry = *request.add_partitions();
+      entry.set_topic(kTopic);
+      entry.set_partition(i);
+      entry.set_cancel(true);
+    }
+    cluster_.commit(
+        decide_alter_reassignments(cluster_.image(), request, cluster_.limits).decision);
+  }
+  std::vector<BrokerId> target(int32_t index) const {
+    return cluster_.partition(kTopic, index).final_replicas();
+  }
+
+  Cluster cluster_;
+};
+
+TEST_F(InternalGrowth, NewReplicasAreSpreadOverOtherRacksUpToTheConfiguredFactor) {
+  EXPECT_FALSE(is_growth_due(cluster_.image()));
+  join(2, "a");
+  join(3, "b");
+  join(4, "b", "1");
+  grow();
+  EXPECT_EQ(target(0), brokers({1, 3}));
+  EXPECT_EQ(target(1), brokers({1, 4}));
+  EXPECT_FALSE(is_growth_due(cluster_.image()));
+}
+
+TEST_F(InternalGrowth, ABrokerGetsReplicasOnceItRuns) {
+  join(2, "a");
+  cluster_.fence(2);
+  grow();
+  EXPECT_EQ(target(0), brokers({1}));
+  cluster_.start(2);
+  grow();
+  EXPECT_EQ(target(0), brokers({1, 2}));
+}
+
+TEST_F(InternalGrowth, AnOperatorsChoiceLastsUntilTheGoalRises) {
+  join(2, "a");
+  grow();
+  cancel_moves();
+  cluster_.start(2);
+  grow();
+  EXPECT_EQ(target(0), brokers({1}));
+  join(3, "a", "3");
+  grow();
+  EXPECT_EQ(target(0).size(), 3U);
 }
 
 TEST_F(MovesTest, ABalancePlanIsCarriedOutAndThenNothingIsLeftToPlan) {

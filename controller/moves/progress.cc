@@ -135,7 +135,8 @@ std::string why_blocked(const Image& image, const StorageUsage& usage, const Top
     copying = true;
     if (!is_running(replica)) return absl::StrCat("broker ", replica.value(), " is not running");
     const int64_t needed = partition.is_moving() ? 0 : usage.partition_bytes(id, partition);
-    if (room_for_starts(usage.disk(replica)) < needed) {
+    const StorageUsage::Disk disk = usage.disk(replica);
+    if (std::min(room_for_starts(disk), largest_for_starts(disk)) < needed) {
       return absl::StrCat("broker ", replica.value(), " has too little free disk space");
     }
   }
@@ -163,7 +164,8 @@ std::string why_stranded(const Image& image, const StorageUsage& usage, const To
       continue;
     }
     ++running;
-    with_room += room_for_plans(usage.disk(other)) >= size ? 1 : 0;
+    const StorageUsage::Disk disk = usage.disk(other);
+    with_room += std::min(room_for_plans(disk), largest_for_plans(disk)) >= size ? 1 : 0;
   }
   if (running < needed) {
     return absl::StrCat("too few other brokers are running for replication factor ",

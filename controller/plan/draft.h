@@ -47,7 +47,12 @@ class Draft {
   bool holds(NodeIndex node, ItemIndex item) const;
   bool held_originally(NodeIndex node, ItemIndex item) const;
   bool is_changed(ItemIndex item) const;
-  bool has_room(NodeIndex node, ItemIndex item) const { return nodes_[node].room >= bytes(item); }
+  bool fits_directory(NodeIndex node, ItemIndex item) const {
+    return layout_.brokers[node].largest >= bytes(item);
+  }
+  bool has_room(NodeIndex node, ItemIndex item) const {
+    return nodes_[node].room >= bytes(item) && fits_directory(node, item);
+  }
   // Whether a replica that stays, other than the one on `except`, is in `rack`.
   bool uses_rack(ItemIndex item, uint32_t rack, NodeIndex except) const;
   // Whether the partition spans as many racks with the replica of `from` in `rack`.

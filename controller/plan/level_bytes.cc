@@ -70,7 +70,8 @@ class Exchange {
 
   bool fits(const Step& step) const {
     return draft_.has_room(light_, step.give.second) &&
-           (!step.take.has_value() || draft_.nodes()[heavy_].room + step.shift() >= 0);
+           (!step.take.has_value() || (draft_.nodes()[heavy_].room + step.shift() >= 0 &&
+                                       draft_.fits_directory(heavy_, step.take->second)));
   }
 
   std::optional<Step> best_step(int64_t wanted) const {

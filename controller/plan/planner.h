@@ -37,6 +37,7 @@ struct Broker {
   std::string rack = {};  // empty: no rack constraint
   Role role = Role::kActive;
   int64_t room = kUnlimitedRoom;  // net bytes that it may gain; negative: not even an empty replica
+  int64_t largest = kUnlimitedRoom;  // the size of a replica that fits into one of its directories
 };
 
 using Replicas = absl::InlinedVector<BrokerId, 4>;
