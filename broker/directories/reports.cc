@@ -1,10 +1,45 @@
 #include "broker/directories/reports.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
 
 #include "metadata/feature_levels.h"
 
 namespace barnabas::directories {
+namespace {
+
+// Named limit. The other duplicates stay in their committed directories.
+constexpr int kMaxReportedDuplicates = 10'000;
+
+void add_duplicates(const LogDirs& dirs, proto::Register& registration) {
+  using Found = std::pair<int32_t, std::shared_ptr<partition::Partition>>;
+  std::map<TopicPartition, std::vector<Found>> logs;
+  for (int32_t index = 0; const LogDir* dir : dirs.online()) {
+    for (const auto& replica : dir->replicas().all()) {
+      logs[replica->id()].emplace_back(index, replica);
+    }
+    ++index;
+  }
+  for (const auto& [id, found] : logs) {
+    if (found.size() < 2 || registration.duplicates_size() == kMaxReportedDuplicates) continue;
+    proto::DuplicateLogs& duplicates = *registration.add_duplicates();
+    duplicates.set_topic_id(id.topic.bytes());
+    for (const auto& [directory, replica] : found) {
+      const partition::PartitionView view = replica->view();
+      proto::Inventory::Log& log = *duplicates.add_logs();
+      log.set_partition(id.index.value());
+      log.set_last_epoch(view.intact_epoch.value());
+      log.set_end(view.intact_end.value());
+      log.set_lineage(view.lineage.value());
+      log.set_directory(directory);
+    }
+  }
+}
+
+}  // namespace
 
 void add_to_registration(const LogDirs& dirs, proto::Register& registration) {
   const proto::LastStop& newest = dirs.newest().last_stop();
@@ -23,6 +58,7 @@ void add_to_registration(const LogDirs& dirs, proto::Register& registration) {
   registration.set_offline_directories(
       static_cast<int32_t>(dirs.entries().size() - dirs.online().size()));
   registration.set_new_disk(std::ranges::all_of(dirs.entries(), &LogDir::is_new_disk));
+  if (dirs.has_several()) add_duplicates(dirs, registration);
 }
 
 void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory) {

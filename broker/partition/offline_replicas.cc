@@ -106,8 +106,12 @@ void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
                                      " is not assigned to this broker by the recovered metadata"
                                : directory_.path_of(directory) + " is an outdated copy")
                  << (forever ? ": it is renamed to *-kept, and stays until you remove it"
-                             : ": it is set aside and kept for a time");
-    lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = forever});
+                             : ": it is set aside until its replacement is in sync");
+    if (forever) {
+      lifecycle_.retire({.directory = directory, .stray = true, .forget = true, .keep = true});
+    } else {
+      old_copies_.set_aside({.directory = directory, .forget = true}, *state);
+    }
     return true;
   };
   for (const Shells all = table_.all(); const Shell& here : *all) {
@@ -162,7 +166,7 @@ void OfflineReplicas::handle_damaged(const TopicPartition& id,
   reached("broker: a damaged replica is copied again");
   LOG(INFO) << damaged->second.name << " is damaged: it is set aside and copied again from "
             << state.leader;
-  lifecycle_.retire({.directory = damaged->second, .stray = true});
+  old_copies_.set_aside({.directory = damaged->second}, state);
   unopened_.damaged.erase(damaged);
   // Recreate it like a replica that lacked space, which also reports it back in service.
   lifecycle_.await(id);

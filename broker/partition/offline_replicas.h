@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "broker/partition/old_copies.h"
 #include "broker/partition/replica_lifecycle.h"
 
 namespace barnabas::partition {
@@ -11,14 +12,15 @@ class OfflineReplicas {
  public:
   OfflineReplicas(const PartitionEnvironment& environment, LogDirStorage& directory,
                   ReplicaTable& table, ReplicaFiles& files, FileWorker& worker,
-                  ReplicaLifecycle& lifecycle)
+                  ReplicaLifecycle& lifecycle, OldCopies& old_copies)
       : self_(environment.self),
         proposer_(environment.proposer),
         directory_(directory),
         table_(table),
         files_(files),
         worker_(worker),
-        lifecycle_(lifecycle) {}
+        lifecycle_(lifecycle),
+        old_copies_(old_copies) {}
 
   void recovered(UnopenedReplicas unopened) { unopened_ = std::move(unopened); }
   // Compares the recovered replicas with the first image that includes this registration.
@@ -54,6 +56,7 @@ class OfflineReplicas {
   ReplicaFiles& files_;
   FileWorker& worker_;
   ReplicaLifecycle& lifecycle_;
+  OldCopies& old_copies_;
   UnopenedReplicas unopened_;
   std::optional<ReplicaDirectory> held_;
   std::map<TopicPartition, Checkpoints::Name> lost_;  // the missing ones still assigned here

@@ -183,9 +183,11 @@ void ReplicaFiles::retire(const std::vector<Retirement>& step) {
   std::set<Checkpoints::Name> gone;
   for (const Retirement& retirement : step) {
     const ReplicaDirectory& directory = retirement.directory;
+    storage::DataDirectory& data = directory_.data();
     const absl::Status status =
-        retirement.keep ? directory_.data().keep(directory, *random_)
-                        : directory_.data().retire(directory, retirement.stray, *random_);
+        !retirement.suffix.empty() ? data.set_aside(directory, retirement.suffix, *random_)
+        : retirement.keep          ? data.keep(directory, *random_)
+                                   : data.retire(directory, retirement.stray, *random_);
     // A step that stop() has interrupted is done twice.
     if (status.ok() || absl::IsNotFound(status)) {
       if (retirement.forget) gone.insert({directory.topic, directory.partition});

@@ -29,9 +29,10 @@ struct NewReplica {
 struct Retirement {
   ReplicaDirectory directory;
   bool stray = false;
-  bool forget = false;  // remove its checkpoint entries
-  bool keep = false;    // keep the directory until an operator removes it
-  uint64_t number = 0;  // set by ReplicaLifecycle
+  bool forget = false;      // remove its checkpoint entries
+  bool keep = false;        // keep the directory until an operator removes it
+  std::string suffix = {};  // if set, it ends the directory's new name (old_copies.h)
+  uint64_t number = 0;      // set by ReplicaLifecycle
 };
 
 class ReplicaFiles {

@@ -37,7 +37,7 @@ ReplicaManager::ReplicaManager(PartitionsOptions options, LogDirStorage& directo
       lifecycle_(options_, directory, table_, files_, worker_,
                  {.starting = std::bind_front(&ReplicaManager::update, this),
                   .published = std::bind_front(&ReplicaManager::published, this)}),
-      offline_(options_.environment, directory, table_, files_, worker_, lifecycle_),
+      offline_(options_.environment, directory, table_, files_, worker_, lifecycle_, old_copies_),
       compaction_(options_, directory.disk(), loop),
       upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, *options_.sizes, loop) {}
 
@@ -58,6 +58,7 @@ void ReplicaManager::tick() {
   const Instant now = options_.environment.clock.now();
   upkeep_.tick(here, now);
   compaction_.tick(here, now);
+  old_copies_.tick();
 }
 
 void ReplicaManager::update(const metadata::Image& image, const Shell& here) {
@@ -94,6 +95,7 @@ void ReplicaManager::apply(const metadata::Image& image, const metadata::Delta& 
   if (!registered) return;
   upkeep_.invalidate_checkpoints();
   own_epoch_ = own_epoch;
+  old_copies_.image_changed(image);
   // The first valid image is applied in full, since all earlier ones were skipped.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) offline_.check_recovered(image);
@@ -225,6 +227,7 @@ void ReplicaManager::take_offline() {
   }
   leaders_.stop();
   lifecycle_.abandon();
+  old_copies_.abandon();
 }
 
 absl::Status ReplicaManager::stop() {

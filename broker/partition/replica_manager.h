@@ -6,6 +6,7 @@
 //   LogStartWriter       checkpoints and moves log start offsets  files thread
 //   ReplicaFiles         recovers, creates and retires logs       files thread
 //   ReplicaLifecycle     the queues of creations and retirements  metadata loop
+//   OldCopies            copies that wait for their replacement   metadata loop
 //   OfflineReplicas      damaged and lost replicas                metadata loop
 //   CompactionScheduler  rounds of compaction                     metadata loop, background thread
 //   Upkeep               ticks, retention and checkpoints         metadata loop, upkeep thread
@@ -100,6 +101,7 @@ class ReplicaManager final : public Partitions {
   Throttles& throttles_ = *options_.throttles;
   Leaders leaders_;
   ReplicaLifecycle lifecycle_;
+  OldCopies old_copies_{options_, directory_, worker_, lifecycle_};
   OfflineReplicas offline_;
   CompactionScheduler compaction_;
   Upkeep upkeep_;

@@ -204,6 +204,13 @@ class RealDataDirectory final : public DataDirectory {
     return set_aside(directory, kKeptSuffix, random);
   }
 
+  absl::Status set_aside(const PartitionDirectory& directory, const std::string& suffix,
+                         Random& random) override {
+    const std::string end = absl::StrCat(".", Uuid::make(random).text(), suffix);
+    const std::string name = directory.name.substr(0, kMaxNameBytes - end.size());
+    return disk_.rename(file(directory.name), file(name + end));
+  }
+
   absl::StatusOr<bool> remove_leftovers(std::optional<WallTime> now, Duration stray_keep,
                                         size_t at_most) override {
     return remove_leftovers_in(disk_, path_, now, stray_keep, at_most, has_checksums());
@@ -218,12 +225,6 @@ class RealDataDirectory final : public DataDirectory {
       return absl::OkStatus();
     }
     return files_.start_copies();
-  }
-
-  absl::Status set_aside(const PartitionDirectory& directory, const char* suffix, Random& random) {
-    const std::string end = absl::StrCat(".", Uuid::make(random).text(), suffix);
-    const std::string name = directory.name.substr(0, kMaxNameBytes - end.size());
-    return disk_.rename(file(directory.name), file(name + end));
   }
 
   // On a full disk, deletes the reserve file and retries. Freeing space needs such writes first:

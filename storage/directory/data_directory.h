@@ -131,6 +131,9 @@ class DataDirectory {
   virtual absl::Status retire(const PartitionDirectory& directory, bool stray, Random& random) = 0;
   // Renames to "<name>.<uuid>-kept". Only an operator removes such a directory.
   virtual absl::Status keep(const PartitionDirectory& directory, Random& random) = 0;
+  // Renames to "<name>.<uuid><suffix>". The name is cut to fit.
+  virtual absl::Status set_aside(const PartitionDirectory& directory, const std::string& suffix,
+                                 Random& random) = 0;
   virtual absl::StatusOr<bool> remove_leftovers(std::optional<WallTime> now, Duration stray_keep,
                                                 size_t at_most) = 0;
 };

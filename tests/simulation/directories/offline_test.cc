@@ -81,6 +81,62 @@ TEST_F(DirectoryScenario, S48_AReplicaIsRebuiltAndItsOutdatedCopyIsNotUsed) {
   EXPECT_EQ(directory(), other_);
 }
 
+// The replica's disk is unmounted, and its rebuild gets no records.
+class StalledRebuild : public DirectoryScenario {
+ protected:
+  void SetUp() override {
+    SwarmOptions options = with_replicas(2);
+    options.workload.min_in_sync = 1;
+    options.cluster.broker.stray_keep = Duration::zero();
+    ASSERT_NO_FATAL_FAILURE(begin(options));
+    ASSERT_NO_FATAL_FAILURE(create_own_topic());
+    ASSERT_NO_FATAL_FAILURE(write("on both brokers"));
+    ASSERT_NO_FATAL_FAILURE(stop());
+    cluster().unmount_disk(broker_, home_);
+    cluster().network().reachability().cut(broker_, other_brokers()[0]);
+    ASSERT_NO_FATAL_FAILURE(start());
+    ASSERT_REACHES(directory() == other_ && replica() != nullptr);
+  }
+  int64_t copies(const std::string& suffix) {
+    const auto names = cluster().disk(broker_, other_).list(Cluster::directory_path(other_));
+    return std::ranges::count_if(names.value(), [&](const std::string& name) {
+      return name.starts_with("own-0.") && name.ends_with(suffix);
+    });
+  }
+};
+
+TEST_F(StalledRebuild, S48_AnOldCopyStaysUntilItsReplacementIsInSync) {
+  for (int starts = 0; starts < 2; ++starts) {
+    ASSERT_NO_FATAL_FAILURE(mend_and_restart(home_));
+    pass(seconds(3));
+    ASSERT_EQ(copies("-old"), 1);
+    EXPECT_TRUE(has_condition(Condition::kOldCopyKept));
+  }
+  cluster().network().reachability().heal();
+  ASSERT_REACHES(!has_condition(Condition::kOldCopyKept));
+  EXPECT_TRUE(is_in_sync_in(home_));
+  EXPECT_EQ(copies("-old") + copies("-kept"), 0);
+  finish();
+}
+
+TEST_F(StalledRebuild, S48_AnUncleanElectionFindsTheLongerCopyAndTheOtherIsKept) {
+  cluster().kill(other_brokers()[0]);
+  ASSERT_NO_FATAL_FAILURE(mend_and_restart(home_));
+  ASSERT_REACHES(leader_of(topic_).empty());
+  proto::AdminRequest request;
+  request.mutable_elect_leaders()->set_type(proto::ElectLeadersRequest::UNCLEAN);
+  proto::TopicPartitions& asked = *request.mutable_elect_leaders()->add_topics();
+  asked.set_name(topic_);
+  asked.add_partitions(0);
+  ASSERT_EQ(ask(request).elect_leaders().partitions().at(0).error().message(), "");
+  ASSERT_REACHES(replica() != nullptr && replica()->view().leading);
+  EXPECT_EQ(replica()->view().log_end, Offset{1});
+  ASSERT_REACHES(copies("-kept") == 1);
+  cluster().network().reachability().heal();
+  cluster().start_all();
+  finish();
+}
+
 TEST_F(DirectoryScenario, S48_ARebuildAvoidsACordonedDirectoryAndUsesTheNewDisk) {
   ASSERT_NO_FATAL_FAILURE(begin(with_replicas(3)));
   ASSERT_NO_FATAL_FAILURE(set(metadata::kCordonedLogDirs, Cluster::directory_path(other_)));
