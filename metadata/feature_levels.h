@@ -50,6 +50,12 @@ enum class Level : int32_t {
   kCheckedHistory = 10,
   // Brokers report their clocks, and one that is far from the majority gives up its leaderships.
   kCheckedClocks = 10,
+  // The controllers enforce the guards against deletion, and internal topics grow.
+  kDeletionGuards = 10,
+  // A deleted topic stays in the trash for a grace period.
+  kUndelete = 10,
+  // A manifest marks unreadable objects, and may use only the first part of an object.
+  kTierRepairs = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
