@@ -45,6 +45,8 @@ class LogDirs final : public partition::Partitions, public partition::LogDirAcce
   // Also once log.dirs has shrunk to one entry: the replicas of a removed directory must stay
   // offline.
   bool has_several() const { return several_; }
+  // Whether an image with this registration was applied.
+  bool has_metadata() const { return context_.image != nullptr; }
   const std::string& cluster_id() const { return cluster_id_; }  // at open(); empty: none yet
   // Thread-safe. Of several directories, the space is the fullest one's, and counts are sums.
   const partition::DiskState& state() const {

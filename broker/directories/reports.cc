@@ -58,7 +58,8 @@ void add_to_registration(const LogDirs& dirs, proto::Register& registration) {
   registration.set_offline_directories(
       static_cast<int32_t>(dirs.entries().size() - dirs.online().size()));
   registration.set_new_disk(std::ranges::all_of(dirs.entries(), &LogDir::is_new_disk));
-  if (dirs.has_several()) add_duplicates(dirs, registration);
+  // The first image sets the duplicates aside, so a later attachment need not search for them.
+  if (dirs.has_several() && !dirs.has_metadata()) add_duplicates(dirs, registration);
 }
 
 void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory) {

@@ -76,7 +76,8 @@ void OldCopies::tick() {
   for (const Copy& copy : copies_) {
     if (const char* suffix = next_suffix(copy)) renames.emplace_back(copy.name, copy.stem + suffix);
   }
-  if (std::exchange(is_stale_, false) || !renames.empty()) rename_and_list(std::move(renames));
+  // Also without a rename: an operator may have removed a copy.
+  if (std::exchange(is_stale_, false) || !copies_.empty()) rename_and_list(std::move(renames));
 }
 
 // A rename that fails, or that a crash undoes, is decided again.

@@ -54,6 +54,7 @@ enum class Condition : uint8_t {
   kLogDirectoryMoveFailed,
   kOnlyReplicaOffline,
   kReplicaOffline,
+  kOldCopyKept,
   kSchemasUnavailable,
   kSchemasReadOnly,
   kSchemasAtRisk,
@@ -182,6 +183,11 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"replica_offline", Severity::kWarning, "this replica cannot lead or follow",
      "fix the reported error, and restart this broker unless it only lacked space. A damaged "
      "replica is copied again once another one leads. See docs/guide/damage.md"},
+    {"old_copy_kept", Severity::kWarning,
+     "a damaged or outdated copy stays on the disk until its replacement is in sync",
+     "let the replica catch up; it needs a leader and free space. See \"A broker has kept "
+     "records\" "
+     "in docs/guide/runbooks.md"},
     {"schemas_unavailable", Severity::kDegraded,
      "this broker serves only the schemas that it knows, and records with other ids must wait",
      "bring back the leader of _schemas, or fix the reported error"},

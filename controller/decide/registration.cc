@@ -7,6 +7,7 @@
 #include <set>
 
 #include "common/probe.h"
+#include "controller/decide/duplicate_logs.h"
 #include "controller/decide/features.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "metadata/feature_levels.h"
@@ -346,6 +347,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   proto::RegisterBroker& record = add_registration_record(command, registration);
   record.set_cordoned(before != nullptr && before->cordoned);
   trust.add_absent_directories(image, record);
+  const auto newer_logs = directories_with_newer_logs(image, command);
   const BrokerImage after = metadata::broker_of(record, image.index());
   BrokerEligibility restarted{.may_lead = false, .may_be_in_sync = true, .broker = &after};
   INJECTED_BUG("controller: a new incarnation keeps its leaderships", restarted.may_lead = true);
@@ -356,7 +358,11 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   for (const TopicPartition& partition : image.partitions_of(id)) {
     const PartitionImage& state = *image.partition(partition);
     if (trust.returned(state, id)) out.again = true;
-    if (!sweep.add(partition, trust.intent(state, id))) break;
+    PartitionIntent intent = trust.intent(state, id);
+    if (const auto newer = newer_logs.find(partition); newer != newer_logs.end()) {
+      intent.placed = {id, newer->second, /*reopened=*/true};
+    }
+    if (!sweep.add(partition, intent)) break;
   }
   if (!sweep.complete()) {
     // Too many changes for one decision. Commit those that fit: they are valid with or without the
