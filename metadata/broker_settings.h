@@ -82,7 +82,9 @@ struct BrokerSettings {
   SETTING(bool, auto_create_topics, "auto.create.topics.enable", kBool, "true",
           "Creates a missing topic when a client requests it.");
   SETTING(bool, delete_topics, "delete.topic.enable", kBool, "true",
-          "Whether topics can be deleted.");
+          "Whether topics can be deleted. False in the file of any broker, or of the active "
+          "controller, forbids it.",
+          .controllers_too = true);
   SETTING(size_t, request_max_bytes, "socket.request.max.bytes", kInt, "104857600",
           "Maximum request size; a larger request closes its connection.", .min = 1024,
           .max = INT32_MAX, .kafka_min = 1);
@@ -201,7 +203,7 @@ struct BrokerSettings {
           "Partition count of __consumer_offsets at creation.", .min = 1,
           .max = kMaxInternalPartitions, .kafka_min = 1);
   SETTING(int32_t, offsets_replication, "offsets.topic.replication.factor", kInt, "3",
-          "Replication factor of __consumer_offsets at creation, at most the number of brokers.",
+          "Replication factor of __consumer_offsets. With fewer brokers, it grows as they join.",
           .min = 1, .max = 32767, .described = Described::kAsShort);
   SETTING(int64_t, offsets_segment_bytes, "offsets.topic.segment.bytes", kInt, "104857600",
           "Segment size of __consumer_offsets at creation.", .min = 1 << 20, .max = INT32_MAX,
@@ -240,7 +242,7 @@ struct BrokerSettings {
               "REGISTRY. If unset: SASL_SSL if a listener authenticates clients, else SSL if one "
               "uses TLS, else PLAINTEXT.");
   SETTING(int32_t, schemas_replication, "schema.registry.topic.replication.factor", kInt, "3",
-          "Replicas of _schemas when it is created, at most one for each broker.", .min = 1,
+          "Replication factor of _schemas. With fewer brokers, it grows as they join.", .min = 1,
           .max = INT16_MAX);
 
   friend bool operator==(const BrokerSettings&, const BrokerSettings&) = default;
@@ -273,7 +275,7 @@ struct TransactionSettings {
           "Partition count of __transaction_state at creation.", .min = 1,
           .max = kMaxInternalPartitions, .kafka_min = 1);
   SETTING(int32_t, log_replication, "transaction.state.log.replication.factor", kInt, "3",
-          "Replication factor of __transaction_state at creation, at most the number of brokers.",
+          "Replication factor of __transaction_state. With fewer brokers, it grows as they join.",
           .min = 1, .max = 32767, .described = Described::kAsShort);
   SETTING(int32_t, log_min_isr, "transaction.state.log.min.isr", kInt, "2",
           "min.insync.replicas of __transaction_state at creation, at most its replication factor.",
@@ -308,7 +310,7 @@ struct ShareSettings {
           "Partitions of __share_group_state, set when it is created.", .min = 1,
           .max = kMaxInternalPartitions, .kafka_min = 1);
   SETTING(int32_t, log_replication, "share.coordinator.state.topic.replication.factor", kInt, "3",
-          "Replicas of __share_group_state, set when it is created; at most one per broker.",
+          "Replication factor of __share_group_state. With fewer brokers, it grows as they join.",
           .min = 1, .max = INT16_MAX, .described = Described::kAsShort);
   SETTING(int32_t, log_min_isr, "share.coordinator.state.topic.min.isr", kInt, "2",
           "min.insync.replicas of __share_group_state, set when it is created.", .min = 1,

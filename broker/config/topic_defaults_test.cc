@@ -55,6 +55,29 @@ TEST_F(TopicDefaults, TheFileIsPublishedWheneverTheImageDiffers) {
   EXPECT_TRUE(publish_topic_defaults(image_, config_).has_value()) << "removed lines";
 }
 
+TEST_F(TopicDefaults, TheLinesForControllersArePublishedFromTheirLevel) {
+  config_.delete_topics = false;
+  const auto published_at = [&](int32_t version) {
+    proto::Decision decision;
+    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
+    level.set_name(metadata::kMetadataVersion);
+    level.set_level(version);
+    image_.apply(image_.index().next(), decision);
+    const proto::AdminRequest request = publish_topic_defaults(image_, config_).value();
+    metadata::ConfigMap values;
+    for (const proto::ConfigChange& change : request.alter_configs().resources(0).changes()) {
+      values[change.key()] = change.value();
+    }
+    return values;
+  };
+  const auto level = static_cast<int32_t>(metadata::Level::kDeletionGuards);
+  EXPECT_EQ(published_at(level - 1), config_.topic_defaults);
+  metadata::ConfigMap values = published_at(level);
+  EXPECT_EQ(values["delete.topic.enable"], "false");
+  EXPECT_EQ(values["offsets.topic.replication.factor"], "3");
+  EXPECT_FALSE(values.contains("schema.registry.topic.replication.factor")) << "it has no listener";
+}
+
 TEST_F(TopicDefaults, AShadowedLineIsNamedWithTheCommandThatClearsIt) {
   EXPECT_TRUE(shadowed_lines(image_, config_).empty());
   store(proto::RESOURCE_BROKER, "", "log.retention.ms", "5000");

@@ -79,8 +79,8 @@ TEST_F(Configs, ATopicsKeyIsShownWithWhatHoldsAndEverythingBehindIt) {
     message.include_documentation = version >= 3;
     const auto got = call<DescribeConfigsResponse>(message, version);
     ASSERT_EQ(got.body.results.at(0).error_code, 0);
-    // Three keys wait for metadata.version 10.
-    EXPECT_EQ(got.body.results[0].configs.size(), metadata::topic_keys().size() - 3);
+    // Four keys wait for metadata.version 10.
+    EXPECT_EQ(got.body.results[0].configs.size(), metadata::topic_keys().size() - 4);
     const Config config = find(got.body, "retention.ms");
     EXPECT_EQ(config.value, "3000");
     EXPECT_EQ(config.config_source, 1);

@@ -65,7 +65,7 @@ TEST_F(Forwarded, CreateTopicsIsTranslatedBothWaysInAllVersions) {
       EXPECT_EQ(got.body.topics[0].num_partitions, 3);
       const auto& configs = got.body.topics[0].configs;
       ASSERT_TRUE(configs.has_value());
-      EXPECT_EQ(configs->size(), metadata::topic_keys().size() - 3);  // those of level 10
+      EXPECT_EQ(configs->size(), metadata::topic_keys().size() - 4);  // those of level 10
       for (const auto& config : *configs) {
         const bool set = config.name == "retention.ms";
         EXPECT_EQ(config.config_source, set ? 1 : 5) << config.name;

@@ -33,7 +33,7 @@ class Destructive(CliTest):
             out.write("topics:\n  - name: customers\n")
         before = self.run_cli("topic", "export")
         for words, loss in (
-                ("topic delete __consumer_offsets", "internal topic"),
+                ("topic delete __consumer_offsets", "loses every group and its committed offsets"),
                 ("topic delete orders", "with all records"),
                 ("topic trim orders --before end", "records of orders"),
                 ("topic elect orders --unclean", "lack acknowledged records"),

@@ -138,6 +138,9 @@ class Restarts(FreshClusterTest):
             self.rest(leader.number).call("GET", "/subjects")
         first, second = (self.rest(number) for number in {1, 2, 3} - {leader.number})
         self.assertEqual(second.text_of(first.register("s", avro("R"))), avro("R"))
+        wait_until("the registry's own topic has grown",
+                   lambda: len(self.cluster.partitions("_schemas")[0]["in_sync"]) == 3)
+        self.cluster.barnabas("partition", "move", "_schemas", "--to", leader.number)
         self.wait_condition("schemas_at_risk")
 
     def test_brokers_stop_cleanly_with_requests_in_flight(self):
