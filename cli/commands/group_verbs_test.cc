@@ -198,6 +198,14 @@ TEST_F(GroupVerbs, TrimDeletesWhatIsBeforeAPlace) {
             code(ExitCode::kPrecondition));
 }
 
+TEST_F(GroupVerbs, ARepeatedTrimAsksAgainAndExplainsATimeout) {
+  brokers.logs[{"board", 0}].start = brokers.logs[{"board", 0}].end;
+  brokers.write_code = 7;
+  EXPECT_EQ(topic_trim(brokers, output(), {{"board", {0}}, {Position::Kind::kEnd, 0}, false}),
+            code(ExitCode::kTimedOut));
+  EXPECT_NE(err.str().find("min.insync.replicas"), std::string::npos) << err.str();
+}
+
 TEST_F(GroupVerbs, EachVerbPassesOnThatNobodyAnswers) {
   brokers.problem = Problem{ExitCode::kUnreachable, "ask", "refused", "", ""};
   const int unreachable = code(ExitCode::kUnreachable);

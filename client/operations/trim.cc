@@ -6,6 +6,19 @@
 #include "kafka/errors.h"
 
 namespace barnabas::client {
+namespace {
+
+Problem with_timeout_cause(Problem problem, const std::string& topic) {
+  if (problem.exit != ExitCode::kTimedOut) return problem;
+  problem.cause =
+      "the leader does not respond, or waits for a replica that could be elected; the records may "
+      "be deleted on some replicas";
+  problem.next = absl::StrCat("barnabas topic describe ", shell_quote(topic),
+                              "; repeat the trim once the ISR has min.insync.replicas members");
+  return problem;
+}
+
+}  // namespace
 
 Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const TopicChoice& choice,
                                                  const Position& position, bool dry_run) {
@@ -24,7 +37,7 @@ Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const Top
   std::map<TopicPartition, OffsetAnswer> done;
   if (!dry_run && !before.empty()) {
     auto deleted = brokers.delete_records(before);
-    if (!deleted.ok()) return deleted.problem();
+    if (!deleted.ok()) return with_timeout_cause(deleted.problem(), choice.topic);
     done = std::move(deleted.value());
   }
   std::vector<TrimmedPartition> trimmed;
@@ -35,8 +48,8 @@ Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const Top
     }
     trimmed.push_back({one.partition, place, std::nullopt});
     if (place.code == 0) continue;
-    trimmed.back().problem =
-        problem_of(place.code, "", absl::StrCat(tried, ":", one.partition), one.topic);
+    trimmed.back().problem = with_timeout_cause(
+        problem_of(place.code, "", absl::StrCat(tried, ":", one.partition), one.topic), one.topic);
     if (place.code != static_cast<int>(kafka::ErrorCode::kPolicyViolation)) continue;
     // DeleteRecords has no field for the broker's reason.
     trimmed.back().problem->cause =

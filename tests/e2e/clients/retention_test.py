@@ -117,37 +117,48 @@ class RetentionTest(harness.ClusterTest):
         wait_until("the same records are there again",
                    lambda: self.first_and_end("trimmed") == (60, 100))
 
-    def start_after_an_election(self, topic, away):
-        """Deletes below 6 while `away` followers are stopped, and then stops the leader."""
+    def stop_followers(self, topic, count):
+        """Creates the topic with ten records. Returns its leader and the stopped followers."""
         self.cluster.create(topic, min_insync_replicas=2)
         self.cluster.wait_settled(topic)
         self.fill(topic, 10)
         leader = self.cluster.leader_node(topic)
-        stopped = [node for node in self.cluster.of("broker") if node is not leader][:away]
+        stopped = [node for node in self.cluster.of("broker") if node is not leader][:count]
         self.addCleanup(self.cluster.up)
         for node in stopped:
             self.cluster.stop([node])
+        return leader, stopped
+
+    def test_a_deletion_that_min_isr_confirmed_survives_an_election(self):
+        topic = "one-away"
+        leader, (follower,) = self.stop_followers(topic, 1)
         self.assertEqual(self.delete_below(topic, 6), 6)
         self.cluster.stop([leader])
-        for node in stopped:
-            self.cluster.restart(node)
+        self.cluster.restart(follower)
         # Until then the old leader is in the ELR, and a new leader would adopt its log start.
         wait_until("both followers are in sync",
                    lambda: len(set(self.cluster.partitions(topic)[0]["in_sync"]) - {leader.number}) == 2)
         self.cluster.restart(leader)
         self.cluster.wait_settled(topic)
         with wire.Connection(leader.port) as connection:
-            return connection.offset_at(topic, -2)
+            self.assertEqual(connection.offset_at(topic, -2), (0, 6))
 
-    def test_a_deletion_that_min_isr_confirmed_survives_an_election(self):
-        self.assertEqual(self.start_after_an_election("one-away", away=1), (0, 6))
+    def test_a_deletion_below_min_isr_waits_for_the_elr(self):
+        topic, request_timed_out = "two-away", 7
+        leader, stopped = self.stop_followers(topic, 2)
 
-    def test_a_deletion_below_min_isr_may_have_to_be_repeated(self):
-        self.assertEqual(self.start_after_an_election("two-away", away=2), (0, 0))
-        with wire.Connection(self.cluster.leader_node("two-away").port) as connection:
-            calls.call(connection, "DeleteRecords", timeoutMs=20000,
-                       topics=[{"name": "two-away", "partitions": [{"partitionIndex": 0, "offset": 6}]}])
-        self.assertEqual(self.written_starts("two-away"), [6, 6, 6])
+        def error_of_deletion(timeout_ms):
+            with wire.Connection(leader.port) as connection:
+                response = calls.call(connection, "DeleteRecords", timeoutMs=timeout_ms,
+                                      topics=[{"name": topic, "partitions": [{"partitionIndex": 0, "offset": 6}]}])
+            return response["topics"][0]["partitions"][0]["errorCode"]
+
+        self.assertEqual(error_of_deletion(1000), request_timed_out)
+        for node in stopped:
+            self.cluster.restart(node)
+        self.cluster.wait_settled(topic)
+        self.assertEqual(error_of_deletion(20000), 0)
+        self.assertEqual(self.written_starts(topic), [6, 6, 6])
 
     def test_a_consumer_below_the_new_start_is_told(self):
         self.cluster.create("below")
