@@ -76,6 +76,7 @@ Failure create_token(const metadata::Image& image, const TokenRequest& request,
       }));
   size_t swept = 0;
   for (const auto& [other_id, other] : image.tokens()) {
+    if (request.clock_unconfirmed()) break;  // S64
     const bool is_own = other.requester == token.requester;
     const bool needs_room = kept >= metadata::kMaxDelegationTokens ||
                             (is_own && of_requester >= metadata::kMaxTokensPerRequester);

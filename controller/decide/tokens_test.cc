@@ -94,6 +94,15 @@ TEST_F(TokensTest, ANewTokenSweepsThoseThatExpiredLongAgo) {
   EXPECT_EQ(tokens().size(), 2u);
 }
 
+TEST_F(TokensTest, S64_AnUnconfirmedClockSweepsNoToken) {
+  create("a");
+  now_ms_ += 2 * kExpiredTokenKeptMs;
+  Request asked = request(Request::CREATE, "b", "User:bob");
+  asked.set_clock_unconfirmed(true);
+  EXPECT_EQ(send(asked), ErrorCode::kNone);
+  EXPECT_TRUE(tokens().contains("a"));
+}
+
 TEST_F(TokensTest, ExpiredTokensCountForTheirRequesterAndMakeRoom) {
   proto::Decision all;
   for (size_t i = 0; i < metadata::kMaxTokensPerRequester; ++i) {

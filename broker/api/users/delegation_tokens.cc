@@ -72,6 +72,7 @@ TokenChange token_change(const Services& services, const Request& request) {
   TokenChange change;
   change.set_caller(request.connection->principal.name);
   change.set_now_ms(services.clock.wall().time_since_epoch().count());
+  change.set_clock_unconfirmed(!services.clock.expiry_time().has_value());
   return change;
 }
 

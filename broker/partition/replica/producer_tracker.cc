@@ -22,7 +22,7 @@ bool ProducerTracker::has_room_for(const kafka::BatchView& batch) {
   if (!state().evicts(batch)) return true;
   const Instant now = replica_.clock().now();
   if (now < full_until_) return false;
-  if (state().evicts_only_idle(replica_.clock().wall() - kRetryWindow, rebuilt_at_)) return true;
+  if (state().evicts_only_idle(replica_.expiry_time() - kRetryWindow, rebuilt_at_)) return true;
   full_until_ = now + kSearchEvery;
   return false;
 }
