@@ -315,6 +315,9 @@ SwarmOptions draw(uint64_t seed) {
   draw_transactions(*seeded_random(seed)->fork("transactions"), out);
   draw_shares(*seeded_random(seed)->fork("shares"), out);
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
+  if (const auto rollback = seeded_random(seed)->fork("rollback"); rollback->chance(25)) {
+    out.rollback = rollback->chance(50) ? Rollback::kToStart : Rollback::kToLastTenure;
+  }
   draw_moves(*seeded_random(seed)->fork("moves"), out);
   draw_combinations(*seeded_random(seed)->fork("combinations"), out);
   draw_damage(*seeded_random(seed)->fork("damage"), out);
@@ -357,6 +360,7 @@ SwarmOptions draw_beyond_the_atlas(uint64_t seed) {
   const auto random = seeded_random(seed)->fork("beyond the atlas");
   out.calm_phase = Duration(0);
   out.majority_first = false;  // nothing has to get done
+  out.rollback = Rollback::kNone;
   out.cluster.tier.enabled = false;
   out.cluster.directories = 1;
   out.cluster.broker.registry.listener.reset();
@@ -437,6 +441,7 @@ std::string to_string(const SwarmOptions& options) {
       " ms, up to ", in_ms(options.fault_length_max), " ms, for ", in_ms(options.safety_phase),
       " ms, then every ", in_ms(options.calm_between_faults), " ms for ", in_ms(options.calm_phase),
       " ms:", faults, options.majority_first ? "; a majority is healed first" : "",
+      options.rollback != Rollback::kNone ? "; the controllers are rolled back" : "",
       options.damaged_voter > 0
           ? absl::StrCat("; the disk of controller ", options.damaged_voter, " is damaged too")
           : "");

@@ -72,6 +72,13 @@ inline constexpr int kSecondFaultCount = 26;  // drawn second, as long as there 
 inline constexpr int kFirstFaultCount = 18;   // drawn first, as long as there were no others
 const char* to_string(Fault fault);
 
+// The copy to which all controllers are put back for a while, once the work is done.
+enum class Rollback {
+  kNone,
+  kToStart,       // it has the brokers, but no topics
+  kToLastTenure,  // it lacks so little that its indexes soon pass the brokers'
+};
+
 struct SwarmOptions {
   uint64_t seed = 0;
   ClusterOptions cluster;
@@ -94,6 +101,7 @@ struct SwarmOptions {
   std::optional<std::set<int>> keep_faults;
   // At the end a majority is healed first, and has to work without the others.
   bool majority_first = false;
+  Rollback rollback = Rollback::kNone;
   std::string damaged_suffix;  // of the files that get damaged; empty: any file
   // Beyond the atlas, the only controller whose disk may be damaged; 0: none.
   int damaged_voter = 0;

@@ -29,6 +29,7 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   trial.options.cluster.directories = 1;
   trial.options.cluster.broker.registry.listener.reset();
   trial.options.has_mirror = false;
+  trial.options.rollback = Rollback::kNone;
   trial.options.streams_members = 0;
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
@@ -82,6 +83,7 @@ TEST(Canary, IsTold) {
   trial.options = draw(100);
   trial.options.faults.clear();
   trial.options.has_mirror = false;
+  trial.options.rollback = Rollback::kNone;
   trial.options.safety_phase = std::chrono::milliseconds(100);
   trial.options.calm_phase = Duration(0);
   trial.canary = true;

@@ -33,6 +33,12 @@ SwarmOptions with_streams_defaults(SwarmOptions options) {
   return options;
 }
 
+bool has_rollback(const SwarmOptions& options) {
+  const auto level = static_cast<metadata::Level>(options.cluster.level);
+  return options.rollback != Rollback::kNone &&
+         (options.cluster.level == 0 || level >= metadata::Level::kCheckedHistory);
+}
+
 }  // namespace
 
 void Happenings::operator+=(const Happenings& other) {
@@ -51,6 +57,7 @@ void Happenings::operator+=(const Happenings& other) {
   batches_compared += other.batches_compared;
   voter_damages += other.voter_damages;
   majorities += other.majorities;
+  rollbacks += other.rollbacks;
   transactions += other.transactions;
   share_acks += other.share_acks;
   tier_commits += other.tier_commits;
@@ -144,6 +151,7 @@ bool Run::form() {
       kFormingLimit, "all brokers serve");
   if (!serving || (options_.cluster.secure && !admit_clients())) return false;
   cluster_.note("all brokers serve");
+  if (options_.rollback == Rollback::kToStart) old_controllers_ = copy_controllers();
   workload_.start();
   transactions_.start();
   risky_writer_.start();
@@ -215,6 +223,10 @@ bool Run::finish() {
   }
   cluster_.note("everything is acknowledged, read and replicated");
   if (!settle_tiers()) return false;
+  // The first comparison finds the differences that a broker's restart would repair.
+  if (has_rollback(options_) && !(compare_replicas() && roll_back_and_return() && settle_tiers())) {
+    return false;
+  }
   workload_.read_again();
   transactions_.read_again();
   if (!until([&] { return workload_.read_everything_again() && transactions_done(); },
@@ -292,6 +304,7 @@ void Run::look_at_links() {
 }
 
 void Run::look_at(const std::string& name) {
+  if (is_rolled_back_ && !Cluster::is_broker(name)) return;
   Shown& shown = shown_[name];
   if (const int start = cluster_.starts(name); shown.start != start) {
     shown = {start, absl::StrCat(name, "#", start), {}, {}};

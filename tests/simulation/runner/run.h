@@ -3,7 +3,9 @@
 //
 //   forming -> safety phase (faults; nothing wrong may be seen)
 //     -> in some runs a majority is healed: it works without the others (bounded)
-//     -> all are healed: liveness (bounded) -> everything is read again and judged
+//     -> all are healed: liveness (bounded)
+//     -> in some runs the controllers are rolled back for a while
+//     -> everything is read again and judged
 
 #pragma once
 
@@ -11,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +55,7 @@ struct Happenings {
   uint64_t transactions = 0;      // whose commit was acknowledged
   uint64_t share_acks = 0;        // that were confirmed
   uint64_t majorities = 0;        // that worked while the others were away
+  uint64_t rollbacks = 0;         // that all brokers refused
   uint64_t tier_commits = 0;      // of manifests
   uint64_t tier_reads = 0;        // records and timestamps that were compared with the tier
   uint64_t schemas = 0;           // whose registration was acknowledged
@@ -103,6 +107,20 @@ class Run {
   void compare_what_is_sound();
   void count();
 
+  // ---- run_rollback.cc ----
+  struct ControllerCopy {
+    storage::MemoryDisk::Image disk;
+    storage::MemoryStore store;
+  };
+  using ControllerCopies = std::map<std::string, ControllerCopy>;
+  ControllerCopies copy_controllers();
+  // Restarts all controllers, on `copies` where there is one. Returns what they had before.
+  ControllerCopies replace_controllers(const ControllerCopies& copies);
+  bool begin_new_tenure();
+  void look_at_refusals(std::set<std::string>& refusing);
+  bool run_old_controllers();
+  bool roll_back_and_return();
+
   // What the checks were last shown of a process: most events change nothing in it, and looking is
   // most of what a run costs beside the cluster itself.
   struct Shown {
@@ -131,6 +149,8 @@ class Run {
   ReplicaBounds bounds_;
   BoundedQueues queues_;
   std::map<std::string, Shown> shown_;
+  ControllerCopies old_controllers_;
+  bool is_rolled_back_ = false;  // the checks then ignore the controllers
   Happenings happened_;
 };
 

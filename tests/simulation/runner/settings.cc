@@ -216,6 +216,12 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.fault_length_max = milliseconds(v); }, 1)},
       {"majority", "1: it is healed first, and works without the others",
        number([](int64_t v, SwarmOptions& o) { o.majority_first = v != 0; })},
+      {"rollback", "of the controllers; 1: to the start, 2: by one tenure, 0: none",
+       number([](int64_t v, SwarmOptions& o) {
+         o.rollback = v == 0   ? Rollback::kNone
+                      : v == 1 ? Rollback::kToStart
+                               : Rollback::kToLastTenure;
+       })},
       {"damaged_voter", "beyond the atlas, the one whose disk is damaged too; 0: none",
        number([](int64_t v, SwarmOptions& o) { o.damaged_voter = static_cast<int>(v); })},
       {"damaged_files", "only names with this suffix are damaged, such as .timeindex",

@@ -100,6 +100,18 @@ TEST_F(MistakeScenario, S63_RestartedBrokersRefuseAnOldControllerAndReturnToTheN
   roll_back_and_forth({"b1", "b2", "b3"});
 }
 
+TEST_F(MistakeScenario, S63_TheRollbacksOfSeedsAreRefusedAndDeleteNothing) {
+  for (const Rollback rollback : {Rollback::kToStart, Rollback::kToLastTenure}) {
+    SwarmOptions options = tiered(33);
+    options.cluster.controllers = 3;
+    options.rollback = rollback;
+    ASSERT_NO_FATAL_FAILURE(set_up(options));
+    pass(seconds(3));
+    ASSERT_NO_FATAL_FAILURE(finish());
+    EXPECT_EQ(run_->happened().rollbacks, 1U);
+  }
+}
+
 TEST_F(MistakeScenario, S64_ALeaderAYearAheadDeletesNothingAndLeadsAgainOnceCorrected) {
   start_with_retention();
   const std::string wrong = leader_of(Trimmer::kTopic);
