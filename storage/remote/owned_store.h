@@ -21,8 +21,15 @@ class OwnedStore {
   // Tries every call on an object without records, and then writes the marker. Call it only for an
   // owner that has stored nothing yet, from one process at a time.
   absl::Status claim();
-  // kFailedPrecondition: the store responds, but lacks the marker.
   absl::Status check();
+  // Whether a call failed because the store responds, but lacks the marker. Its code is
+  // kFailedPrecondition, which a wrong clock or region causes too.
+  static bool lacks_marker(const absl::Status& status);
+  // Writes the marker again if it is there, so that no lifecycle rule expires it.
+  absl::Status refresh();
+  // As check(), but writes a lost marker again if the store has one of `witnesses`: objects whose
+  // put() has succeeded, and which are therefore in the right store.
+  absl::Status repair(const std::vector<std::string>& witnesses);
 
   // As in ObjectStore. The folder "owners/" holds the markers.
   absl::Status put(const std::string& key, const ObjectBody& body);
@@ -32,6 +39,8 @@ class OwnedStore {
 
  private:
   std::string marker() const { return "owners/" + owner_ + ".id"; }
+  // As ObjectStore::get(), also with a server that denies access to absent objects.
+  absl::StatusOr<std::string> read(const std::string& key, uint64_t at, size_t size);
 
   ObjectStore& store_;
   const std::string owner_;

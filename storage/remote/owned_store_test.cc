@@ -53,6 +53,28 @@ TEST_F(OwnedStoreTest, AnEmptyMountPointTakesNothingAndDeniesNoObject) {
   EXPECT_TRUE(disk_->list("/mnt")->empty());
 }
 
+TEST_F(OwnedStoreTest, ALostMarkerIsWrittenAgainOnlyBesideAWitness) {
+  ASSERT_EQ(store_.claim(), absl::OkStatus());
+  ASSERT_EQ(store_.put("a/b.log", ObjectBody::of("x")), absl::OkStatus());
+  EXPECT_EQ(store_.refresh(), absl::OkStatus());
+  ASSERT_TRUE(disk_->remove_directory("/mnt/owners").ok());
+  EXPECT_TRUE(OwnedStore::lacks_marker(store_.refresh()));
+  EXPECT_TRUE(OwnedStore::lacks_marker(store_.repair({"a/other.log"})));
+  EXPECT_EQ(store_.repair({"a/other.log", "a/b.log"}), absl::OkStatus());
+  EXPECT_EQ(store_.check(), absl::OkStatus());
+
+  unmount();
+  EXPECT_TRUE(OwnedStore::lacks_marker(store_.repair({"a/b.log"})));
+  EXPECT_TRUE(disk_->list("/mnt")->empty());
+}
+
+TEST_F(OwnedStoreTest, OtherFailedPreconditionsAreNoMissingMarker) {
+  ASSERT_EQ(store_.claim(), absl::OkStatus());
+  ASSERT_TRUE(disk_->rename("/mnt", "/away").ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(store_.check()));
+  EXPECT_FALSE(OwnedStore::lacks_marker(store_.check()));
+}
+
 TEST_F(OwnedStoreTest, APutFailsIfTheMarkerGoesMeanwhile) {
   ASSERT_EQ(store_.claim(), absl::OkStatus());
   const ObjectBody body{1, [&](uint64_t, absl::Span<char> into) {
