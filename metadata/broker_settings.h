@@ -372,6 +372,9 @@ struct RemoteStorageSettings {
   SETTING(size_t, cache_bytes, "remote.storage.read.cache.bytes", kLong, "67108864",
           "Memory for tiered records that are being read. One reader takes up to 24 MiB.",
           .min = 16 << 20, .max = int64_t{1} << 40);
+  SETTING(bool, verifies_records, "remote.storage.verify.records", kBool, "true",
+          "Reads uploaded records back before their local segments are deleted. With false, only "
+          "each object's footer is read, which finds a missing object but not a damaged one.");
 
   friend bool operator==(const RemoteStorageSettings&, const RemoteStorageSettings&) = default;
 };

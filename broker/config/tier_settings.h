@@ -21,6 +21,8 @@ struct TierSettings : metadata::RemoteStorageSettings {
   // A PUT that has failed may take effect this much later.
   Duration late_put_limit = std::chrono::minutes(10);
   Duration sweep_interval{std::chrono::hours(6)};  // of a partition that does not change
+  // Between two listings of a partition's objects. It grows with the broker's replicas.
+  Duration audit_interval{std::chrono::seconds(30)};
 
   bool enabled() const { return !url.empty(); }
   friend bool operator==(const TierSettings&, const TierSettings&) = default;

@@ -41,6 +41,13 @@ void RepairTarget::patch(bool transactional, Change use) const {
   parts_.after_step(step.outcome);
 }
 
+absl::StatusOr<Buffer> RepairTarget::read_remote_copy(Offset from) const {
+  MutexLock lock(parts_.mutex);
+  const partition::RemoteLog* const remote = parts_.replica.remote();
+  if (remote == nullptr) return absl::NotFoundError("no remote log");
+  return remote->read_copy(from);
+}
+
 uint64_t RepairTarget::restore_derived_files(Offset segment, bool whole_log) const {
   partition::ReplicaStep step(parts_);
   if (parts_.replica.is_out_of_service()) return 0;

@@ -26,6 +26,8 @@ class RepairTarget {
   // As change(), for a `use` that installs batches of another replica. `transactional`: some of
   // them belong to transactions.
   void patch(bool transactional, Change use) const;
+  // As RemoteLog::read_copy().
+  absl::StatusOr<Buffer> read_remote_copy(Offset from) const;
   // As ProducerTracker::restore_files().
   uint64_t restore_derived_files(Offset segment, bool whole_log) const;
 

@@ -164,6 +164,10 @@ void Repairer::fetch_next() {
                           [this](const absl::StatusOr<std::string>& batches) { fetched(batches); });
     } else if (attempt.probing) {
       patch.discard_rest();
+    } else if (const Remote remote = read_remote(patch); remote != Remote::kLacks) {
+      if (remote == Remote::kSupplied) continue;
+      remote_timer_.after(kRemotePoll, [this] { fetch_next(); });
+      return;
     } else if (may_discard(patch)) {
       attempt.probing = true;
       attempt.peer = 0;
@@ -172,6 +176,24 @@ void Repairer::fetch_next() {
     }
   }
   conclude();
+}
+
+Repairer::Remote Repairer::read_remote(Patch& patch) {
+  Attempt& attempt = *attempt_;
+  if (absl::IsDeadlineExceeded(attempt.remote_error)) return Remote::kLacks;
+  const absl::StatusOr<Buffer> batches =
+      RepairTarget(*attempt.replica).read_remote_copy(patch.wanted());
+  absl::Status status = batches.ok() ? patch.add(batches->view()) : batches.status();
+  if (absl::IsUnavailable(batches.status())) {
+    if (!attempt.remote_deadline.has_value())
+      attempt.remote_deadline = loop_.now() + kRemoteTimeout;
+    if (loop_.now() < *attempt.remote_deadline) return Remote::kAwaited;
+    status = absl::DeadlineExceededError(status.message());
+  }
+  attempt.remote_deadline.reset();
+  attempt.used_remote |= status.ok();
+  if (!status.ok() && !absl::IsNotFound(status)) attempt.remote_error = status;
+  return status.ok() ? Remote::kSupplied : Remote::kLacks;
 }
 
 void Repairer::fetched(const absl::StatusOr<std::string>& batches) {
@@ -208,6 +230,10 @@ void Repairer::conclude() {
   for (const auto& [peer, error] : attempt_->errors) {
     absl::StrAppend(&job.detail, job.detail.empty() ? "" : ", ", "broker ", peer.value(), " ",
                     error.message());
+  }
+  if (!attempt_->remote_error.ok()) {
+    absl::StrAppend(&job.detail, job.detail.empty() ? "" : ", ",
+                    "the object store has no usable copy: ", attempt_->remote_error.message());
   }
   job.due = loop_.now() + job.retry.next();
   const bool patched =
@@ -251,7 +277,9 @@ void Repairer::mark_supplied() {
 
 void Repairer::mark_lost(const Job& job) {
   const Attempt& attempt = *attempt_;
-  if (!attempt.peers.replicas.empty() && loop_.now() - job.failing_since < kPatience) return;
+  const bool may_appear =
+      !attempt.peers.replicas.empty() || absl::IsDeadlineExceeded(attempt.remote_error);
+  if (may_appear && loop_.now() - job.failing_since < kPatience) return;
   std::vector<storage::Gap> gaps = attempt.segment.gaps;
   for (storage::Gap& gap : gaps) gap.lost = true;
   if (gaps == attempt.segment.gaps || !replace_gaps(gaps)) return;
@@ -305,8 +333,8 @@ absl::Status Repairer::rewrite() {
     if (patch.discarded_from() == kNoOffset) {
       reached("scrub: a gap was repaired from a peer");
       ++report_.repaired;
-      LOG(INFO) << offsets_of(*attempt.replica, first, patch.end())
-                << " were repaired from another replica";
+      LOG(INFO) << offsets_of(*attempt.replica, first, patch.end()) << " were repaired from "
+                << (attempt.used_remote ? "the object store" : "another replica");
     } else {
       ++report_.discarded;
       LOG(WARNING) << offsets_of(*attempt.replica, patch.discarded_from(), patch.end())

@@ -2,8 +2,9 @@
 //
 //   roll the segment -> fetch each gap from the peers -> write a copy -> swap it in
 //
-// A gap that no peer can supply is marked lost and retried. Its bytes are kept until the operator
-// lists it in discard.damaged.offsets, or the log start offset passes it.
+// The replica's remote log is asked after the peers. A gap that none of them can supply is marked
+// lost and retried. Its bytes are kept until the operator lists it in discard.damaged.offsets, or
+// the log start offset passes it.
 //
 // Runs on the loop that also compacts, so the two never work on a segment at the same time.
 
@@ -37,6 +38,9 @@ class Repairer {
   static constexpr Duration kRewriteRetry = std::chrono::seconds(30);
   // A gap is lost once the peers have failed to supply it for this long.
   static constexpr Duration kPatience = std::chrono::seconds(10);
+  // A remote log loads in the background, so it is asked this often, and for this long.
+  static constexpr Duration kRemotePoll = std::chrono::milliseconds(20);
+  static constexpr Duration kRemoteTimeout = std::chrono::seconds(5);
 
   Repairer(storage::Disk& disk, Peers& peers, Executor& loop, DamageReport& report,
            const std::atomic<bool>& stopped);
@@ -67,12 +71,17 @@ class Repairer {
     bool probing = false;  // before a discard: asking for the last offset of the gap
     size_t bytes = 0;
     std::map<BrokerId, absl::Status> errors;
+    std::optional<Instant> remote_deadline;  // of the read that is awaited
+    absl::Status remote_error;               // OK: the remote log has not failed
+    bool used_remote = false;
   };
 
   void schedule();
   void begin(const SegmentKey& key);
   void fetch_next();
   void fetched(const absl::StatusOr<std::string>& batches);
+  enum class Remote : uint8_t { kSupplied, kAwaited, kLacks };
+  Remote read_remote(Patch& patch);
   void next_patch();
   bool may_discard(const Patch& patch) const;
   void conclude();
@@ -93,6 +102,7 @@ class Repairer {
   std::map<SegmentKey, Job> jobs_;
   std::unique_ptr<Attempt> attempt_;
   Timer timer_{loop_};
+  Timer remote_timer_{loop_};
 };
 
 }  // namespace barnabas::scrub

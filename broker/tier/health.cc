@@ -48,6 +48,7 @@ std::string Health::outlook(const Report& report) const {
 
 void Health::update(const Report& report) {
   backlog_bytes_ = report.backlog_bytes;
+  lost_objects_ = report.lost_objects;
   std::string trouble = report.trouble.empty() ? store_trouble() : report.trouble;
   if (trouble.empty()) failing_.reset();
   if (!trouble.empty() && !failing_.has_value()) failing_ = {clock_.now(), disk_.free_bytes};
@@ -71,6 +72,9 @@ void Health::collect(Exposition& into) const {
   into.gauge("barnabas_tier_backlog_bytes", "Bytes of closed segments that wait for upload",
              static_cast<double>(backlog_bytes_));
   if (store_ == nullptr) return;
+  into.gauge("barnabas_tier_lost_objects",
+             "Missing, damaged or unreadable objects of the partitions that this broker leads",
+             static_cast<double>(lost_objects_));
   const Store::Health health = store_->health();
   for (size_t call = 0; call < health.counts.size(); ++call) {
     const Labels labels = {{"call", Store::kCallNames[call]}};

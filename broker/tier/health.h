@@ -22,6 +22,7 @@ class Health {
 
   struct Report {
     uint64_t backlog_bytes = 0;
+    uint64_t lost_objects = 0;
     // Each is empty, or the detail of a condition.
     std::string trouble, mismatch, damage;
   };
@@ -52,6 +53,7 @@ class Health {
   std::optional<Since> failing_;
   bool raised_ = false;  // any condition
   std::atomic<uint64_t> backlog_bytes_{0};
+  std::atomic<uint64_t> lost_objects_{0};
 };
 
 }  // namespace barnabas::tier

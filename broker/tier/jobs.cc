@@ -13,61 +13,12 @@
 #include "common/probe.h"
 #include "common/random.h"
 #include "common/status.h"
-#include "kafka/records/builder.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
 namespace {
 
-constexpr size_t kUploadReadBytes = size_t{1} << 20;
 constexpr int kMaxDamagedSnapshots = 8;  // then a replica goes on without earlier producers
-
-void take_objects(const Manifest& from, Manifest& into) {
-  const Offset start{into.start()};
-  into.set_start(from.start());
-  *into.mutable_folders() = from.folders();
-  *into.mutable_objects() = from.objects();
-  *into.mutable_epochs() = from.epochs();
-  into.set_lost_end(from.lost_end());
-  trim(into, start);
-}
-
-absl::StatusOr<Written> write_manifest(Store& store, const NextManifest& next, Manifest manifest,
-                                       Random& random) {
-  const ObjectName name{next.version, next.epoch, end_of(manifest)};
-  manifest.set_key(next.folder + name.text(random.next(), kManifestSuffix));
-  const std::string bytes = encode(manifest);
-  if (bytes.size() > kMaxManifestBytes) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("a manifest has at most ", kMaxManifestBytes, " bytes"));
-  }
-  RETURN_IF_ERROR(store.put(manifest.key(), bytes));
-  RETURN_IF_ERROR(read_manifest(store, manifest.key(), bytes.size()).status());
-  return Written{std::make_shared<const Manifest>(std::move(manifest)), bytes.size()};
-}
-
-// Stops early at damage, so that the records before it are uploaded.
-absl::Status add_batches(const TierSource& replica, Offset from, Offset end, size_t max_bytes,
-                         ObjectBuilder& builder) {
-  while (from < end && builder.size() < max_bytes) {
-    const absl::StatusOr<Buffer> bytes =
-        replica.read(from, std::min(kUploadReadBytes, max_bytes - builder.size()), end);
-    if (absl::IsOutOfRange(bytes.status())) return absl::AbortedError("the log was trimmed");
-    if (absl::IsDataLoss(bytes.status()) && builder.size() > 0) break;
-    RETURN_IF_ERROR(bytes.status());
-    if (bytes->empty()) break;
-    for (kafka::BatchStream batches(bytes->view()); const auto batch = batches.next();) {
-      // If the topic was once compacted, the previous leader may have had smaller empty batches.
-      std::string rest;
-      if (batch->base_offset() < from && batch->record_count() == 0) {
-        rest = kafka::empty_batch(from, batch->next_offset(), batch->leader_epoch());
-      }
-      RETURN_IF_ERROR(builder.add(rest.empty() ? *batch : *kafka::BatchView::parse(rest)));
-    }
-    from = builder.end();
-  }
-  return absl::OkStatus();
-}
 
 using Found = std::optional<FoundManifest>;
 
@@ -105,17 +56,10 @@ absl::StatusOr<Found> find_import(Store& store, const std::string& from, Offset 
   return found;
 }
 
-// Lists an object that does not exist, so that reads of these offsets fail (S45).
 void append_lost(Manifest& manifest, const NextManifest& next, Offset end, Random& random) {
-  ObjectBuilder builder(/*block_bytes=*/1, /*expected_bytes=*/0);
   const Offset first = end_of(manifest);
-  const std::string batch = kafka::empty_batch(first, first.next(), kNoLeaderEpoch);
-  CHECK(builder.add(*kafka::BatchView::parse(batch)).ok());
-  ObjectBuilder::Built lost = std::move(builder).finish({}, "");
-  lost.entry.set_end(end.value());
-  lost.entry.set_max_timestamp(manifest.written_ms());
-  const ObjectName name{next.version, next.epoch, first};
-  append(manifest, next.folder + name.text(random.next(), kRecordsSuffix), lost,
+  append(manifest, new_records_key(next, first, random),
+         absent_object(first, end, manifest.written_ms()),
          WallTime{std::chrono::milliseconds(manifest.written_ms())});
   manifest.set_lost_end(end.value());
 }
@@ -125,9 +69,8 @@ absl::Status append_closing_markers(Store& store, Manifest& manifest, const Next
   ASSIGN_OR_RETURN(const std::optional<ObjectBuilder::Built> markers,
                    closing_markers(store, manifest));
   if (!markers.has_value()) return absl::OkStatus();
-  const ObjectName name{next.version, next.epoch, end_of(manifest)};
-  const std::string key = next.folder + name.text(random.next(), kRecordsSuffix);
-  RETURN_IF_ERROR(store.put(key, markers->bytes));
+  const std::string key = new_records_key(next, end_of(manifest), random);
+  RETURN_IF_ERROR(put_object(store, next, key, markers->bytes));
   RETURN_IF_ERROR(read_footer(store, key, markers->entry).status());
   append(manifest, key, *markers, WallTime{std::chrono::milliseconds(manifest.written_ms())});
   return absl::OkStatus();
@@ -165,29 +108,12 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
       return absl::ResourceExhaustedError(absl::StrCat(
           "a partition has at most ", kMaxManifestObjects, " objects; lower its retention"));
     }
-    const Offset from = end_of(manifest);
-    ObjectBuilder builder(settings.block_bytes, settings.object_bytes + 2 * kUploadReadBytes);
-    const absl::Status read = add_batches(replica, from, end, settings.object_bytes, builder);
-    if (absl::IsDataLoss(read) && i > 0) break;
-    RETURN_IF_ERROR(read);
-    if (builder.size() == 0 && i > 0) break;
-    if (builder.size() == 0) return absl::AbortedError("no whole batch is due");
-    if (builder.first() > from || (builder.first() < from && !manifest.objects().empty())) {
-      return absl::DataLossError(absl::StrCat("no batch begins at offset ", from.value()));
-    }
-    ASSIGN_OR_RETURN(const TierFacts facts, replica.facts(next.epoch, from, builder.end()));
-    const ObjectBuilder::Built object = std::move(builder).finish(facts.aborted, facts.producers);
-    const ObjectName name{next.version, next.epoch, from};
-    const std::string key = next.folder + name.text(random->next(), kRecordsSuffix);
-    // The store checks the bytes as they arrive. The read shows that they can be found again.
-    absl::Status stored = store.put(key, object.bytes);
-    if (stored.ok()) stored = read_footer(store, key, object.entry).status();
-    INJECTED_BUG("tier: commits an upload that failed", stored = absl::OkStatus());
-    if (!stored.ok()) {
-      if (i > 0) break;  // the earlier objects can still be committed
-      return stored;
-    }
-    append(manifest, key, object, now);
+    const absl::StatusOr<WrittenRecords> written = write_records(
+        store, settings, replica, next,
+        {end_of(manifest), end, settings.object_bytes, manifest.objects().empty()}, *random);
+    if (!written.ok() && i > 0) break;  // the earlier objects can still be committed
+    RETURN_IF_ERROR(written.status());
+    append(manifest, written->key, written->object, now);
   }
   return write_manifest(store, next, std::move(manifest), *random);
 }
@@ -241,15 +167,16 @@ absl::Status inherit_producers(Store& store, const metadata::TierState& state,
 }
 
 absl::Status sweep(Store& store, const std::string& folder, const Manifest& manifest,
-                   int64_t version, LeaderEpoch epoch) {
+                   int64_t version, LeaderEpoch epoch, Offset start) {
   absl::flat_hash_set<std::string> in_use = {manifest.key()};
-  for (const proto::TierObject& object : manifest.objects())
-    in_use.insert(key_of(manifest, object));
+  for (const proto::TierObject& object : manifest.objects()) {
+    if (object.end() > start.value()) in_use.insert(key_of(manifest, object));
+  }
   const auto is_garbage = [&](const std::string& key) {
     const std::optional<ObjectName> name = ObjectName::parse(key);
     if (!name.has_value() || in_use.contains(key)) return false;
     INJECTED_BUG("tier: a sweep deletes whatever it does not know", return true);
-    return name->version <= version || name->epoch < epoch;
+    return name->version <= version || (name->version == version + 1 && name->epoch < epoch);
   };
   ASSIGN_OR_RETURN(const bool removed, remove_listed(store, folder, is_garbage));
   if (removed) reached("tier: a sweep deleted objects");

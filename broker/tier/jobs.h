@@ -3,31 +3,14 @@
 
 #pragma once
 
-#include <memory>
 #include <string>
 
 #include "broker/config/tier_settings.h"
 #include "broker/tier/objects/manifest.h"
 #include "broker/tier/replica/tier_source.h"
+#include "broker/tier/writes.h"
 
 namespace barnabas::tier {
-
-// Named limit: one commit adds at most this many objects.
-inline constexpr int kMaxObjectsPerCommit = 8;
-
-// The manifest that a leader is about to write.
-struct NextManifest {
-  std::string folder;  // the partition's
-  int64_t version = 0;
-  LeaderEpoch epoch;
-  Manifest head;      // the fields that describe the topic, the time and the start
-  uint64_t seed = 0;  // for the random part of names
-};
-
-struct Written {
-  ManifestPtr manifest;
-  size_t manifest_bytes = 0;
-};
 
 // Uploads records after `previous` and below `end`, if there are any, and writes the manifest.
 absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& settings,
@@ -44,9 +27,10 @@ absl::Status inherit_producers(Store& store, const metadata::TierState& state,
                                const TierSource& replica, Offset below);
 
 // Deletes the objects in `folder` that no later version can refer to (S43). `manifest` is the one
-// of `version`, and `epoch` is the leader epoch in the same image.
+// of `version`, and `epoch` is the leader epoch in the same image. Listed objects are deleted too
+// if they end at or below `start`, a committed log start offset.
 absl::Status sweep(Store& store, const std::string& folder, const Manifest& manifest,
-                   int64_t version, LeaderEpoch epoch);
+                   int64_t version, LeaderEpoch epoch, Offset start = Offset{0});
 
 // Deletes everything in `folder`. True: it was empty already.
 absl::StatusOr<bool> empty_folder(Store& store, const std::string& folder);

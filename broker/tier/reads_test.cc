@@ -83,12 +83,10 @@ TEST_F(TierReads, S45_AMissingObjectIsAnErrorUntilItsRecordsAreDeleted) {
   const Consumed consumed = consume_all(a);
   EXPECT_EQ(consumed.error, ErrorCode::kCorruptMessage);
   EXPECT_EQ(consumed.records.rbegin()->first + 1, manifest->objects(1).first());
-  EXPECT_THAT(loader.damage().begin()->second, testing::HasSubstr(key_of_object(1)));
+  EXPECT_THAT(loader.take_suspects({}), testing::Contains(key_of_object(1)));
 
   const int64_t end = manifest->objects(1).end();
   commit_start(Offset{end});
-  loader.keep_only({}, *image.tier);
-  EXPECT_TRUE(loader.damage().empty());
   EXPECT_EQ(a.fetch(end - 1).error, ErrorCode::kOffsetOutOfRange);
   EXPECT_EQ(std::ssize(consume_all(a, end).records), 25 - end);
 }

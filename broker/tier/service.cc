@@ -104,6 +104,7 @@ void Service::use_free_threads() {
   if (keeper_.has_value()) {
     keeper_->advance(*image_);
     keeper_->add_to(*image_, message_);
+    context_.doubted_at = keeper_->marker_returned_at();
   }
   while (copiers_.has_room() && !waiting_.empty() && parts_.loop.now() >= context_.next_upload_at) {
     const TopicPartition id = waiting_.front();
@@ -123,6 +124,7 @@ void Service::send() {
 void Service::tick() {
   if (!is_running()) return;
   if (store_ != nullptr) loader_.tick();
+  context_.replicas = tiers_.size();
   use_free_threads();
   for (const auto& [id, tier] : tiers_) advance(id);
   send();
@@ -135,8 +137,15 @@ void Service::report() {
     return absl::StrCat(topic == nullptr ? id.topic.text() : topic->name, "-", id.index.value());
   };
   Health::Report report;
+  std::map<TopicPartition, std::string> damage = loader_.damage();
   for (const auto& [id, tier] : tiers_) {
     report.backlog_bytes += tier->backlog_bytes();
+    report.lost_objects += tier->lost_objects();
+    if (!tier->is_leading()) damage.erase(id);  // only a leader notices the repair
+    if (!tier->damage().empty()) {
+      std::string& detail = damage[id];
+      detail = absl::StrCat(tier->damage(), detail.empty() ? "" : "; ", detail);
+    }
     if (!report.trouble.empty()) continue;
     const std::string trouble = tier->trouble();
     if (!trouble.empty()) report.trouble = absl::StrCat(name_of(id), ": ", trouble);
@@ -148,7 +157,7 @@ void Service::report() {
                                    " is tiered, but this broker has no remote.storage.url, or "
                                    "remote.log.storage.system.enable is not true");
   }
-  if (const auto damage = loader_.damage(); !damage.empty()) {
+  if (!damage.empty()) {
     report.damage = absl::StrCat(name_of(damage.begin()->first), ": ", damage.begin()->second);
     if (damage.size() > 1) absl::StrAppend(&report.damage, " (", damage.size(), " partitions)");
   }

@@ -3,10 +3,13 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "broker/tier/jobs.h"
 #include "common/probe.h"
 #include "metadata/tiered_store.h"
+#include "storage/remote/owned_store.h"
 
 namespace barnabas::tier {
 namespace {
@@ -14,6 +17,7 @@ namespace {
 constexpr Duration kRecheckMismatch = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kMaxDeleteDelay = std::chrono::hours(24);
 constexpr int kMaxEmptiedPerMessage = 1000;
+constexpr size_t kMaxWitnesses = 8;
 
 bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
   for (const auto& [id, broker] : image.brokers()) {
@@ -21,6 +25,30 @@ bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
   }
   return false;
 }
+
+// A random sample of the committed manifests.
+std::vector<std::string> draw_witnesses(const metadata::Image& image, Random& random) {
+  std::vector<std::string> keys;
+  uint64_t seen = 0;
+  for (const auto& [name, id] : image.topics_by_name()) {
+    const auto& partitions = image.topic(id)->partitions;
+    for (size_t i = 0; i < partitions.size() && partitions[i].tier; ++i) {
+      const std::string& key = partitions[i].tier->manifest;
+      if (!key.starts_with(metadata::tier_owner(image))) continue;
+      if (++seen <= kMaxWitnesses) {
+        keys.push_back(key);
+      } else if (const uint64_t place = random.below(seen); place < kMaxWitnesses) {
+        keys[place] = key;
+      }
+    }
+  }
+  return keys;
+}
+
+struct MarkerCheck {
+  absl::Status status;
+  bool refreshed = false;
+};
 
 }  // namespace
 
@@ -31,8 +59,8 @@ void StoreKeeper::advance(const metadata::Image& image) {
   if (busy_ || !copiers_.has_room() || !retry_.is_due(clock_.now())) return;
   if (owner.empty()) {
     if (claimed_.empty()) claim(owner);
-  } else if (owner != checked_ || clock_.now() >= check_at_) {
-    check(owner);
+  } else if (owner != checked_ || is_check_due()) {
+    check(image);
   } else if (mismatch_.empty()) {
     empty_next(image);
   } else if (claimed_.empty() && !metadata::has_any_manifest(image)) {
@@ -73,20 +101,43 @@ void StoreKeeper::claim(const std::string& previous) {
                });
 }
 
-void StoreKeeper::check(const std::string& owner) {
+bool StoreKeeper::is_check_due() const {
+  if (clock_.now() >= check_at_) return true;
+  const auto missed_marker = [&](const Store::Counts& counts) {
+    return counts.last_at > checked_at_ && storage::OwnedStore::lacks_marker(counts.last);
+  };
+  return mismatch_.empty() && std::ranges::any_of(store_.health().counts, missed_marker);
+}
+
+void StoreKeeper::check(const metadata::Image& image) {
   busy_ = true;
-  copiers_.run([&store = store_, id = *Uuid::parse(owner)] { return store.check(id); },
-               [this, owner](const absl::Status& status) {
-                 const bool differs = absl::IsFailedPrecondition(status);
-                 finished(differs ? absl::OkStatus() : status);
-                 if (!status.ok() && !differs) return;
-                 LOG_IF(INFO, status.ok() && (checked_ != owner || !mismatch_.empty()))
-                     << "tiered topics are stored in " << store_.url() << owner << "/";
-                 checked_ = owner;
-                 found_ = differs ? "" : owner;
-                 mismatch_ = std::string(status.message());
-                 check_at_ = clock_.now() + (differs ? kRecheckMismatch : kCheckEvery);
-               });
+  const std::string owner = metadata::tier_owner(image);
+  std::vector<std::string> witnesses;
+  if (!mismatch_.empty()) witnesses = draw_witnesses(image, random_);
+  // A directory has no lifecycle rules, and could be unmounted just before the write.
+  const bool refreshes = clock_.now() >= refresh_at_ && !store_.url().starts_with("file:");
+  copiers_.run(
+      [&store = store_, id = *Uuid::parse(owner), witnesses, refreshes] {
+        // A store that takes no writes can still be the right one.
+        const bool refreshed = refreshes && store.refresh(id).ok();
+        return MarkerCheck{store.repair(id, witnesses), refreshed};
+      },
+      [this, owner](const MarkerCheck& result) {
+        const absl::Status& status = result.status;
+        const bool differs = storage::OwnedStore::lacks_marker(status);
+        finished(differs ? absl::OkStatus() : status);
+        if (result.refreshed) refresh_at_ = clock_.now() + kRefreshEvery;
+        if (!status.ok() && !differs) return;
+        LOG_IF(INFO, status.ok() && (checked_ != owner || !mismatch_.empty()))
+            << "tiered topics are stored in " << store_.url() << owner << "/";
+        if (status.ok() && !mismatch_.empty()) marker_returned_at_ = clock_.now();
+        checked_ = owner;
+        found_ = differs ? "" : owner;
+        checked_at_ = check_at_ = clock_.now();
+        // The search for a witness follows the first miss at once.
+        if (!differs || !mismatch_.empty()) check_at_ += differs ? kRecheckMismatch : kCheckEvery;
+        mismatch_ = std::string(status.message());
+      });
 }
 
 void StoreKeeper::empty_next(const metadata::Image& image) {

@@ -1,5 +1,5 @@
 // The work on the store as a whole: claims it for the cluster, checks that it is still the same
-// one, and empties the folders of deleted tiers. On the metadata loop.
+// one, keeps its marker, and empties the folders of deleted tiers. On the metadata loop.
 
 #pragma once
 
@@ -18,6 +18,7 @@ namespace barnabas::tier {
 class StoreKeeper {
  public:
   static constexpr Duration kCheckEvery = std::chrono::seconds(30);
+  static constexpr Duration kRefreshEvery = std::chrono::hours(1);
 
   StoreKeeper(BrokerId self, const broker::TierSettings& settings, Store& store, Copiers& copiers,
               const Clock& clock, Random& random)
@@ -36,6 +37,8 @@ class StoreKeeper {
   const std::string& mismatch() const { return mismatch_; }
   // The owner whose marker the store had at its last response; empty: none.
   const std::string& found_owner() const { return found_; }
+  // When a mismatch last ended. Objects may have been lost with the marker.
+  Instant marker_returned_at() const { return marker_returned_at_; }
 
  private:
   struct Deleted {
@@ -45,7 +48,8 @@ class StoreKeeper {
   };
 
   void claim(const std::string& previous);
-  void check(const std::string& owner);
+  bool is_check_due() const;
+  void check(const metadata::Image& image);
   void empty_next(const metadata::Image& image);
   void finished(const absl::Status& status);
 
@@ -63,7 +67,10 @@ class StoreKeeper {
   std::optional<std::string> claimed_in_place_of_;
   std::string checked_;  // the owner
   std::string found_;
+  Instant checked_at_;
   Instant check_at_;
+  Instant refresh_at_ = Instant::min();
+  Instant marker_returned_at_ = Instant::min();
   std::string mismatch_;
   std::map<std::string, Deleted> deleted_;  // by folder
 };

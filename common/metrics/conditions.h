@@ -160,11 +160,13 @@ inline constexpr ConditionType kConditionTypes[] = {
      "fix the reported error; the broker keeps trying. See docs/guide/tiered-storage.md"},
     {"tiered_store_mismatch", Severity::kDegraded,
      "this broker does not have the cluster's object store, so its partitions are not uploaded",
-     "give every broker the same remote.storage.url, and mount a directory on all of them"},
+     "give every broker the same remote.storage.url, and mount a directory on all of them. If the "
+     "store was emptied, put its objects back or run barnabas tier claim"},
     {"tiered_object_damaged", Severity::kDegraded,
-     "consumers get CORRUPT_MESSAGE for the records of a missing or damaged object",
-     "barnabas tier verify lists the objects; put them back, or delete the records up to their "
-     "end"},
+     "consumers cannot read the records of a missing, damaged or unreadable object, unless the "
+     "brokers still have them",
+     "brokers upload their copies again. barnabas tier verify lists the other objects; put them "
+     "back, or delete the records up to their end"},
     {"log_directory_offline", Severity::kDegraded,
      "the directory's replicas are out of service until they are rebuilt in the other directories",
      "mount or replace the disk, or remove it from log.dirs, and restart the broker. See "

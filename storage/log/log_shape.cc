@@ -143,6 +143,11 @@ absl::StatusOr<Offset> Log::retention_start(const RetentionRules& rules, Offset 
         RETURN_IF_ERROR(segment.verify_largest_timestamp());
         ASSIGN_OR_RETURN(facts.newest_ms, segment.newest_record_ms());
       }
+      if (rules.ignores_future && facts.newest_ms > now.time_since_epoch().count()) {
+        const WallTime written =
+            home_.disk.modified(segment.path(kLogSuffix)).value_or(WallTime::max());
+        facts.newest_ms = std::min<int64_t>(facts.newest_ms, written.time_since_epoch().count());
+      }
       // A segment emptied by compaction has no meaningful age. It is deleted with the next one.
       if (facts.newest_ms < 0 && i + 1 < segments_.size()) continue;
     }

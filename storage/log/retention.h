@@ -27,6 +27,8 @@ struct SegmentFacts {
 struct RetentionRules {
   int64_t keep_ms = -1;     // -1: for ever
   int64_t keep_bytes = -1;  // -1: any size
+  // A segment with a timestamp in the future is as old as its file. For logs with a second copy.
+  bool ignores_future = false;
 };
 
 class Retention {

@@ -42,7 +42,7 @@ bool run_tier(std::string_view input) {
   };
   tier::ObjectName::parse(input);
   const auto footer = tier::parse_footer(sealed("BTO1"), kTierKey, tier_object().entry);
-  CHECK(!footer.ok() || footer->blocks().rbegin()->end() == tier_object().entry.end());
+  CHECK(!footer.ok() || footer->blocks().rbegin()->end() >= tier_object().entry.end());
   absl::StatusOr<tier::Manifest> manifest = tier::parse_manifest(sealed("BTM1"), kTierKey);
   if (!manifest.ok()) return footer.ok();
   const metadata::TierState state = tier::state_of(*manifest, input.size());

@@ -44,6 +44,9 @@ class RemoteLog {
   virtual RemoteRange range() const = 0;
   // nullptr: the local log has all records.
   virtual std::shared_ptr<const RemoteReader> reader() const = 0;
+  // In any role: the remote copy of some batches, from the one that holds `from`, for the repair of
+  // a local segment. kUnavailable: not yet. kNotFound: there is none.
+  virtual absl::StatusOr<Buffer> read_copy(Offset from) const = 0;
   virtual void role_changed() = 0;
   // The local log is empty again, and may lack the earlier producers (S42).
   virtual void log_restarted() = 0;

@@ -102,7 +102,7 @@ absl::StatusOr<proto::TierFooter> parse_footer(std::string_view bytes, const std
   }
   const uint64_t size =
       position_of(footer, footer.blocks_size()) + footer.producers_size() + bytes.size();
-  if (sound && end == entry.end() && size == entry.size()) return footer;
+  if (sound && end >= entry.end() && size == entry.size()) return footer;
   return absl::DataLossError(absl::StrCat(key, " has a damaged footer"));
 }
 
@@ -112,6 +112,34 @@ absl::StatusOr<proto::TierFooter> read_footer(Store& store, const std::string& k
                    read_checked(store, key, entry.size() - entry.footer_size(), entry.footer_size(),
                                 entry.footer_crc()));
   return parse_footer(bytes, store.url() + key, entry);
+}
+
+absl::StatusOr<DescribedObject> describe_object(Store& store, const storage::ObjectEntry& listed) {
+  absl::Status damaged = absl::DataLossError(listed.key + " has a damaged footer");
+  if (listed.size <= kEnvelopeBytes) return damaged;
+  ASSIGN_OR_RETURN(const std::string trailer,
+                   store.get(listed.key, listed.size - kEnvelopeBytes, kEnvelopeBytes));
+  const uint64_t size = uint64_t{ByteReader(trailer).read_uint32()} + kEnvelopeBytes;
+  if (size >= listed.size || listed.size > storage::kMaxObjectBytes) return damaged;
+  ASSIGN_OR_RETURN(const std::string bytes, store.get(listed.key, listed.size - size, size));
+  DescribedObject out;
+  if (!unseal(bytes, kRecordsFormat, out.footer) || out.footer.blocks().empty()) {
+    return damaged;
+  }
+  proto::TierObject& entry = out.entry;
+  entry.set_first(out.footer.blocks(0).first());
+  entry.set_end(out.footer.blocks().rbegin()->end());
+  entry.set_size(listed.size);
+  entry.set_footer_size(static_cast<uint32_t>(size));
+  entry.set_footer_crc(crc32c(bytes));
+  entry.set_record_bytes(position_of(out.footer, out.footer.blocks_size()));
+  entry.set_first_timestamp(out.footer.blocks(0).max_timestamp());
+  entry.set_max_timestamp(-1);
+  for (const proto::TierFooter::Block& block : out.footer.blocks()) {
+    entry.set_max_timestamp(std::max(entry.max_timestamp(), block.max_timestamp()));
+  }
+  RETURN_IF_ERROR(parse_footer(bytes, listed.key, entry).status());
+  return out;
 }
 
 absl::StatusOr<std::string> read_block(Store& store, const std::string& key,

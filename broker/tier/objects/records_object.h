@@ -53,6 +53,12 @@ absl::StatusOr<proto::TierFooter> parse_footer(std::string_view bytes, const std
                                                const proto::TierObject& entry);
 absl::StatusOr<proto::TierFooter> read_footer(Store& store, const std::string& key,
                                               const proto::TierObject& entry);
+// For an object whose manifest is lost. The entry's first timestamp is approximate.
+struct DescribedObject {
+  proto::TierObject entry;  // without its folder, name and time
+  proto::TierFooter footer;
+};
+absl::StatusOr<DescribedObject> describe_object(Store& store, const storage::ObjectEntry& listed);
 absl::StatusOr<std::string> read_block(Store& store, const std::string& key,
                                        const proto::TierFooter& footer, int block);
 // The leader's producer state at the time of the upload, or an empty string.

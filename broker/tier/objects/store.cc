@@ -53,6 +53,14 @@ absl::Status Store::check(const Uuid& owner) {
   return counted(kCheck, 0, [&] { return storage::OwnedStore(objects_, owner).check(); });
 }
 
+absl::Status Store::refresh(const Uuid& owner) {
+  return counted(kCheck, 0, [&] { return storage::OwnedStore(objects_, owner).refresh(); });
+}
+
+absl::Status Store::repair(const Uuid& owner, const std::vector<std::string>& witnesses) {
+  return counted(kCheck, 0, [&] { return storage::OwnedStore(objects_, owner).repair(witnesses); });
+}
+
 absl::Status Store::put(const std::string& key, const std::string& bytes) {
   ASSIGN_OR_RETURN(storage::OwnedStore owned, owned_for(objects_, key));
   const storage::ObjectBody body{bytes.size(), [&](uint64_t at, absl::Span<char> into) {

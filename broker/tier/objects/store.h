@@ -39,6 +39,8 @@ class Store {
   // As in storage::OwnedStore.
   absl::Status claim(const Uuid& owner);
   absl::Status check(const Uuid& owner);
+  absl::Status refresh(const Uuid& owner);
+  absl::Status repair(const Uuid& owner, const std::vector<std::string>& witnesses);
   absl::Status put(const std::string& key, const std::string& bytes);
   // kDataLoss: the object is missing or too short. Other errors say nothing about the object.
   absl::StatusOr<std::string> get(const std::string& key, uint64_t at, size_t size);

@@ -12,6 +12,9 @@ namespace barnabas::tier {
 namespace {
 
 constexpr size_t kParsedFooterFactor = 3;  // a parsed footer is about this much larger
+// An error that may pass makes an object a suspect only if it occurs this often in a row.
+constexpr int kFailuresOfSuspect = 3;
+constexpr size_t kMaxFailedPieces = 8;  // that are remembered of one partition
 
 template <class T>
 PieceCache::Piece as_piece(absl::StatusOr<T> loaded) {
@@ -98,15 +101,12 @@ void Loader::keep_only(const TopicPartition& id, const TierState& state) {
   if (const auto known = manifests_.find(id); known != manifests_.end()) {
     std::erase_if(known->second, [&](const auto& held) { return held.first != state.manifest; });
   }
-  if (const auto known = damage_.find(id); known != damage_.end()) {
-    if (known->second.end <= state.start) damage_.erase(known);
-  }
 }
 
 void Loader::forget(const TopicPartition& id) {
   MutexLock lock(mutex_);
   manifests_.erase(id);
-  damage_.erase(id);
+  failures_.erase(id);
 }
 
 // ---- Footers and blocks ----
@@ -128,20 +128,24 @@ PieceCache::Piece Loader::piece(const Place& place, int index, size_t bytes, boo
       return absl::UnavailableError("the cache is in use");
     }
   }
-  start(load(), [this, id = place.id, key = std::move(key), end = Offset{place.entry.end()}](
-                    PieceCache::Piece piece) { piece_loaded(id, key, end, std::move(piece)); });
-  return absl::UnavailableError("it is being read");
+  start(load(), [this, id = place.id, key = std::move(key)](PieceCache::Piece piece) {
+    piece_loaded(id, key, std::move(piece));
+  });
+  return absl::UnavailableError(kBeingRead);
 }
 
-void Loader::piece_loaded(const TopicPartition& id, const PieceCache::Key& key, Offset end,
+void Loader::piece_loaded(const TopicPartition& id, const PieceCache::Key& key,
                           PieceCache::Piece piece) {
   {
     MutexLock lock(mutex_);
-    const auto known = damage_.find(id);
-    if (known != damage_.end() && piece.ok() && known->second.piece == key) damage_.erase(known);
-    if (absl::IsDataLoss(piece.status()) && manifests_.contains(id)) {
-      reached("tier: a read found damage");
-      damage_[id] = {key, end, std::string(piece.status().message())};
+    if (piece.ok()) {
+      if (const auto known = failures_.find(id); known != failures_.end()) known->second.erase(key);
+    } else if (manifests_.contains(id)) {
+      const bool is_damage = absl::IsDataLoss(piece.status());
+      if (is_damage) reached("tier: a read found damage");
+      std::map<PieceCache::Key, int>& failed = failures_[id];
+      if (!failed.contains(key) && failed.size() == kMaxFailedPieces) failed.erase(failed.begin());
+      failed[key] += is_damage ? kFailuresOfSuspect : 1;
     }
     pieces_.end_load(key, std::move(piece), parts_.loop.now());
   }
@@ -203,10 +207,21 @@ size_t Loader::cached_bytes() const {
   return pieces_.bytes();
 }
 
+std::vector<std::string> Loader::take_suspects(const TopicPartition& id) {
+  std::vector<std::string> keys;
+  MutexLock lock(mutex_);
+  const auto known = failures_.find(id);
+  if (known == failures_.end()) return keys;
+  std::erase_if(known->second, [&](const auto& failed) {
+    if (failed.second >= kFailuresOfSuspect) keys.push_back(failed.first.first);
+    return failed.second >= kFailuresOfSuspect;
+  });
+  return keys;
+}
+
 std::map<TopicPartition, std::string> Loader::damage() const {
   std::map<TopicPartition, std::string> out;
   MutexLock lock(mutex_);
-  for (const auto& [id, damage] : damage_) out[id] = damage.error;
   for (const auto& [id, manifests] : manifests_) {
     for (const auto& [key, held] : manifests) {
       const absl::Status& status = held.manifest.status();

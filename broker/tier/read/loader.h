@@ -45,6 +45,9 @@ class Loader {
     const proto::TierObject& entry;
   };
 
+  // The message of kUnavailable until the first attempt has ended.
+  static constexpr char kBeingRead[] = "it is being read";
+
   explicit Loader(Parts parts) : parts_(std::move(parts)), pieces_(parts_.cache_bytes) {}
 
   // The manifest that `state` names, or an empty one.
@@ -61,26 +64,23 @@ class Loader {
 
   // A manifest that this broker has written and may commit.
   void add_manifest(const TopicPartition& id, ManifestPtr manifest) EXCLUDES(mutex_);
-  // Drops the partition's other manifests, and its damage below the start.
+  // Drops the partition's other manifests.
   void keep_only(const TopicPartition& id, const TierState& state) EXCLUDES(mutex_);
   void forget(const TopicPartition& id) EXCLUDES(mutex_);
   // Once a second, on the loop.
   void tick() EXCLUDES(mutex_);
 
   size_t cached_bytes() const EXCLUDES(mutex_);
-  // The error of one damaged object for each partition that has one.
+  // The keys of the objects that readers could not get since the last call.
+  std::vector<std::string> take_suspects(const TopicPartition& id) EXCLUDES(mutex_);
+  // For each partition whose manifest is damaged, or says that records were lost: the error.
   std::map<TopicPartition, std::string> damage() const EXCLUDES(mutex_);
 
  private:
   struct HeldManifest {
-    absl::StatusOr<ManifestPtr> manifest = absl::UnavailableError("it is being read");
+    absl::StatusOr<ManifestPtr> manifest = absl::UnavailableError(kBeingRead);
     bool loading = false;
     Instant retry_at = Instant::min();
-  };
-  struct Damage {
-    PieceCache::Key piece;
-    Offset end;
-    std::string error;
   };
   using Load = absl::AnyInvocable<PieceCache::Piece(Store&)>;
 
@@ -88,8 +88,8 @@ class Loader {
   PieceCache::Piece piece(const Place& place, int index, size_t bytes, bool ahead,
                           absl::FunctionRef<Load()> load) EXCLUDES(mutex_);
   void start(Load load, absl::AnyInvocable<void(PieceCache::Piece)> done);
-  void piece_loaded(const TopicPartition& id, const PieceCache::Key& key, Offset end,
-                    PieceCache::Piece piece) EXCLUDES(mutex_);
+  void piece_loaded(const TopicPartition& id, const PieceCache::Key& key, PieceCache::Piece piece)
+      EXCLUDES(mutex_);
   void manifest_loaded(const TopicPartition& id, const std::string& key, PieceCache::Piece piece)
       EXCLUDES(mutex_);
   void wake_waiting() EXCLUDES(mutex_);
@@ -99,7 +99,8 @@ class Loader {
   mutable Mutex mutex_;
   PieceCache pieces_ GUARDED_BY(mutex_);
   std::map<TopicPartition, std::map<std::string, HeldManifest>> manifests_ GUARDED_BY(mutex_);
-  std::map<TopicPartition, Damage> damage_ GUARDED_BY(mutex_);
+  // The pieces whose last loads have failed, and how many of them.
+  std::map<TopicPartition, std::map<PieceCache::Key, int>> failures_ GUARDED_BY(mutex_);
   std::set<TopicPartition> without_room_ GUARDED_BY(mutex_);
   std::set<TopicPartition> to_retry_ GUARDED_BY(mutex_);  // at the next tick
 };

@@ -67,6 +67,7 @@ absl::Status Reader::prepare(Offset from) { return locate(from).status(); }
 absl::StatusOr<Reader::Records> Reader::read(Offset from, size_t max_bytes, Offset below,
                                              bool at_least_one) {
   ASSIGN_OR_RETURN(const Located at, locate(from));
+  below = std::min(below, Offset{manifest_->objects(at.object).end()});
   size_t skipped = 0;
   size_t size = 0;
   Offset end = from;
@@ -102,7 +103,7 @@ void Reader::read_ahead(Located from) {
     loader_.footer_ahead(place(i));
   }
   for (int i = 0; i < kBlocksAhead; ++i) {
-    if (++from.block == from.footer->blocks_size()) {
+    if (from.footer->blocks(from.block++).end() >= manifest_->objects(from.object).end()) {
       if (++from.object == objects) return;
       from.footer = loader_.footer_ahead(place(from.object));
       if (from.footer == nullptr) return;
@@ -114,6 +115,7 @@ void Reader::read_ahead(Located from) {
 
 Reader::Hit Reader::search_object(int object, int64_t timestamp_ms, Offset below, bool newest) {
   const Loader::Place at = place(object);
+  below = std::min(below, Offset{at.entry.end()});
   ASSIGN_OR_RETURN(const Loader::FooterPtr footer, loader_.footer(at));
   std::optional<storage::TimestampHit> best;
   for (const int index : candidates(footer->blocks(), state_.start, below, timestamp_ms, newest)) {

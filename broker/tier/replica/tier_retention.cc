@@ -18,6 +18,7 @@ storage::RetentionRules local_retention(const metadata::TopicSettings& settings)
   constexpr int64_t kAsTotal = metadata::kAsTotalRetention;
   if (settings.local_retention_ms != kAsTotal) rules.keep_ms = settings.local_retention_ms;
   if (settings.local_retention_bytes != kAsTotal) rules.keep_bytes = settings.local_retention_bytes;
+  rules.ignores_future = true;
   return rules;
 }
 
@@ -111,7 +112,9 @@ Offset TierRetention::wanted_local_start() const {
 Offset TierRetention::local_start() const {
   const metadata::TierState& tier = committed();
   INJECTED_BUG("tier: local retention ignores the upload", return wanted_local_start());
-  return std::max(tier.start, std::min(wanted_local_start(), tier.end));
+  const Offset uploaded = std::min(wanted_local_start(), tier.end);
+  INJECTED_BUG("tier: local retention trusts the store", return std::max(tier.start, uploaded));
+  return std::max(tier.start, std::min(uploaded, confirmed_end_));
 }
 
 void TierRetention::add_to(TierWork& work) const {
@@ -122,11 +125,14 @@ void TierRetention::add_to(TierWork& work) const {
   constexpr int64_t kLongestDelayMs = int64_t{24} * 3600 * 1000;
   work.delete_delay =
       std::chrono::milliseconds(std::min(settings.file_delete_delay_ms, kLongestDelayMs));
-  if (settings.copy_disabled) return;
+  work.unconfirmed_from = std::max({tier.start, log().local_start(), confirmed_end_});
+  work.unconfirmed_end = std::min(wanted_local_start(), tier.end);
   const Offset durable = std::min(replica_.committed_end(), log().durable_end());
   Offset safe = producers_.last_stable(durable);
   INJECTED_BUG("tier: uploads open transactions", safe = durable);
   INJECTED_BUG("tier: uploads uncommitted records", safe = log().durable_end());
+  work.stable_end = safe;
+  if (settings.copy_disabled) return;
   // Whole segments only, and the active one once local retention no longer keeps it.
   const auto whole_segments_below = [&](Offset offset) {
     if (offset == wanted_local_start() || offset <= log().local_start()) return offset;

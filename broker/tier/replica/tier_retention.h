@@ -26,9 +26,13 @@ class TierRetention {
   absl::Status apply_retention();
   void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Forgets all decisions. Call it when the role changes.
-  void reset() { wanted_start_ = local_start_ = aged_end_ = Offset{0}; }
+  void reset() { wanted_start_ = local_start_ = aged_end_ = confirmed_end_ = Offset{0}; }
 
-  // How far the local log may be trimmed (S41).
+  // As TierSource::confirm(). It does not count for records that local retention wants later.
+  void confirm(Offset end) {
+    confirmed_end_ = std::max(confirmed_end_, std::min(end, wanted_local_start()));
+  }
+  // How far the local log may be trimmed (S41, S75).
   Offset local_start() const;
   // Fills the leader's part.
   void add_to(TierWork& work) const;
@@ -51,6 +55,7 @@ class TierRetention {
   Loader& loader_;
   Offset wanted_start_{0};
   Offset local_start_{0};
+  Offset confirmed_end_{0};
   Offset aged_end_{0};             // the segments below it have passed copy_lag()
   uint32_t settings_version_ = 0;  // that `local_start_` and `aged_end_` come from
 };

@@ -53,6 +53,34 @@ absl::StatusOr<TierFacts> TierSource::facts(LeaderEpoch epoch, Offset from, Offs
   return TierFacts{aborted.all(), state.size() > 0 ? state.snapshot() : std::string()};
 }
 
+absl::StatusOr<std::map<Offset, LeaderEpoch>> TierSource::epochs(LeaderEpoch epoch, Offset from,
+                                                                 Offset to) const {
+  partition::LockedReplica& parts = replica_->locked();
+  MutexLock lock(parts.mutex);
+  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone) {
+    return absl::AbortedError("this broker no longer leads");
+  }
+  const storage::Log& log = parts.replica.log();
+  if (from < to && log.local_start() > from) return absl::AbortedError("the log was trimmed");
+  std::map<Offset, LeaderEpoch> out;
+  while (from < to) {
+    const LeaderEpoch found = out[from] = log.epoch_before(from.next());
+    const Offset end = log.epoch_end(found).end;
+    if (end <= from) return absl::DataLossError("the local log lacks a leader epoch");
+    from = end;
+  }
+  return out;
+}
+
+void TierSource::confirm(LeaderEpoch epoch, Offset end) const {
+  partition::LockedReplica& parts = replica_->locked();
+  partition::ReplicaStep step(parts);
+  TieredLog* const tiered = TieredLog::of(parts.replica);
+  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone || tiered == nullptr) return;
+  tiered->retention().confirm(end);
+  parts.after_step(step.outcome);
+}
+
 absl::Status TierSource::inherit_producers(Offset below, std::string_view snapshot) const {
   partition::LockedReplica& parts = replica_->locked();
   partition::ReplicaStep step(parts);

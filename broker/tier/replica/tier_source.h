@@ -5,6 +5,7 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -25,8 +26,12 @@ struct TierWork {
   // The rest is for a leader. Nothing is due where these are at or below the committed values.
   Offset start = kNoOffset;       // the log start offset to commit
   Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
-  uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
-  Duration delete_delay{};        // file.delete.delay.ms
+  Offset stable_end = kNoOffset;  // likewise, but also inside a segment
+  // Local retention waits to delete these records until they are found in the store (S75).
+  Offset unconfirmed_from{0};
+  Offset unconfirmed_end{0};
+  uint64_t backlog_bytes = 0;  // about the size of the records that are due for upload
+  Duration delete_delay{};     // file.delete.delay.ms
 };
 
 // The contents of an object besides its batches.
@@ -46,6 +51,11 @@ class TierSource {
   // For the records [from, to), after they were read. Fails unless this replica has led in `epoch`
   // all the time, and still holds them.
   absl::StatusOr<TierFacts> facts(LeaderEpoch epoch, Offset from, Offset to) const;
+  // The leader epochs of the local records [from, to), each with its first offset there.
+  absl::StatusOr<std::map<Offset, LeaderEpoch>> epochs(LeaderEpoch epoch, Offset from,
+                                                       Offset to) const;
+  // The leader of `epoch` has just found the unconfirmed records below `end` in the store.
+  void confirm(LeaderEpoch epoch, Offset end) const;
   // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
   // later.
   absl::Status inherit_producers(Offset below, std::string_view snapshot) const;

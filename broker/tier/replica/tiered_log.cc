@@ -4,9 +4,12 @@
 
 #include "broker/tier/replica/tiered_reads.h"
 #include "common/probe.h"
+#include "common/status.h"
 
 namespace barnabas::tier {
 namespace {
+
+constexpr size_t kRepairReadBytes = size_t{1} << 20;
 
 // Whether the log holds the same records as the tier, up to the tier's end.
 bool continues_tier(const partition::LogHistory& log, const metadata::TierState& tier) {
@@ -23,6 +26,14 @@ std::shared_ptr<const partition::RemoteReader> TieredLog::reader() const {
   if (replica_.log_start() >= local_start) return nullptr;
   return std::make_shared<TieredReads>(loader_, replica_.context().id, tier_, local_start,
                                        replica_.core().leading());
+}
+
+absl::StatusOr<Buffer> TieredLog::read_copy(Offset from) const {
+  if (from < tier_->start || from >= tier_->end) return absl::NotFoundError("not uploaded");
+  ASSIGN_OR_RETURN(Reader::Records records,
+                   Reader(loader_, replica_.context().id, *tier_)
+                       .read(from, kRepairReadBytes, tier_->end, /*at_least_one=*/true));
+  return std::move(records.batches);
 }
 
 absl::Status TieredLog::check_retention() {

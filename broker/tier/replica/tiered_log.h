@@ -27,11 +27,13 @@ class TieredLog final : public partition::RemoteLog {
   const metadata::Tier& tier() const { return tier_; }
   void set_tier(metadata::Tier tier) { tier_ = std::move(tier); }
   const TierRetention& retention() const { return retention_; }
+  TierRetention& retention() { return retention_; }
 
   partition::RemoteRange range() const override {
     return {tier_->start, tier_->end, tier_->last_epoch};
   }
   std::shared_ptr<const partition::RemoteReader> reader() const override;
+  absl::StatusOr<Buffer> read_copy(Offset from) const override;
   void role_changed() override { retention_.reset(); }
   void log_restarted() override { service_.wanted(replica_.context().id); }
   absl::Status check_retention() override;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "broker/partition/testing/transactional_nodes.h"
+#include "broker/tier/audit.h"
 #include "broker/tier/jobs.h"
 #include "broker/tier/read/loader.h"
 #include "broker/tier/replica/tiered_log.h"
@@ -20,6 +21,7 @@ class MapStore final : public storage::ObjectStore {
 
   std::map<std::string, std::string> objects;
   absl::Status failure;  // of every call
+  absl::Status absence = absl::NotFoundError("no such object");
 
  private:
   absl::Status put_object(const std::string& key, const storage::ObjectBody& body) override {
@@ -30,7 +32,7 @@ class MapStore final : public storage::ObjectStore {
   absl::StatusOr<std::string> get_range(const std::string& key, uint64_t at, size_t size) override {
     if (!failure.ok()) return failure;
     const auto found = objects.find(key);
-    if (found == objects.end()) return absl::NotFoundError("no such object");
+    if (found == objects.end()) return absence;
     return found->second.substr(std::min<size_t>(at, found->second.size()), size);
   }
   absl::StatusOr<storage::ObjectPage> list_page(const std::string& folder,
@@ -108,6 +110,21 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
     image.tier = metadata::Tier(state);
     commit();
     run();
+    confirm_uploads(a);
+    confirm_uploads(b);
+  }
+  // Lets a leader's local retention delete what the store has.
+  void confirm_uploads(Node& node) {
+    const TierSource source(node.partition);
+    for (TierWork work = source.work(); work.unconfirmed_from < work.unconfirmed_end;
+         work = source.work()) {
+      const absl::StatusOr<Confirmation> confirmed =
+          confirm(store, {folder, *image.tier, manifest}, work.unconfirmed_from,
+                  work.unconfirmed_end, /*reads_records=*/true);
+      if (!confirmed.ok() || confirmed->end == work.unconfirmed_from) return;
+      source.confirm(work.leading_in, confirmed->end);
+      run();
+    }
   }
   // Uploads all that is due, commits it, and lets local retention delete it.
   void tier_all(Node& leader) {

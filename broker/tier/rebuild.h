@@ -1,0 +1,35 @@
+// Jobs that replace the lost parts of a tier from the copies that survive. As those in jobs.h, they
+// write a new version, and change no object that exists.
+
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "broker/tier/writes.h"
+
+namespace barnabas::tier {
+
+// Uploads the local records of the `lost` objects again. One that also has records below
+// `local_start` stays in the manifest for those, which needs Level::kTierRepairs.
+absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings& settings,
+                                        const TierSource& replica, const Manifest& previous,
+                                        const NextManifest& next, const std::set<std::string>& lost,
+                                        Offset local_start);
+
+struct LostManifest {
+  metadata::TierState tier;  // not empty
+  Offset local_start;
+  bool may_cut = false;  // Level::kTierRepairs
+};
+// By key. It outlives an attempt, so that a passing error does not undo the reads before it.
+using KnownFooters = std::map<std::string, DescribedObject>;
+
+// Writes a manifest from the footers of the objects in the folder. Local records without an object
+// are listed as absent, for rebuild_objects(). kDataLoss: other records have none either.
+absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica,
+                                         const LostManifest& lost, const NextManifest& next,
+                                         KnownFooters& footers);
+
+}  // namespace barnabas::tier

@@ -1,0 +1,191 @@
+#include <gmock/gmock.h>
+
+#include "broker/tier/rebuild.h"
+#include "broker/tier/store_view.h"
+#include "broker/tier/testing/tiered_nodes.h"
+
+namespace barnabas::tier {
+namespace {
+
+class TierRepairs : public TieredNodes {
+ protected:
+  static constexpr char kAllValues[] = "0123456789012345678901234";
+
+  Offset local_start() { return a.partition->view().local_start; }
+  void flip_last_batch(const Manifest& listed, int object) {
+    const proto::TierObject& entry = listed.objects(object);
+    bucket.objects.at(key_of(listed, entry))[entry.record_bytes() - 1] ^= 1;
+  }
+  void upload_again(const std::string& key) {
+    const absl::StatusOr<Written> written = rebuild_objects(
+        store, limits, TierSource(a.partition), *manifest, next_manifest(), {key}, local_start());
+    ASSERT_TRUE(written.ok()) << written.status();
+    commit_manifest(*written);
+  }
+  absl::StatusOr<Written> write_lost_manifest() {
+    bucket.objects.erase(manifest->key());
+    KnownFooters footers;
+    return rebuild_manifest(store, TierSource(a.partition),
+                            {*image.tier, local_start(), /*may_cut=*/true}, next_manifest(),
+                            footers);
+  }
+  void audit_into(StoreView& view) {
+    view.follow(manifest, image.tier->start);
+    view.audited(
+        audit(store, {folder, *image.tier, manifest}, view.suspects(), view.unreadable()).value(),
+        a.loop.now(), Duration(0), std::chrono::seconds(30));
+  }
+  std::string damage_in(const StoreView& view) {
+    return view.damage("t", PartitionIndex{0}, local_start());
+  }
+};
+
+TEST_F(TierRepairs, S75_LocalRetentionStopsAtAMissingObjectUntilItIsUploadedAgain) {
+  produce_records(25);
+  const Written written = write_objects(a).value();
+  const std::string lost = key_of(*written.manifest, written.manifest->objects(1));
+  bucket.objects.erase(lost);
+  commit_manifest(written);
+  EXPECT_EQ(local_start().value(), manifest->objects(1).first());
+  StoreView view;
+  audit_into(view);
+  EXPECT_THAT(damage_in(view), testing::HasSubstr("the local copy is kept"));
+  EXPECT_THAT(damage_in(view), testing::EndsWith(lost + " is missing"));
+
+  upload_again(lost);
+  view.follow(manifest, image.tier->start);
+  EXPECT_EQ(damage_in(view), "");
+  EXPECT_EQ(local_start(), Offset{25});
+  EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, S75_ADamagedObjectStaysForTheRecordsThatAreNoLongerLocal) {
+  produce_records(25);
+  const Written written = write_objects(a).value();
+  flip_last_batch(*written.manifest, 0);
+  commit_manifest(written);
+  EXPECT_EQ(local_start(), Offset{0});
+  TierSource(a.partition).confirm(image.leader_epoch, Offset{2});
+  run();
+  ASSERT_EQ(local_start(), Offset{2});
+
+  const std::string damaged = key_of_object(0);
+  upload_again(damaged);
+  EXPECT_EQ(key_of_object(0), damaged);
+  EXPECT_EQ(manifest->objects(0).end(), 2);
+  EXPECT_EQ(local_start(), Offset{25});
+  EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, ALostManifestIsRebuiltFromTheFootersWithItsEpochs) {
+  produce_records(12);
+  lead(partition::kSelf);
+  produce_records(13);
+  ASSERT_TRUE(write_objects(a).ok());  // never committed, so each offset is in two objects
+  tier_all(a);
+  const ManifestPtr before = manifest;
+  const int64_t bytes = image.tier->bytes;
+  const absl::StatusOr<Written> rebuilt = write_lost_manifest();
+  ASSERT_TRUE(rebuilt.ok()) << rebuilt.status();
+  commit_manifest(*rebuilt);
+  ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch).ok());
+  EXPECT_EQ(image.tier->bytes, bytes);
+  for (Offset offset{0}; offset < Offset{25}; offset = offset.next()) {
+    EXPECT_EQ(epoch_at(*manifest, offset), epoch_at(*before, offset)) << offset;
+  }
+  EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, ALostManifestIsNotRebuiltAroundRecordsWithoutACopy) {
+  produce_records(25);
+  tier_all(a);
+  bucket.objects.erase(key_of_object(1));
+  const Offset end{manifest->objects(1).end()};
+  EXPECT_THAT(std::string(write_lost_manifest().status().message()),
+              testing::EndsWith("--before " + std::to_string(end.value())));
+  commit_start(end);
+  const absl::StatusOr<Written> rebuilt = write_lost_manifest();
+  ASSERT_TRUE(rebuilt.ok()) << rebuilt.status();
+  commit_manifest(*rebuilt);
+  EXPECT_EQ(consume_all(a, end.value()).values(), kAllValues + end.value());
+}
+
+TEST_F(TierRepairs, TheNextLeaderReportsAnUnreadableObjectUntilItIsPutBack) {
+  produce_records(25);
+  tier_all(a);
+  flip_last_batch(*manifest, 1);
+  StoreView first;
+  audit_into(first);
+  EXPECT_EQ(damage_in(first), "") << "a listing does not show it";
+  first.suspect(key_of_object(1));
+  audit_into(first);
+  ASSERT_TRUE(first.has_new_marks());
+  commit_manifest(upload(store, limits, TierSource(a.partition), *first.with_marks(),
+                         next_manifest(), kNoOffset)
+                      .value());
+
+  StoreView next;
+  audit_into(next);
+  EXPECT_THAT(damage_in(next), testing::HasSubstr("the brokers have no copy"));
+  EXPECT_FALSE(next.has_new_marks());
+  flip_last_batch(*manifest, 1);
+  audit_into(next);
+  EXPECT_EQ(damage_in(next), "");
+  EXPECT_FALSE(next.with_marks()->objects(1).unreadable());
+}
+
+TEST_F(TierRepairs, AnOutageOrAMissingMarkerIsNoLoss) {
+  produce_records(10);
+  tier_all(a);
+  const AuditScope scope{folder, *image.tier, manifest, /*blames_objects=*/true};
+  for (const absl::Status& failure : {absl::UnavailableError("down"), absl::OkStatus()}) {
+    bucket.failure = failure;
+    if (failure.ok()) bucket.objects.clear();
+    EXPECT_FALSE(audit(store, scope, {}, {}).ok());
+    EXPECT_FALSE(confirm(store, scope, Offset{0}, Offset{10}, /*reads_records=*/true).ok());
+  }
+}
+
+TEST_F(TierRepairs, AStoreThatDeniesReadsOfAbsentObjectsCanBeClaimed) {
+  bucket.absence = absl::PermissionDeniedError("AccessDenied");
+  claim();
+  EXPECT_TRUE(absl::IsDataLoss(store.get(folder + "absent.log", 0, 1).status()));
+}
+
+TEST_F(TierRepairs, S43_ASweepDeletesListedObjectsOnlyBelowTheStart) {
+  produce_records(25);
+  tier_all(a);
+  const Offset start{manifest->objects(1).end() - 1};
+  ASSERT_TRUE(sweep(store, folder, *manifest, image.tier->version, image.leader_epoch, start).ok());
+  EXPECT_FALSE(bucket.objects.contains(key_of_object(0)));
+  EXPECT_TRUE(bucket.objects.contains(key_of_object(1)));
+  EXPECT_TRUE(bucket.objects.contains(manifest->key()));
+}
+
+TEST_F(TierRepairs, TheObjectsOfAFailedJobAreRememberedUntilTheyAreDeleted) {
+  produce_records(25);
+  const NextManifest next = next_manifest();
+  ASSERT_TRUE(upload(store, limits, TierSource(a.partition), *manifest, next, Offset{25}).ok());
+  bucket.failure = absl::UnavailableError("down");
+  EXPECT_FALSE(discard_attempt(store, *next.attempted).ok());
+  bucket.failure = absl::OkStatus();
+  EXPECT_TRUE(discard_attempt(store, *next.attempted).ok());
+  EXPECT_EQ(bucket.objects.size(), 1) << "only the owner's marker";
+}
+
+TEST_F(TierRepairs, ARecordFromTheFutureDoesNotKeepSegmentsLocal) {
+  topic.local_retention_bytes = metadata::kAsTotalRetention;
+  topic.local_retention_ms = 1000;
+  configure(topic);
+  a.disk.set_wall(a.loop.clock().wall());
+  const WallTime ahead = a.loop.clock().wall() + std::chrono::minutes(50);
+  ASSERT_EQ(a.produce_bytes(partition::bytes_of({}, ahead), 1, Duration(1))->error,
+            kafka::ErrorCode::kNone);
+  produce_records(20);
+  run(std::chrono::seconds(2));
+  tier_all(a);
+  EXPECT_EQ(local_start(), Offset{21});
+}
+
+}  // namespace
+}  // namespace barnabas::tier
