@@ -86,6 +86,7 @@ void define_profile_show(Command& command);
 void define_profile_delete(Command& command);
 void define_tls_init(Command& command);
 void define_tier_status(Command& command);
+void define_tier_claim(Command& command);
 void define_tier_verify(Command& command);
 void define_tier_restore(Command& command);
 void define_mirror_create(Command& command);
@@ -224,6 +225,8 @@ inline constexpr CommandEntry kCommands[] = {
     {"tier", "Inspect tiered storage, and restore topics from it"},
     {"tier status", "Show the records in each tier, the upload lag and the store's failures",
      define_tier_status},
+    {"tier claim", "Mark an emptied object store as the cluster's, so that uploads resume",
+     define_tier_claim},
     {"tier verify", "Check the objects of tiered topics in the object store", define_tier_verify},
     {"tier restore", "Create topics from another cluster's objects in the store",
      define_tier_restore},

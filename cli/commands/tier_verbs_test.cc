@@ -167,6 +167,33 @@ TEST_F(TierVerbTest, VerifyReportsNothingThatTheClusterHasDeletedMeanwhile) {
   }
 }
 
+TEST_F(TierVerbTest, VerifyReportsNoObjectThatTheClusterHasRebuiltMeanwhile) {
+  const tier::Manifest first = upload(new_owner(), "t", 1);
+  tier::Manifest next = first;
+  next.mutable_objects(1)->set_name(tier::ObjectName{.version = 1}.text(0, tier::kRecordsSuffix));
+  next.set_key(tier::folder_of(first.key()) +
+               tier::ObjectName{.version = 1}.text(0, tier::kManifestSuffix));
+  std::filesystem::rename(path_of(first, 1), path_of(next, 1));
+  ASSERT_TRUE(store->put(next.key(), tier::encode(next)).ok());
+  on = [&](const proto::AdminRequest&) {
+    commit(asked[Kind::kDescribeTopics] == 1 ? first : next);
+  };
+  EXPECT_EQ(run_on_store({"verify"}), 0) << out.str();
+}
+
+TEST_F(TierVerbTest, ClaimWritesTheMarkerOfTheCommittedManifests) {
+  const std::string owner = new_owner();
+  commit(upload(owner, "t", 1));
+  EXPECT_EQ(run_on_store({"claim", "--format", "json"}), 0) << err.str();
+  EXPECT_THAT(out.str(), HasSubstr(R"("claimed":false)"));
+  std::filesystem::remove_all(directory);
+  std::filesystem::create_directories(directory);
+  EXPECT_NE(run_on_store({"claim"}), 0);
+  EXPECT_TRUE(std::filesystem::is_empty(directory));
+  EXPECT_EQ(run_on_store({"claim", "--yes"}), 0) << err.str();
+  EXPECT_TRUE(store->check(Uuid::parse(owner).value()).ok());
+}
+
 TEST_F(TierVerbTest, VerifyDoesNotTakeAnEmptyMountPointForDamage) {
   commit(upload(new_owner(), "t", 1));
   std::filesystem::remove_all(directory);

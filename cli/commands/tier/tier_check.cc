@@ -94,6 +94,7 @@ class ManifestCheck {
     std::vector<int> damaged;
     for (int i = 0; i < footer->blocks_size(); ++i) {
       if (footer->blocks(i).end() <= view_.start()) continue;
+      if (footer->blocks(i).first() >= object.end()) break;
       absl::Status status = tier::read_block(store_, key, *footer, i).status();
       if (!status.ok() && !absl::IsDataLoss(status)) return status;
       if (!status.ok()) damaged.push_back(i);
@@ -134,6 +135,18 @@ Result<proto::TierView> current_tier(AdminClient& client, const proto::TopicView
   return proto::TierView();
 }
 
+void drop_rebuilt(tier::Store& store, const proto::TierView& now,
+                  std::vector<TierFinding>& findings) {
+  const absl::StatusOr<tier::Manifest> manifest =
+      tier::read_manifest(store, now.manifest(), static_cast<uint64_t>(now.manifest_bytes()));
+  if (!manifest.ok()) return;
+  std::erase_if(findings, [&](const TierFinding& one) {
+    const int index = tier::object_at(*manifest, Offset{one.first});
+    return index < manifest->objects_size() &&
+           tier::key_of(*manifest, manifest->objects(index)) != one.key;
+  });
+}
+
 }  // namespace
 
 TierCheck check_tier(AdminClient& client, tier::Store& store, const proto::TopicView& topic,
@@ -160,7 +173,8 @@ TierCheck check_tier(AdminClient& client, tier::Store& store, const proto::Topic
       view = now.value();
       continue;
     }
-    // Within one folder, an object leaves the tier only when the start passes it.
+    // Within one folder, an object leaves the tier if it is rebuilt, or the start passes it.
+    if (now.value().manifest() != view.manifest()) drop_rebuilt(store, now.value(), out.findings);
     const int64_t start = now.value().start();
     std::erase_if(out.findings,
                   [&](const TierFinding& one) { return !manifest_failed && one.end <= start; });
