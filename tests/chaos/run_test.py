@@ -129,6 +129,11 @@ class Tiered(SuiteTest):
                              "--workloads tiered,tiered-transactions", 0, "^CLEAN: .* 0 unconfirmed")
         self.assertIn("status named the outage", output)
 
+    def test_a_lost_object_is_uploaded_again(self):
+        output = self.expect("--seed 1 --minutes 0.2 --faults store-loss --workloads tiered", 0,
+                             "^CLEAN: .* 0 unconfirmed")
+        self.assertIn("the records were uploaded again", output)
+
 
 class Secured(SuiteTest):
     def test_logins_acls_and_quotas_survive_kills(self):

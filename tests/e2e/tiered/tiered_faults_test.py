@@ -1,5 +1,7 @@
 """A store that is down, damaged or not shared loses no record, and shows in `status` and `doctor`."""
 
+from pathlib import Path
+
 import harness
 from confluent_kafka import KafkaError
 from datapath import EARLIEST, EARLIEST_LOCAL, LATEST
@@ -95,6 +97,63 @@ class Damage(TierTest):
         topic.delete_below(first_offset(flipped))
         wait_until("the object is read again", lambda: topic.raw().fetch(first_offset(flipped)).records, SECONDS)
         topic.assert_holds(first_offset(flipped), 200)
+        self.wait_no_tier_condition()
+        self.verify_store()
+
+
+class Repairs(TierTest):
+    def test_local_damage_is_repaired_from_the_store(self):
+        topic = self.topic("scratched", configs={"local.retention.bytes": -2})
+        topic.fill(0, 100)
+        wait_until("the records are uploaded", lambda: topic.offset(LATEST_TIERED) > 50, SECONDS)
+        self.cluster.stop([self.cluster.node("broker", 1)])
+        segment = sorted(Path(self.cluster.directory, "broker-1", "scratched-0").glob("*.log"))[1]
+        sound = segment.read_bytes()
+        segment.write_bytes(sound.replace(b"....", b"..!.", 1))
+        self.cluster.up()
+        topic.wait_served()
+        wait_until("the segment is repaired", lambda: topic.raw().fetch(int(segment.stem)).records, SECONDS)
+        topic.assert_holds(0, 100)
+        self.assertEqual(segment.read_bytes(), sound)
+
+    def test_a_lost_manifest_is_rebuilt_and_a_missing_object_is_reported_without_a_read(self):
+        topic = self.topic("unlisted")
+        for first in (0, 50):
+            topic.fill_and_tier(first, first + 50)
+        folders = topic.folders()
+        self.cluster.stop([self.cluster.node("broker", 1)])
+        for manifest in self.objects(folders, ".manifest"):
+            manifest.unlink()
+        self.cluster.up()
+        topic.wait_served()
+        wait_until("tiered records are served", lambda: topic.raw().fetch(0).records, SECONDS)
+        topic.assert_holds(0, 100)
+        self.wait_no_tier_condition()
+
+        contents = {path: path.read_bytes() for path in self.objects(folders, ".log") if first_offset(path) == 0}
+        for path in contents:
+            path.unlink(missing_ok=True)
+        self.restart_brokers()
+        self.assertIn("barnabas topic trim unlisted", self.wait_status("tiered_object_damaged"))
+        for path, data in contents.items():
+            path.write_bytes(data)
+        self.wait_no_tier_condition()
+
+
+class EmptiedStore(TierTest):
+    def test_the_broker_keeps_its_segments_and_uploads_them_again_after_a_claim(self):
+        topic = self.topic("orders", configs={"local.retention.bytes": -2})
+        topic.fill(0, 100)
+        wait_until("the closed segments are uploaded",
+                   lambda: topic.offset(LATEST_TIERED) == topic.segments(1)[-1] - 1, SECONDS)
+        self.point_store_at(emptied := new_directory())
+        topic.configure({"local.retention.bytes": 1})
+        self.wait_status("tiered_store_mismatch")
+        self.assertEqual((topic.segments(1)[0], list(emptied.iterdir())), (0, []))
+
+        self.run_cli("tier", "claim", "--yes", "--url", f"file://{emptied}")
+        topic.wait_tiered()
+        topic.assert_holds(0, 100)
         self.wait_no_tier_condition()
         self.verify_store()
 

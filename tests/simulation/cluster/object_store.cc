@@ -64,6 +64,12 @@ void SharedObjects::heal() {
   faults_ = {.page_size = faults_.page_size};
 }
 
+size_t SharedObjects::used_bytes() const {
+  size_t used = 0;
+  for (const auto& [key, bytes] : objects_) used += bytes.size();
+  return used;
+}
+
 bool SharedObjects::fails(const std::string& broker) {
   return cut_off_.contains(broker) || random_->below(1000) < faults_.errors_per_mille;
 }
@@ -88,6 +94,9 @@ absl::Status SharedObjects::write(bool failed, Task effect) {
 absl::Status SharedObjects::put(const std::string& broker, const std::string& key,
                                 std::string bytes) {
   if (on_put != nullptr) on_put(broker, key, bytes);
+  if (faults_.capacity != SIZE_MAX && used_bytes() + bytes.size() > faults_.capacity) {
+    return absl::ResourceExhaustedError("the store is full");
+  }
   return write(fails(broker) || random_->chance(faults_.put_errors_percent),
                [this, key, bytes = std::move(bytes)] {
                  objects_[key] = bytes;

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,6 +24,7 @@ struct StoreFaults {
   uint32_t late_percent = 30;
   Duration job_delay_max{0};  // before a job, and again before its completion
   size_t page_size = storage::kMaxObjectsPerCall;
+  size_t capacity = SIZE_MAX;  // in bytes; a PUT beyond it is refused
 };
 
 class SharedObjects {
@@ -48,6 +50,7 @@ class SharedObjects {
   void heal();
 
   Objects& objects() { return objects_; }
+  size_t used_bytes() const;
   Instant written_at(const std::string& key) const { return written_at_.at(key); }
   size_t late_writes() const { return late_writes_; }
 

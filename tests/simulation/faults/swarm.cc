@@ -213,6 +213,10 @@ void draw_tiering(Random& random, SwarmOptions& out) {
   if (random.chance(60)) tiering.between_outages = between(random, seconds(2), seconds(8));
   tiering.outage_max = between(random, milliseconds(300), seconds(5));
   if (random.chance(40)) tiering.switch_every = between(random, seconds(1), seconds(5));
+  settings.audit_interval = is_long ? seconds(10) : seconds(3);
+  if (random.chance(50)) tiering.full_percent = 50;
+  if (random.chance(50)) tiering.lost_objects_percent = static_cast<uint32_t>(random.below(30));
+  if (random.chance(30)) tiering.lost_markers_percent = static_cast<uint32_t>(random.below(5));
 }
 
 // Everything but the count is drawn for every seed, so that `--set directories=2` brings it along.
@@ -238,7 +242,9 @@ std::string describe_tiering(const ClusterOptions& cluster) {
       " ms, store errors ", tiering.faults.errors_per_mille, " per mille, PUT errors ",
       tiering.faults.put_errors_percent, " %, jobs late by ", in_ms(tiering.faults.job_delay_max),
       " ms, an outage every ", in_ms(tiering.between_outages), " ms, switched every ",
-      in_ms(tiering.switch_every), " ms");
+      in_ms(tiering.switch_every), " ms, full in ", tiering.full_percent,
+      " % of outages, objects lost ", tiering.lost_objects_percent, " %, markers lost ",
+      tiering.lost_markers_percent, " %");
 }
 
 }  // namespace

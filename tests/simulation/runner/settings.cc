@@ -108,6 +108,15 @@ const std::vector<Setting>& settings() {
       {"store_put_errors", "per hundred PUTs", number([](int64_t v, SwarmOptions& o) {
          o.cluster.tier.faults.put_errors_percent = static_cast<uint32_t>(v);
        })},
+      {"store_full", "per hundred outages", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.full_percent = static_cast<uint32_t>(v);
+       })},
+      {"store_lost_objects", "per hundred uploads", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.lost_objects_percent = static_cast<uint32_t>(v);
+       })},
+      {"store_lost_markers", "per hundred uploads", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.lost_markers_percent = static_cast<uint32_t>(v);
+       })},
       {"store_delay_ms", "of a job that uses the store, at most",
        number([](int64_t v, SwarmOptions& o) {
          o.cluster.tier.faults.job_delay_max = milliseconds(v);

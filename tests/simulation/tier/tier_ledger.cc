@@ -65,6 +65,7 @@ void TierLedger::follow(Partition& known, const metadata::PartitionImage& state)
     findings_.report("S40 a tier never goes back",
                      absl::StrCat(name_of(known), ": ", now.manifest, " after ", before.manifest));
   }
+  if (known.loss.has_value() && known.loss->end <= now.start) known.loss.reset();
   if (now.manifest == before.manifest) return;
   ++commits_;
   if (const absl::Status status = read_manifest(known); !status.ok()) {
@@ -72,6 +73,39 @@ void TierLedger::follow(Partition& known, const metadata::PartitionImage& state)
                      absl::StrCat(name_of(known), ": ", status.message()));
   }
   if (state.leader != kNoBroker) compare(Cluster::broker_name(state.leader.value()), known);
+  if (known.loss.has_value()) {
+    const auto listed = known.keys.find(known.loss->key);
+    if (listed == known.keys.end() || listed->second <= known.loss->first) known.loss.reset();
+  }
+  offer_upload(known, before);
+}
+
+void TierLedger::offer_upload(Partition& known, const metadata::TierState& before) {
+  if (on_upload == nullptr || known.loss.has_value() || known.state.version != before.version + 1) {
+    return;
+  }
+  for (const std::string& broker : cluster_.broker_names()) {
+    const auto held = replica(broker, known);
+    const metadata::Tier seen = held == nullptr ? metadata::Tier() : held->view().tier;
+    if (seen && seen->version > before.version) return;
+  }
+  const absl::StatusOr<tier::Manifest> manifest =
+      stored_manifest(cluster_.objects().objects(), known.state);
+  if (!manifest.ok()) return;
+  const Offset from = std::max(before.end, known.state.start);
+  int first_new = tier::object_at(*manifest, from);
+  if (first_new < manifest->objects_size() && manifest->objects(first_new).first() < from.value()) {
+    ++first_new;
+  }
+  if (first_new < manifest->objects_size()) known.loss = on_upload(known, *manifest, first_new);
+}
+
+void TierLedger::forget_damage() {
+  for (auto& [folder, known] : partitions_) {
+    if (known.loss.has_value() && cluster_.objects().objects().contains(known.loss->key)) {
+      known.loss.reset();
+    }
+  }
 }
 
 absl::Status TierLedger::read_manifest(Partition& known) {
@@ -83,11 +117,12 @@ absl::Status TierLedger::read_manifest(Partition& known) {
     return absl::DataLossError(absl::StrCat(state.manifest, " does not cover ", state.start.value(),
                                             " to ", state.end.value()));
   }
-  const std::set<std::string> before = std::exchange(known.keys, {state.manifest});
+  const std::map<std::string, Offset> before = std::exchange(known.keys, {});
+  known.keys[state.manifest] = Offset{INT64_MAX};
   for (const proto::TierObject& object : manifest.objects()) {
     const std::string key = tier::key_of(manifest, object);
-    known.keys.insert(key);
-    if (before.contains(key)) continue;
+    known.keys[key] = Offset{object.end()};
+    if (before.contains(key) || (expects_absent_ && !objects.contains(key))) continue;
     ASSIGN_OR_RETURN(const std::string_view bytes, stored_batches(objects, manifest, object));
     for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
       std::string& stored = known.batches[batch->last_offset()];
@@ -134,6 +169,7 @@ void TierLedger::removed(const std::string& key) {
   }
   const auto known = partitions_.find(tier::folder_of(key));
   if (known == partitions_.end() || !known->second.keys.contains(key)) return;
+  if (known->second.keys.at(key) <= known->second.state.start) return;
   findings_.report("S43 an object that the tier refers to is not deleted",
                    absl::StrCat(name_of(known->second), ": ", key));
 }
@@ -154,7 +190,15 @@ void TierLedger::shows(const std::string& broker, const metadata::TopicPartition
     findings_.report("S41 a replica deletes only below the committed tiered end",
                      describe(highest->second));
   }
-  if (!elected || !view.tier) return;
+  if (!view.tier) return;
+  for (const auto& [folder, known] : partitions_) {
+    if (!known.loss.has_value() || known.id != id) continue;
+    if (view.local_start <= std::max(known.loss->first, known.state.start)) continue;
+    findings_.report("S75 no record within its retention leaves its last copy",
+                     absl::StrCat(describe(known.state.end), ", but ", known.loss->key,
+                                  " is lost from offset ", known.loss->first.value()));
+  }
+  if (!elected) return;
   if (view.log_end < view.tier->end) findings_.report(kTierWins, describe(view.tier->end));
   const auto known = partitions_.find(metadata::tier_folder(owner_, id, view.tier->generation));
   if (known != partitions_.end()) compare(broker, known->second);

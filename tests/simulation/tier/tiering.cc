@@ -6,12 +6,22 @@
 #include <utility>
 #include <vector>
 
+#include "kafka/records/batch.h"
 #include "metadata/tiered_store.h"
+#include "tests/simulation/clients/trimmer.h"
+#include "tests/simulation/clients/workload.h"
+#include "tests/simulation/transactions/transactional_program.h"
 
 namespace barnabas::simulation {
 namespace {
 
 constexpr char kTierNode[] = "tier clients";
+
+// These topics stay tiered, and no drawn fault takes a committed record from all their replicas.
+bool survives_lost_objects(const std::string& topic) {
+  return topic == Workload::topic_name(0) || topic == Workload::topic_name(1) ||
+         topic == Trimmer::kTopic || topic == TransactionStage::kLogTopic;
+}
 
 }  // namespace
 
@@ -40,6 +50,47 @@ void Tiering::start() {
     switcher_ = std::make_unique<TierSwitcher>(cluster_, *loop_, options.switch_every, findings_);
   }
   if (between_outages_ > Duration(0)) plan_outage();
+  if (options.lost_objects_percent + options.lost_markers_percent > 0) {
+    ledger_.on_upload = std::bind_front(&Tiering::draw_loss, this);
+  }
+}
+
+// A loss between a broker's last check and its deletion is beyond the fault model. So an object is
+// lost before the brokers hear of its commit.
+std::optional<TierLedger::Loss> Tiering::draw_loss(const TierLedger::Partition& known,
+                                                   const tier::Manifest& manifest, int first_new) {
+  if (!survives_lost_objects(known.topic)) return std::nullopt;
+  const TierOptions& options = cluster_.options().tier;
+  SharedObjects::Objects& objects = cluster_.objects().objects();
+  if (random_->chance(options.lost_markers_percent)) {
+    cluster_.note("the store loses its marker");
+    objects.erase("owners/" + metadata::owner_of_tier_key(manifest.key())->text() + ".id");
+  }
+  if (!random_->chance(options.lost_objects_percent)) return std::nullopt;
+  const auto choices = static_cast<uint64_t>(manifest.objects_size() - first_new);
+  const proto::TierObject& object =
+      manifest.objects(first_new + static_cast<int>(random_->below(choices)));
+  TierLedger::Loss loss{tier::key_of(manifest, object), Offset{object.first()},
+                        Offset{object.end()}};
+  const auto stored = objects.find(loss.key);
+  if (stored == objects.end()) return std::nullopt;  // the ledger has reported it
+  if (random_->chance(50)) {
+    cluster_.note("the store loses " + loss.key);
+    objects.erase(stored);
+    return loss;
+  }
+  cluster_.note("the store damages the last batch of " + loss.key);
+  loss.first =
+      kafka::BatchView::parse(known.batches.lower_bound(advance(loss.end, int64_t{-1}))->second)
+          ->base_offset();
+  stored->second[flipped_[loss.key] = object.record_bytes() - 1] ^= 1;
+  return loss;
+}
+
+void Tiering::fill_store(Duration length) {
+  cluster_.note(absl::StrCat("the store is full for ", length.count() / 1000, " ms"));
+  cluster_.objects().faults().capacity = cluster_.objects().used_bytes();
+  loop_->after(length, [this] { cluster_.objects().faults().capacity = SIZE_MAX; });
 }
 
 void Tiering::plan_outage() {
@@ -49,6 +100,10 @@ void Tiering::plan_outage() {
   const Duration length = up_to(cluster_.options().tier.outage_max);
   loop_->after(up_to(2 * between_outages_), [this, length] {
     if (healed_) return;
+    if (random_->chance(cluster_.options().tier.full_percent)) {
+      fill_store(length);
+      return plan_outage();
+    }
     std::vector<std::string> brokers = cluster_.broker_names();
     if (random_->chance(50)) brokers = {brokers[random_->below(brokers.size())]};
     cluster_.note(absl::StrCat("store outage for ", absl::StrJoin(brokers, " "), ", ",
@@ -63,6 +118,7 @@ void Tiering::plan_outage() {
 
 void Tiering::slow_down() {
   between_outages_ *= 20;
+  ledger_.on_upload = nullptr;
   if (readers_ != nullptr) readers_->slow_down();
   if (switcher_ != nullptr) switcher_->slow_down();
 }
@@ -70,6 +126,13 @@ void Tiering::slow_down() {
 void Tiering::heal() {
   healed_ = true;
   cluster_.objects().heal();
+  ledger_.on_upload = nullptr;
+  // Only a read finds damage, and local retention may never ask for one.
+  SharedObjects::Objects& objects = cluster_.objects().objects();
+  for (const auto& [key, position] : std::exchange(flipped_, {})) {
+    if (objects.contains(key)) objects[key][position] ^= 1;
+  }
+  ledger_.forget_damage();
 }
 
 void Tiering::finish() {
@@ -108,6 +171,7 @@ std::string Tiering::unfinished() {
   }
   for (const auto& [folder, known] : ledger_.partitions()) {
     if (std::string lag = upload_lag(known); !lag.empty()) return lag;
+    if (known.loss.has_value()) return known.loss->key + " is not uploaded again; ";
   }
   return ledger_.garbage();
 }

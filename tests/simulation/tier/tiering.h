@@ -1,10 +1,12 @@
-// The part of a run that exists only with tiered storage: store outages, the clients of this folder
+// The part of a run that exists only with tiered storage: store faults, the clients of this folder
 // and the ledger. The other workloads tier their own topics (TierOptions::added_to).
 
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "tests/simulation/tier/tier_ledger.h"
@@ -24,7 +26,7 @@ class Tiering {
   // Ends the faults of the store.
   void heal();
   void finish();
-  // Empty once uploads have caught up, and the store has no garbage.
+  // Empty once uploads have caught up, and the store has neither garbage nor lost objects.
   std::string unfinished();
   // A scenario has damaged an object, so readers may get CORRUPT_MESSAGE.
   void expect_damage() { store_is_damaged_ = true; }
@@ -37,6 +39,9 @@ class Tiering {
 
  private:
   void plan_outage();
+  void fill_store(Duration length);
+  std::optional<TierLedger::Loss> draw_loss(const TierLedger::Partition& known,
+                                            const tier::Manifest& manifest, int first_new);
   std::string upload_lag(const TierLedger::Partition& known);
 
   Cluster& cluster_;
@@ -48,7 +53,8 @@ class Tiering {
   Duration between_outages_;
   bool healed_ = false;
   bool store_is_damaged_ = false;
-  SimExecutor* loop_ = nullptr;  // from start() on
+  std::map<std::string, size_t> flipped_;  // a position in each damaged object
+  SimExecutor* loop_ = nullptr;            // from start() on
   std::unique_ptr<TierReaders> readers_;
   std::unique_ptr<TierSwitcher> switcher_;
 };

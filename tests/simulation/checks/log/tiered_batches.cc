@@ -51,6 +51,7 @@ absl::StatusOr<std::string> read_tiered_batches(const StoredObjects& objects,
   ASSIGN_OR_RETURN(const tier::Manifest manifest, stored_manifest(objects, state));
   std::string out;
   for (const proto::TierObject& object : manifest.objects()) {
+    if (object.end() <= from.value() || object.first() >= end.value()) continue;
     ASSIGN_OR_RETURN(const std::string_view bytes, stored_batches(objects, manifest, object));
     for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
       if (batch->next_offset() > from && batch->next_offset() <= end) out.append(batch->bytes());
