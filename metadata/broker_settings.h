@@ -342,7 +342,8 @@ struct RemoteStorageSettings {
           "The object store of tiered topics, the same for all brokers: s3://BUCKET/PREFIX or "
           "file:///DIR.");
   SETTING(std::string, endpoint, "remote.storage.s3.endpoint", kString, "",
-          "URL of another provider than Amazon S3.");
+          "URL of another provider than Amazon S3, or 'environment' to follow AWS_ENDPOINT_URL and "
+          "the related variables.");
   SETTING(std::string, region, "remote.storage.s3.region", kString, "",
           "The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION or us-east-1.");
   SETTING(std::string, encryption, "remote.storage.s3.encryption", kString, "",

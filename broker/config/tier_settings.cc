@@ -17,9 +17,11 @@ void check_s3_settings(ConfigReader& reader, const TierSettings& out) {
     }
   }
   const bool is_http = out.endpoint.starts_with("http://") || out.endpoint.starts_with("https://");
-  if (!out.endpoint.empty() && (!is_http || out.endpoint.find('@') != std::string::npos)) {
-    reader.fail_hidden(TierSettings::endpoint_row.name,
-                       "https://HOST[:PORT] or http://HOST[:PORT] is expected, without a user");
+  if (!out.endpoint.empty() && out.endpoint != "environment" &&
+      (!is_http || out.endpoint.find('@') != std::string::npos)) {
+    reader.fail_hidden(
+        TierSettings::endpoint_row.name,
+        "https://HOST[:PORT] or http://HOST[:PORT] is expected, without a user, or 'environment'");
   }
   const bool uses_kms = out.encryption == "aws:kms" || out.encryption == "aws:kms:dsse";
   if (!out.encryption.empty() && out.encryption != "AES256" && !uses_kms) {

@@ -168,6 +168,8 @@ absl::Status BrokerProcess::open_store(const TierSettings& settings) {
       tier::OpenedStore::open(settings, system_clock(), *random_);
   if (!store.ok()) return annotate(store.status(), "the remote.storage.* settings");
   store_ = *std::move(store);
+  for (const std::string& warning : store_->warnings()) LOG(WARNING) << warning;
+  conditions_->set_setting_warnings(store_->warnings());
   tier_.objects = &store_->objects();
   const auto add_threads = [this](const std::string& name, int count, std::vector<Executor*>& to) {
     for (int i = 0; i < count; ++i) {

@@ -131,6 +131,7 @@ class CurlClient final : public Client {
   CurlClient(const ClientOptions& options, tls::Credentials stores)
       : stall_seconds_(options.stall_limit.count()),
         cancelled_(options.cancelled),
+        also_system_cas_(options.also_system_cas),
         stores_(std::move(stores)) {}
 
   ~CurlClient() override {
@@ -198,6 +199,8 @@ class CurlClient final : public Client {
     }
     if (!stores_.trust.empty()) {
       curl().set(handle, CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+    }
+    if (!stores_.trust.empty() && !also_system_cas_) {
       curl().set(handle, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     }
     return absl::OkStatus();
@@ -236,6 +239,7 @@ class CurlClient final : public Client {
 
   const long stall_seconds_;
   const std::atomic<bool>* const cancelled_;
+  const bool also_system_cas_;
   const tls::Credentials stores_;
   Mutex mutex_;
   std::vector<CURL*> idle_ GUARDED_BY(mutex_);

@@ -63,7 +63,8 @@ class Client {
 };
 
 struct ClientOptions {
-  TlsSettings tls = {};  // only its stores count; without a trust store, the system's CAs
+  TlsSettings tls = {};          // only its stores count; without a trust store, the system's CAs
+  bool also_system_cas = false;  // beside a trust store, those in the system's directory
   // For a connection, and for any period below kMinBytesPerSecond.
   std::chrono::seconds stall_limit{15};
   // Ends requests within about a second. Like the limits, it waits for a name lookup to return.

@@ -104,19 +104,37 @@ class FileStore final : public ObjectStore {
     return page;
   }
 
+  absl::StatusOr<ObjectPage> list_level(const std::string& folder,
+                                        const std::string& /*token*/) override {
+    const absl::StatusOr<std::vector<std::string>> names = names_in(folder);
+    RETURN_IF_ERROR(store_error(names.status()));
+    ObjectPage page;
+    for (const std::string& name : *names) {
+      std::string path = absl::StrCat(folder, name, "/");
+      if (is_object_folder(path) && !is_file(path)) page.folders.push_back(std::move(path));
+    }
+    RETURN_IF_ERROR(check_root());
+    return page;
+  }
+
+  // Another program's file can have the name of a folder.
+  bool is_file(const std::string& folder) const {
+    const std::string path = path_of(folder);
+    return reader_->exists(path.substr(0, path.size() - 1)) && !reader_->exists(path);
+  }
+
+  absl::StatusOr<std::vector<std::string>> names_in(const std::string& folder) const {
+    absl::StatusOr<std::vector<std::string>> names = reader_->list(path_of(folder));
+    if (names.ok() || (!absl::IsNotFound(names.status()) && !is_file(folder))) return names;
+    return std::vector<std::string>();
+  }
+
   // Adds the keys above `after` in order, until the page is full.
   absl::Status collect(const std::string& folder, const std::string& after,
                        std::vector<ObjectEntry>& out) {
-    const auto names = reader_->list(path_of(folder));
-    if (!names.ok()) {
-      // Another program's file can have the name of a folder.
-      const std::string path = path_of(folder);
-      const bool is_file =
-          reader_->exists(path.substr(0, path.size() - 1)) && !reader_->exists(path);
-      return absl::IsNotFound(names.status()) || is_file ? absl::OkStatus() : names.status();
-    }
+    ASSIGN_OR_RETURN(const std::vector<std::string> names, names_in(folder));
     std::set<std::string> entries;
-    for (const std::string& name : *names) {
+    for (const std::string& name : names) {
       if (is_object_key(folder + name)) entries.insert(folder + name);
       if (is_object_folder(folder + name + "/")) entries.insert(folder + name + "/");
     }

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "common/escape.h"
@@ -25,6 +26,11 @@ bool is_key_part(std::string_view part, bool is_name) {
 absl::Status check_key(const std::string& key) {
   if (is_object_key(key)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("'", escape_text(key), "' is not an object key"));
+}
+
+absl::Status check_folder(const std::string& folder) {
+  if (is_object_folder(folder)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("'", escape_text(folder), "' is not a folder"));
 }
 
 }  // namespace
@@ -89,12 +95,33 @@ absl::StatusOr<std::string> ObjectStore::get(const std::string& key, uint64_t at
 }
 
 absl::StatusOr<ObjectPage> ObjectStore::list(const std::string& folder, const std::string& token) {
-  if (!is_object_folder(folder)) {
-    return absl::InvalidArgumentError(absl::StrCat("'", escape_text(folder), "' is not a folder"));
-  }
+  RETURN_IF_ERROR(check_folder(folder));
   absl::StatusOr<ObjectPage> page = list_page(folder, token);
   if (!page.ok()) return annotate(page.status(), absl::StrCat("list ", url(), folder));
   return page;
+}
+
+absl::StatusOr<std::vector<std::string>> ObjectStore::list_folders(const std::string& folder) {
+  RETURN_IF_ERROR(check_folder(folder));
+  const std::string doing = absl::StrCat("list ", url(), folder);
+  std::set<std::string> out;
+  const auto add_folder_of = [&](const std::string& path) {
+    const size_t slash = path.find('/', folder.size());
+    if (slash != path.npos) out.insert(path.substr(0, slash + 1));
+  };
+  std::string token;
+  do {
+    const absl::StatusOr<ObjectPage> page = list_level(folder, token);
+    if (!page.ok()) return annotate(page.status(), doing);
+    for (const std::string& path : page->folders) add_folder_of(path);
+    for (const ObjectEntry& object : page->objects) add_folder_of(object.key);
+    if (out.size() > kMaxListedFolders) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat(doing, ": it has over ", kMaxListedFolders, " folders"));
+    }
+    token = page->next;
+  } while (!token.empty());
+  return std::vector<std::string>(out.begin(), out.end());
 }
 
 absl::Status ObjectStore::remove(const std::vector<std::string>& keys) {

@@ -35,6 +35,7 @@ inline constexpr size_t kMaxObjectNameBytes = 200;               // of one part 
 inline constexpr uint64_t kMaxObjectBytes = uint64_t{4} << 30;   // S3 takes 5 GB in one PUT
 inline constexpr size_t kMaxObjectReadBytes = size_t{64} << 20;  // of one get()
 inline constexpr size_t kMaxObjectsPerCall = 1000;               // in a page or a remove()
+inline constexpr size_t kMaxListedFolders = 1'000'000;           // in one folder
 
 // A key is any number of folders and a name, such as "a/b/c.log". All consist of letters, digits,
 // '-', '_' and '='. The name also has a dot after its first character, and folders have none, so no
@@ -62,8 +63,9 @@ struct ObjectEntry {
 };
 
 struct ObjectPage {
-  std::vector<ObjectEntry> objects;  // in no order; may be empty before the last page
-  std::string next;                  // the token of the next page; empty after the last
+  std::vector<ObjectEntry> objects;       // in no order; may be empty before the last page
+  std::string next;                       // the token of the next page; empty after the last
+  std::vector<std::string> folders = {};  // of a listing that stops at the next '/'
 };
 
 // Checks arguments and names the object in errors. Implementations do the rest.
@@ -81,11 +83,15 @@ class ObjectStore {
   // existed throughout once. Objects whose names are no keys belong to other programs and are
   // skipped.
   absl::StatusOr<ObjectPage> list(const std::string& folder, const std::string& token = "");
+  // The folders directly in `folder`, each with its whole path, ascending. Some may be empty.
+  absl::StatusOr<std::vector<std::string>> list_folders(const std::string& folder);
   // Success: none of them exists any more.
   absl::Status remove(const std::vector<std::string>& keys);
 
   // For messages, such as "s3://bucket/prefix/". Ends with '/'.
   virtual std::string url() const = 0;
+  // An error: the settings are too ambiguous for a new owner. An existing one may go on.
+  virtual absl::Status check_claimable() const { return absl::OkStatus(); }
 
  private:
   virtual absl::Status put_object(const std::string& key, const ObjectBody& body) = 0;
@@ -94,6 +100,11 @@ class ObjectStore {
                                                 size_t size) = 0;
   virtual absl::StatusOr<ObjectPage> list_page(const std::string& folder,
                                                const std::string& token) = 0;
+  // As list_page(), but it may name a subfolder in place of the objects in it.
+  virtual absl::StatusOr<ObjectPage> list_level(const std::string& folder,
+                                                const std::string& token) {
+    return list_page(folder, token);
+  }
   virtual absl::Status remove_objects(const std::vector<std::string>& keys) = 0;
 };
 

@@ -6,6 +6,8 @@
 
 #include <atomic>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "broker/config/tier_settings.h"
 #include "common/clock.h"
@@ -27,6 +29,8 @@ class OpenedStore {
   ~OpenedStore();
 
   storage::ObjectStore& objects() { return *objects_; }
+  // About AWS variables that are set and not followed.
+  const std::vector<std::string>& warnings() const { return warnings_; }
   // Ends the running and all later requests to a bucket. Thread-safe.
   void cancel() { cancelled_ = true; }
 
@@ -35,7 +39,8 @@ class OpenedStore {
   absl::Status open_bucket(const broker::TierSettings& settings, const Clock& clock);
 
   std::atomic<bool> cancelled_{false};
-  std::unique_ptr<web::Client> client_;
+  std::vector<std::string> warnings_;
+  std::unique_ptr<web::Client> client_;  // only with a trust store of its own
   std::unique_ptr<web::Client> credentials_client_;
   std::unique_ptr<storage::ObjectStore> objects_;
 };

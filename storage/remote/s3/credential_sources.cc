@@ -1,7 +1,6 @@
 #include "storage/remote/s3/credential_sources.h"
 
 #include <absl/strings/ascii.h>
-#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 #include <absl/time/time.h>
 
@@ -29,42 +28,11 @@ absl::Status source_error(const std::string& message) {
   return absl::UnauthenticatedError(message);
 }
 
-// A variable that is empty counts as absent. Mounted secrets often end with a line break.
-std::string value_of(const std::map<std::string, std::string>& values, const std::string& name,
-                     const std::string& otherwise = "") {
-  const auto found = values.find(name);
-  const std::string value(found == values.end() ? "" : absl::StripAsciiWhitespace(found->second));
-  return value.empty() ? otherwise : value;
-}
-
-absl::StatusOr<std::string> read_small_file(Disk& disk, const std::string& path) {
-  ASSIGN_OR_RETURN(const FilePtr file, disk.open(path, OpenMode::kRead));
-  if (file->size() > kMaxCredentialFileBytes) {
-    return source_error(absl::StrCat(path, " is above ", kMaxCredentialFileBytes, " bytes"));
-  }
-  return read_file(disk, path);
-}
-
 absl::StatusOr<std::string> read_token(Disk& disk, const std::string& path) {
   ASSIGN_OR_RETURN(const std::string bytes, read_small_file(disk, path));
   std::string token(absl::StripAsciiWhitespace(decode_text(bytes)));
   if (token.empty()) return source_error(absl::StrCat(path, " is empty"));
   return token;
-}
-
-absl::StatusOr<Profile> read_profile(const Environment& environment, Disk& disk) {
-  const auto read = [&](const char* variable, const char* name) -> absl::StatusOr<std::string> {
-    const std::string home = value_of(environment, "HOME");
-    std::string path = value_of(environment, variable);
-    if (path.starts_with("~/")) path.replace(0, 1, home);
-    if (!path.empty()) return read_small_file(disk, path);
-    path = absl::StrCat(home, "/.aws/", name);
-    if (home.empty() || !disk.exists(path)) return "";
-    return read_small_file(disk, path);
-  };
-  ASSIGN_OR_RETURN(const std::string keys, read("AWS_SHARED_CREDENTIALS_FILE", "credentials"));
-  ASSIGN_OR_RETURN(const std::string config, read("AWS_CONFIG_FILE", "config"));
-  return parse_profile(value_of(environment, "AWS_PROFILE", "default"), keys, config);
 }
 
 absl::StatusOr<Credentials> from_values(const std::map<std::string, std::string>& values,
@@ -116,6 +84,7 @@ class SourceReader {
 
   absl::StatusOr<Credentials> profile() const {
     ASSIGN_OR_RETURN(const Profile profile, read_profile(environment_, disk_));
+    if (profile.empty()) return source_error("it is missing or empty");
     // With role_arn, the keys beside it are not the identity that the profile means.
     for (const char* key : kUnsupportedProfileKeys) {
       if (!profile.contains(key)) continue;
@@ -124,11 +93,11 @@ class SourceReader {
     return from_values(profile, "aws_access_key_id", "aws_secret_access_key", "aws_session_token");
   }
 
-  absl::StatusOr<Credentials> web_identity(const std::string& region) const {
+  absl::StatusOr<Credentials> web_identity(const std::string& sts) const {
     for (const char* name : {"AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}) {
       if (variable(name).empty()) return source_error(absl::StrCat(name, " is missing"));
     }
-    if (region.empty() && variable("AWS_ENDPOINT_URL_STS").empty()) {
+    if (sts.empty() && variable("AWS_ENDPOINT_URL_STS").empty()) {
       return source_error("a store that is not Amazon's needs AWS_ENDPOINT_URL_STS");
     }
     ASSIGN_OR_RETURN(const std::string token,
@@ -136,9 +105,7 @@ class SourceReader {
     web::Request request{.method = "POST",
                          .headers = {{"content-type", "application/x-www-form-urlencoded"}},
                          .time_limit = kCredentialRequestLimit};
-    ASSIGN_OR_RETURN(request.url,
-                     url_in("AWS_ENDPOINT_URL_STS",
-                            absl::StrCat("https://sts.", region, ".", aws_domain(region))));
+    ASSIGN_OR_RETURN(request.url, url_in("AWS_ENDPOINT_URL_STS", sts));
     if (!request.url.secure && !is_loopback_address(request.url.host())) {
       return source_error("an endpoint on another machine must use https");
     }
@@ -242,39 +209,40 @@ absl::StatusOr<Credentials> from_source(const std::string& source,
 
 }  // namespace
 
-std::string aws_domain(const std::string& region) {
-  return region.starts_with("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
-}
-
 absl::StatusOr<Source> choose_source(const Environment& environment, Disk& disk) {
   const auto has = [&](const char* name) { return !value_of(environment, name).empty(); };
   if (has("AWS_ACCESS_KEY_ID") || has("AWS_SECRET_ACCESS_KEY")) return Source::kEnvironment;
-  if (has("AWS_WEB_IDENTITY_TOKEN_FILE") || has("AWS_ROLE_ARN")) return Source::kWebIdentity;
+  if (!value_of(with_profile(environment, disk), "AWS_WEB_IDENTITY_TOKEN_FILE").empty()) {
+    return Source::kWebIdentity;
+  }
   const absl::StatusOr<Profile> profile = read_profile(environment, disk);
   const auto in_profile = [&](const char* key) { return profile->contains(key); };
-  if (has("AWS_PROFILE") || !profile.ok() || in_profile("aws_access_key_id") ||
-      in_profile("aws_secret_access_key") ||
+  // A profile without keys may only set a region, but one that does not exist is a mistake.
+  if (!profile.ok() || (has("AWS_PROFILE") && profile->empty()) ||
+      in_profile("aws_access_key_id") || in_profile("aws_secret_access_key") ||
       std::ranges::any_of(kUnsupportedProfileKeys, in_profile)) {
     return Source::kProfile;
   }
   if (has("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") || has("AWS_CONTAINER_CREDENTIALS_FULL_URI")) {
     return Source::kContainer;
   }
-  if (absl::EqualsIgnoreCase(value_of(environment, "AWS_EC2_METADATA_DISABLED"), "true")) {
+  if (is_true(environment, "AWS_EC2_METADATA_DISABLED")) {
     return source_error("no credentials are configured, and AWS_EC2_METADATA_DISABLED is true");
   }
   return Source::kInstance;
 }
 
 absl::StatusOr<Credentials> load_credentials(Source source, const Environment& environment,
-                                             const std::string& region, Disk& disk,
+                                             const std::string& sts, Disk& disk,
                                              web::Client& client) {
   const SourceReader reader(environment, disk, client);
   switch (source) {
     case Source::kEnvironment:
       return from_source("the environment", reader.variables());
     case Source::kWebIdentity:
-      return from_source("STS with a web identity", reader.web_identity(region));
+      return from_source(
+          "STS with a web identity",
+          SourceReader(with_profile(environment, disk), disk, client).web_identity(sts));
     case Source::kProfile:
       return from_source("the profile " + value_of(environment, "AWS_PROFILE", "default"),
                          reader.profile());

@@ -4,19 +4,16 @@
 
 #include <absl/status/statusor.h>
 
-#include <map>
 #include <string>
 
 #include "security/web/client.h"
 #include "storage/disk/disk.h"
 #include "storage/remote/s3/credentials.h"
+#include "storage/remote/s3/environment.h"
 
 namespace barnabas::storage::s3 {
 
-inline constexpr size_t kMaxCredentialFileBytes = size_t{1} << 20;
 inline constexpr Duration kCredentialRequestLimit = std::chrono::seconds(5);
-
-using Environment = std::map<std::string, std::string>;
 
 // In the order of precedence.
 enum class Source { kEnvironment, kWebIdentity, kProfile, kContainer, kInstance };
@@ -25,14 +22,11 @@ enum class Source { kEnvironment, kWebIdentity, kProfile, kContainer, kInstance 
 // is never replaced by a later one, which would be another identity.
 absl::StatusOr<Source> choose_source(const Environment& environment, Disk& disk);
 
-// Reads the source's files again. `region` is Amazon's, or empty for another provider. An error has
+// Reads the source's files again. `sts` is the one of Endpoints. An error has
 // no secret. It is kUnavailable if an endpoint does not respond, kCancelled, or else
 // kUnauthenticated.
 absl::StatusOr<Credentials> load_credentials(Source source, const Environment& environment,
-                                             const std::string& region, Disk& disk,
+                                             const std::string& sts, Disk& disk,
                                              web::Client& client);
-
-// "amazonaws.com", or the domain of the region's own partition.
-std::string aws_domain(const std::string& region);
 
 }  // namespace barnabas::storage::s3

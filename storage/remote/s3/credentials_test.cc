@@ -32,7 +32,8 @@ class CredentialSources : public testing::Test {
   }
   // The credentials in one line, or the error.
   std::string load(Source source) {
-    const auto loaded = load_credentials(source, environment_, "eu-west-1", disk_, client_);
+    const auto loaded =
+        load_credentials(source, environment_, "http://127.0.0.1:2", disk_, client_);
     if (!loaded.ok()) {
       EXPECT_TRUE(absl::IsUnauthenticated(loaded.status())) << loaded.status();
       return std::string(loaded.status().message());
@@ -56,10 +57,33 @@ TEST_F(CredentialSources, TheFirstConfiguredSourceIsChosen) {
   EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kContainer);
   write("/home/.aws/config", "[default]\nsso_session = work\n");
   EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kProfile);
-  environment_["AWS_ROLE_ARN"] = "role";
+  environment_["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/run/token";
   EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kWebIdentity);
   environment_["AWS_SECRET_ACCESS_KEY"] = "secret";
   EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kEnvironment);
+}
+
+TEST_F(CredentialSources, ALoneRoleAProfileWithoutKeysAndAnAbsentFileAreSkipped) {
+  environment_.insert({{"AWS_ROLE_ARN", "role"},
+                       {"AWS_PROFILE", "logs"},
+                       {"AWS_SHARED_CREDENTIALS_FILE", "/absent"},
+                       {"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1:1/"}});
+  write("/home/.aws/config", "[profile logs]\nregion = eu-west-1\n");
+  EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kContainer);
+}
+
+TEST_F(CredentialSources, AProfileMayNameAWebIdentityAndAnEndpoint) {
+  write("/home/.aws/config",
+        "[default]\nrole_arn = logs\nweb_identity_token_file = /run/token\n"
+        "role_session_name = unused\nendpoint_url = http://127.0.0.1:3\n");
+  write("/run/token", "jwt");
+  environment_["AWS_ROLE_SESSION_NAME"] = "wins";
+  ASSERT_EQ(choose_source(environment_, disk_).value(), Source::kWebIdentity);
+  client_.respond(403);
+  EXPECT_THAT(load(Source::kWebIdentity), HasSubstr("HTTP status 403"));
+  EXPECT_EQ(client_.requests.at(0).url.authority, "127.0.0.1:2");
+  EXPECT_THAT(client_.bodies.at(0), HasSubstr("RoleArn=logs&RoleSessionName=wins&"));
+  EXPECT_EQ(with_profile(environment_, disk_).at("AWS_ENDPOINT_URL"), "http://127.0.0.1:3");
 }
 
 TEST_F(CredentialSources, VariablesMustBeComplete) {
@@ -86,8 +110,9 @@ TEST_F(CredentialSources, AProfileIsReadAsEditorsSaveIt) {
 TEST_F(CredentialSources, AProfileThatCannotBeUsedIsAnError) {
   environment_["AWS_SHARED_CREDENTIALS_FILE"] = "~/keys";
   environment_["AWS_EC2_METADATA_DISABLED"] = "true";
+  environment_["AWS_PROFILE"] = "default";
   EXPECT_EQ(choose_source(environment_, disk_).value(), Source::kProfile);
-  EXPECT_THAT(load(Source::kProfile), HasSubstr("/home/keys"));
+  EXPECT_THAT(load(Source::kProfile), HasSubstr("missing or empty"));
   write("/home/keys", "[default]\naws_access_key_id=id\naws_secret_access_key=s\nrole_arn=role");
   EXPECT_THAT(load(Source::kProfile), HasSubstr("role_arn is not supported"));
   write("/home/keys", std::string(kMaxCredentialFileBytes + 1, '\n'));

@@ -26,7 +26,8 @@ constexpr char kCheckRegion[] = "check the region and the endpoint";
 
 constexpr KnownError kKnownErrors[] = {
     {"AccessDenied", kPermissionDenied,
-     "allow s3:GetObject, s3:PutObject and s3:DeleteObject on the prefix, and s3:ListBucket"},
+     "allow s3:GetObject, s3:PutObject and s3:DeleteObject on the prefix, and s3:ListBucket; "
+     "with KMS also kms:GenerateDataKey and kms:Decrypt"},
     {"AuthorizationHeaderMalformed", kFailedPrecondition, kCheckRegion},
     {"BadDigest", kUnavailable},
     {"ExpiredToken", kUnauthenticated},
@@ -133,9 +134,16 @@ absl::StatusOr<ObjectPage> parse_listing(const web::Response& response, const st
   }
   const bool is_encoded = root["EncodingType"].text == "url";
   for (const Element& object : root.children) {
-    if (object.name != "Contents") continue;
-    const std::string& text = object["Key"].text;
+    const bool is_folder = object.name == "CommonPrefixes";
+    if (object.name != "Contents" && !is_folder) continue;
+    const std::string& text = object[is_folder ? "Prefix" : "Key"].text;
     const std::string key = is_encoded ? web::percent_decode(text) : text;
+    if (is_folder) {
+      if (key.starts_with(prefix + folder) && is_object_folder(key.substr(prefix.size()))) {
+        page.folders.push_back(key.substr(prefix.size()));
+      }
+      continue;
+    }
     uint64_t size = 0;
     if (!key.starts_with(prefix + folder) || !absl::SimpleAtoi(object["Size"].text, &size)) {
       return absl::UnavailableError("the page has an object without a size or outside the prefix");

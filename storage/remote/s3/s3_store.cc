@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "common/status.h"
-#include "storage/remote/s3/credential_sources.h"
 #include "storage/remote/s3/responses.h"
 #include "storage/remote/s3/signature.h"
 
@@ -41,9 +40,8 @@ absl::StatusOr<Location> locate(const Settings& settings) {
     return absl::InvalidArgumentError("the region must be a name such as eu-west-1");
   }
   const bool is_amazon = settings.endpoint.empty();
-  absl::StatusOr<web::Url> endpoint = web::parse_url(
-      is_amazon ? absl::StrCat("https://s3.", settings.region, ".", aws_domain(settings.region))
-                : settings.endpoint);
+  absl::StatusOr<web::Url> endpoint =
+      web::parse_url(is_amazon ? s3_url(settings.region, settings.hosts) : settings.endpoint);
   if (!endpoint.ok()) return annotate(endpoint.status(), "the endpoint");
   out.base = *std::move(endpoint);
   if (!RE2::FullMatch(out.base.target, R"((/[\w-][\w.-]*)*/?)")) {
@@ -107,6 +105,8 @@ class S3Store final : public ObjectStore {
   std::string url() const override {
     return absl::StrCat("s3://", location_.bucket, "/", location_.prefix);
   }
+
+  absl::Status check_claimable() const override { return settings_.claimable; }
 
  private:
   struct Reply {
@@ -183,11 +183,22 @@ class S3Store final : public ObjectStore {
 
   absl::StatusOr<ObjectPage> list_page(const std::string& folder,
                                        const std::string& token) override {
+    return request_page(folder, token, /*one_level=*/false);
+  }
+
+  absl::StatusOr<ObjectPage> list_level(const std::string& folder,
+                                        const std::string& token) override {
+    return request_page(folder, token, /*one_level=*/true);
+  }
+
+  absl::StatusOr<ObjectPage> request_page(const std::string& folder, const std::string& token,
+                                          bool one_level) {
     // Without the encoding, another program's key could have characters that XML does not allow.
     std::map<std::string, std::string> query = {{"list-type", "2"},
                                                 {"encoding-type", "url"},
                                                 {"max-keys", absl::StrCat(kMaxObjectsPerCall)},
                                                 {"prefix", location_.prefix + folder}};
+    if (one_level) query["delimiter"] = "/";
     if (!token.empty()) query["continuation-token"] = token;
     ASSIGN_OR_RETURN(const Reply reply, send(bucket_request("GET", query), sha256_hex("")));
     ASSIGN_OR_RETURN(ObjectPage page,

@@ -12,6 +12,7 @@
 #include "security/web/client.h"
 #include "storage/remote/object_store.h"
 #include "storage/remote/s3/credentials.h"
+#include "storage/remote/s3/endpoints.h"
 
 namespace barnabas::storage::s3 {
 
@@ -31,7 +32,9 @@ struct Settings {
   // "AES256", "aws:kms" or "aws:kms:dsse"; empty: the bucket's default. A put() fails unless the
   // server confirms it.
   std::string encryption = {};
-  std::string kms_key = {};  // empty: the account's default key
+  std::string kms_key = {};     // empty: the account's default key
+  AmazonHosts hosts = {};       // without an endpoint
+  absl::Status claimable = {};  // see ObjectStore::check_claimable()
 };
 
 // Checks the settings, and sends no request. `clock` and `client` must outlive the store.

@@ -53,6 +53,17 @@ class S3StoreTest : public testing::Test {
   std::unique_ptr<ObjectStore> store_ = make(settings_).value();
 };
 
+TEST_F(S3StoreTest, FoldersAreListedAlsoByAServerThatIgnoresTheDelimiter) {
+  client_.respond(200,
+                  listing("<CommonPrefixes><Prefix>pre.fix/a/x/</Prefix></CommonPrefixes>"
+                          "<CommonPrefixes><Prefix>pre.fix/a/no.folder/</Prefix></CommonPrefixes>"
+                          "<NextContinuationToken>next</NextContinuationToken>"));
+  client_.respond(200, listing(contents("pre.fix/a/b/c/d.log") + contents("pre.fix/a/e.log") +
+                               "<IsTruncated>false</IsTruncated>"));
+  EXPECT_THAT(store_->list_folders("a/").value(), testing::ElementsAre("a/b/", "a/x/"));
+  EXPECT_THAT(client_.requests[1].url.target, HasSubstr("continuation-token=next&delimiter=%2F"));
+}
+
 // The example "GET Object" of Amazon's documentation of the signature.
 TEST(S3Signature, MatchesAmazonsExample) {
   web::Request request{.url = {true, "examplebucket.s3.amazonaws.com", "/test.txt"},

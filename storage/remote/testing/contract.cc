@@ -45,6 +45,19 @@ void check_read(ObjectStore& store, const Model& model, const std::string& key, 
   }
 }
 
+void check_folders(ObjectStore& store, const Model& model, const std::string& folder) {
+  const absl::StatusOr<std::vector<std::string>> listed = store.list_folders(folder);
+  ASSERT_TRUE(listed.ok()) << listed.status();
+  for (const ObjectEntry& entry : entries_in(model, folder)) {
+    const size_t slash = entry.key.find('/', folder.size());
+    if (slash == entry.key.npos) continue;
+    EXPECT_EQ(std::ranges::count(*listed, entry.key.substr(0, slash + 1)), 1) << entry.key;
+  }
+  for (const std::string& one : *listed) {
+    EXPECT_TRUE(one.starts_with(folder) && one.find('/', folder.size()) == one.size() - 1) << one;
+  }
+}
+
 char pattern_at(uint64_t at) { return static_cast<char>(at * 31 + at / 251); }
 
 }  // namespace
@@ -87,6 +100,7 @@ void check_random_calls(ObjectStore& store, uint64_t seed) {
     } else if (call < 9) {
       const std::string folder = any_folder();
       EXPECT_TRUE(list_all(store, folder) == entries_in(model, folder)) << folder;
+      check_folders(store, model, folder);
     } else {
       const std::vector<std::string> keys = {key, any_key()};
       ASSERT_EQ(store.remove(keys), absl::OkStatus());
