@@ -75,6 +75,15 @@ std::string tier_folder(const std::string& owner, const TopicPartition& id, int3
   return absl::StrCat(tier_folder(owner, id.topic, generation), id.index.value(), "/");
 }
 
+std::string folder_to_recover(const Image& image, const TopicImage& topic) {
+  if (topic.partitions.size() == 0 || !topic.partitions[0].tier) return "";
+  const TierState& tier = *topic.partitions[0].tier;
+  const std::string& from = tier.import_from;
+  if (tier.awaits_import()) return from.substr(0, from.find('/', from.find('/') + 1) + 1);
+  const std::string& owner = tier_owner(image);
+  return tier_folder(owner.empty() ? Uuid().text() : owner, topic.id, tier.generation);
+}
+
 std::optional<Uuid> owner_of_tier_key(std::string_view key) {
   const std::string_view text = key.substr(0, key.find('/'));
   const absl::StatusOr<Uuid> owner = Uuid::parse(text);
@@ -82,16 +91,24 @@ std::optional<Uuid> owner_of_tier_key(std::string_view key) {
   return *owner;
 }
 
-bool is_topic_tier_folder(const std::string& folder) {
-  const std::optional<Uuid> owner = owner_of_tier_key(folder);
+std::optional<TierName> tier_name_of(const std::string& key) {
+  const std::optional<Uuid> owner = owner_of_tier_key(key);
   const size_t id_size = Uuid().text().size();
   const size_t number_at = 2 * (id_size + 1);
-  if (!owner.has_value() || folder.size() <= number_at) return false;
-  const absl::StatusOr<Uuid> topic = Uuid::parse(folder.substr(id_size + 1, id_size));
+  if (!owner.has_value() || key.size() <= number_at) return std::nullopt;
+  const absl::StatusOr<Uuid> topic = Uuid::parse(key.substr(id_size + 1, id_size));
+  const std::string number = key.substr(number_at, key.find('/', number_at) - number_at);
   int32_t generation = 0;
-  return topic.ok() &&
-         absl::SimpleAtoi(folder.substr(number_at, folder.size() - number_at - 1), &generation) &&
-         folder == tier_folder(owner->text(), *topic, generation);
+  if (!topic.ok() || !absl::SimpleAtoi(number, &generation) ||
+      !key.starts_with(tier_folder(owner->text(), *topic, generation))) {
+    return std::nullopt;
+  }
+  return TierName{*topic, generation};
+}
+
+bool is_topic_tier_folder(const std::string& folder) {
+  return tier_name_of(folder).has_value() &&
+         folder.find('/', folder.find('/') + 1) == folder.size() - 1;
 }
 
 absl::Status check_tier_settings(const Image& image, bool is_internal, const ConfigMap& before,

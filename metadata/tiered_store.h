@@ -37,10 +37,18 @@ bool has_any_manifest(const Image& image);
 // Both end with '/'.
 std::string tier_folder(const std::string& owner, const Uuid& topic, int32_t generation);
 std::string tier_folder(const std::string& owner, const TopicPartition& id, int32_t generation);
+// The folder from which a recovery would import the topic; empty if it is not tiered.
+std::string folder_to_recover(const Image& image, const TopicImage& topic);
 // The owner of a key or a folder.
 std::optional<Uuid> owner_of_tier_key(std::string_view key);
 // Whether tier_folder() can return this for a topic.
 bool is_topic_tier_folder(const std::string& folder);
+struct TierName {
+  Uuid topic;
+  int32_t generation = 0;
+};
+// Of a topic's folder, or of anything in it.
+std::optional<TierName> tier_name_of(const std::string& key);
 
 // Checks a change of the settings that a topic has itself. `before` is empty for a new topic.
 absl::Status check_tier_settings(const Image& image, bool is_internal, const ConfigMap& before,

@@ -8,6 +8,7 @@
 #include "common/topic_names.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "metadata/tiered_store.h"
 #include "storage/directory/topic_catalog_file.h"
 
 namespace barnabas::directories {
@@ -31,6 +32,7 @@ void TopicCatalog::load() {
   for (const proto::TopicCatalog::Topic& topic : stored.topics()) {
     Entry& entry = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
     entry.partitions = static_cast<size_t>(topic.partitions());
+    if (topic.has_tier_folder()) entry.tier_folder = topic.tier_folder();
     for (const proto::Config& config : topic.configs())
       entry.configs[config.key()] = config.value();
     for (const auto& one : topic.lineages()) {
@@ -44,6 +46,8 @@ void TopicCatalog::load() {
 
 void TopicCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
   if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
+  const bool records_tiers = metadata::is_finalized(image, metadata::Level::kTierRepairs);
+  if (std::exchange(records_tiers_, records_tiers) != records_tiers) following_ = false;
   if (!std::exchange(following_, true) || delta.whole) {
     outdated_ = outdated_ || index_ == 0;
     std::vector<Uuid> missing;
@@ -60,6 +64,7 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
     for (const auto& [id, name] : delta.removed_topics) record_deletion(id);
     for (const metadata::TopicPartition& id : delta.partitions) {
       record_partition(*image.topic(id.topic), id.index.value());
+      record_tier(image, *image.topic(id.topic));
     }
     for (const auto& [type, name] : delta.configs) {
       if (type != metadata::ResourceType::kTopic || !is_internal_topic(name)) continue;
@@ -75,6 +80,7 @@ void TopicCatalog::record_topic(const metadata::Image& image, const metadata::To
   for (size_t index = 0; index < topic.partitions.size(); ++index) {
     record_partition(topic, static_cast<int32_t>(index));
   }
+  record_tier(image, topic);
   if (!is_internal_topic(topic.name)) return;
   const metadata::ConfigMap& configs =
       metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic.name);
@@ -93,6 +99,12 @@ void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t i
   outdated_ = true;
 }
 
+void TopicCatalog::record_tier(const metadata::Image& image, const metadata::TopicImage& topic) {
+  std::optional<std::string> folder;
+  if (records_tiers_) folder = metadata::folder_to_recover(image, topic);
+  if (std::exchange(topics_[topic.id].tier_folder, folder) != folder) outdated_ = true;
+}
+
 void TopicCatalog::record_deletion(const Uuid& id) {
   topics_.erase(id);
   deleted_.push_back(id);
@@ -107,6 +119,7 @@ proto::TopicCatalog TopicCatalog::to_proto() const {
     proto::TopicCatalog::Topic& topic = *out.add_topics();
     topic.set_id(id.bytes());
     topic.set_partitions(static_cast<int32_t>(entry.partitions));
+    if (entry.tier_folder.has_value()) topic.set_tier_folder(*entry.tier_folder);
     for (const auto& [key, value] : entry.configs) {
       proto::Config& config = *topic.add_configs();
       config.set_key(key);

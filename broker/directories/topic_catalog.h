@@ -1,6 +1,7 @@
 // A broker's record of the cluster's topics, in the file `topic-catalog`. It holds the facts that a
-// disaster recovery cannot derive from logs: partition counts, deletions, unclean elections and the
-// settings of internal topics (decision 0046). Nothing else reads it, and no write waits for it.
+// disaster recovery cannot derive from logs: partition counts, deletions, unclean elections, the
+// folders of tiered topics and the settings of internal topics (decision 0046). Nothing else reads
+// it, and no write waits for it.
 //
 // All functions but load() run on the metadata loop.
 
@@ -10,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -47,10 +49,12 @@ class TopicCatalog {
     size_t partitions = 0;
     metadata::ConfigMap configs;
     std::map<int32_t, std::pair<Lineage, LeaderEpoch>> lineages;  // by partition; those above 0
+    std::optional<std::string> tier_folder;
   };
 
   void record_topic(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_partition(const metadata::TopicImage& topic, int32_t index);
+  void record_tier(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_deletion(const Uuid& id);
   proto::TopicCatalog to_proto() const;
 
@@ -61,6 +65,7 @@ class TopicCatalog {
   std::map<Uuid, Entry> topics_;
   std::deque<Uuid> deleted_;  // oldest first
   bool following_ = false;    // the previous image was recorded
+  bool records_tiers_ = false;
   bool outdated_ = false;
   bool writing_ = false;
   uint64_t damaged_ = 0;

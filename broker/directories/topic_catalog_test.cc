@@ -4,6 +4,7 @@
 
 #include "common/sim/simulation.h"
 #include "metadata/feature_levels.h"
+#include "metadata/tiered_store.h"
 #include "storage/testing/memory_disk.h"
 
 namespace barnabas::directories {
@@ -31,11 +32,11 @@ class TopicCatalogTest : public ::testing::Test {
     if (seen) catalog->image_changed(image, delta);
     simulation.run_for(std::chrono::milliseconds(1));
   }
-  void finalize() {
+  void finalize(metadata::Level to = metadata::Level::kVerifiedData) {
     proto::Decision decision;
     proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
     level.set_name(metadata::kMetadataVersion);
-    level.set_level(static_cast<int32_t>(metadata::Level::kVerifiedData));
+    level.set_level(static_cast<int32_t>(to));
     commit(decision);
   }
   // The id consists of the name's last character.
@@ -98,6 +99,27 @@ TEST_F(TopicCatalogTest, RecordsTopicsAndDeletionsOnceTheLevelIsFinalized) {
   ASSERT_EQ(offsets.lineages_size(), 1);
   EXPECT_EQ(offsets.lineages(0).partition(), 1);
   EXPECT_EQ(offsets.lineages(0).leader_epoch(), 7);
+}
+
+TEST_F(TopicCatalogTest, RecordsTheFoldersOfTieredTopicsFromLevel10) {
+  finalize();
+  create("a", 1);
+  create("b", 1);
+  proto::Inventory before;
+  catalog->add_to(before);
+  EXPECT_FALSE(before.catalog().topics(0).has_tier_folder());
+  finalize(metadata::Level::kTierRepairs);
+  const Uuid id = image.topic_by_name("b")->id;
+  proto::Decision decision;
+  proto::PartitionChange& change = *decision.add_records()->mutable_partition_change();
+  change.set_topic_id(id.bytes());
+  change.set_partition_epoch(1);
+  change.mutable_tier()->set_generation(8);
+  commit(decision);
+  const proto::TopicCatalog stored = restart().catalog();
+  EXPECT_TRUE(stored.topics(0).has_tier_folder());
+  EXPECT_EQ(stored.topics(0).tier_folder(), "");
+  EXPECT_EQ(stored.topics(1).tier_folder(), metadata::tier_folder(Uuid().text(), id, 8));
 }
 
 TEST_F(TopicCatalogTest, ADamagedFileIsNotReportedAndIsRebuilt) {

@@ -1,5 +1,6 @@
 #include "broker/tier/closing_markers.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -67,6 +68,14 @@ absl::StatusOr<std::optional<ObjectBuilder::Built>> closing_markers(Store& store
     offset = offset.next();
   }
   return std::move(builder).finish(aborted, "");
+}
+
+absl::StatusOr<bool> may_end_in_transaction(Store& store, const Manifest& manifest) {
+  if (manifest.objects().empty()) return false;
+  const proto::TierObject& last = *manifest.objects().rbegin();
+  ASSIGN_OR_RETURN(const auto closings, closings_of(store, key_of(manifest, last), last));
+  return std::ranges::any_of(closings,
+                             [](const auto& one) { return one.second.aborted_from == kNoOffset; });
 }
 
 }  // namespace barnabas::tier

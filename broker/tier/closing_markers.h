@@ -17,4 +17,7 @@ namespace barnabas::tier {
 absl::StatusOr<std::optional<ObjectBuilder::Built>> closing_markers(Store& store,
                                                                     const Manifest& manifest);
 
+// Whether a committed transaction may have records on both sides of the manifest's end.
+absl::StatusOr<bool> may_end_in_transaction(Store& store, const Manifest& manifest);
+
 }  // namespace barnabas::tier

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "broker/tier/closing_markers.h"
+#include "broker/tier/import_source.h"
 #include "broker/tier/objects/names.h"
 #include "common/probe.h"
 #include "common/random.h"
 #include "common/status.h"
-#include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
 namespace {
@@ -22,40 +22,7 @@ constexpr int kMaxDamagedSnapshots = 8;  // then a replica goes on without earli
 
 using Found = std::optional<FoundManifest>;
 
-absl::StatusOr<Found> find_in_folder(Store& store, const std::string& folder, Offset reach) {
-  std::vector<storage::ObjectEntry> listing;
-  RETURN_IF_ERROR(store.list(folder, [&](const std::vector<storage::ObjectEntry>& page) {
-    listing.insert(listing.end(), page.begin(), page.end());
-    return absl::OkStatus();
-  }));
-  return find_newest_manifest(store, listing, reach);
-}
-
-// The local log shows that uploads were committed up to `local_start`. If `from` ends earlier, the
-// metadata is older than an earlier recovery, or than the first owner. Another owner has them then.
-absl::StatusOr<Found> find_import(Store& store, const std::string& from, Offset local_start) {
-  Found found;
-  if (!metadata::owner_of_tier_key(from).value_or(Uuid()).is_none()) {
-    ASSIGN_OR_RETURN(found, find_in_folder(store, from, local_start));
-  }
-  const auto reaches = [&](const Found& one) {
-    return (one.has_value() ? end_of(one->manifest) : Offset{0}) >= local_start;
-  };
-  if (reaches(found)) return found;
-  ASSIGN_OR_RETURN(const std::vector<Uuid> owners, store.owners());
-  for (const Uuid& owner : owners) {
-    absl::StatusOr<Found> other =
-        find_in_folder(store, owner.text() + from.substr(from.find('/')), local_start);
-    if (absl::IsDataLoss(other.status())) continue;
-    RETURN_IF_ERROR(other.status());
-    if (reaches(*other) &&
-        (!reaches(found) || (*other)->manifest.written_ms() > found->manifest.written_ms())) {
-      found = *std::move(other);
-    }
-  }
-  return found;
-}
-
+// Lists an object that does not exist, so that reads of these offsets fail (S45).
 void append_lost(Manifest& manifest, const NextManifest& next, Offset end, Random& random) {
   const Offset first = end_of(manifest);
   append(manifest, new_records_key(next, first, random),
@@ -120,7 +87,7 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
 
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
                                Offset local_start) {
-  ASSIGN_OR_RETURN(const std::optional<FoundManifest> found, find_import(store, from, local_start));
+  ASSIGN_OR_RETURN(const Found found, find_import(store, from, next.head.topic_id(), local_start));
   const std::unique_ptr<Random> random = seeded_random(next.seed);
   Manifest manifest = next.head;
   if (found.has_value()) {
@@ -142,7 +109,7 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
     LOG(WARNING) << manifest.topic() << "-" << manifest.partition() << ": offsets " << end << " to "
                  << local_start << " are in neither the store nor the local log";
     // Otherwise they would count as deleted, and with them all earlier records.
-    if (!manifest.objects().empty()) append_lost(manifest, next, local_start, *random);
+    append_lost(manifest, next, local_start, *random);
   }
   return write_manifest(store, next, std::move(manifest), *random);
 }

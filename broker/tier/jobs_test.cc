@@ -1,3 +1,7 @@
+#include <gmock/gmock.h>
+
+#include "broker/tier/closing_markers.h"
+#include "broker/tier/import_source.h"
 #include "broker/tier/testing/tiered_nodes.h"
 
 namespace barnabas::tier {
@@ -222,6 +226,10 @@ TEST_F(TierJobs, S46_ARestoreEndsTheTransactionsWhoseMarkersWereNotUploaded) {
   ASSERT_TRUE(
       upload(store, limits, TierSource(a.partition), *manifest, next_manifest(), Offset{3}).ok());
 
+  const absl::StatusOr<std::optional<FoundManifest>> cut =
+      find_import(store, folder, "", Offset{0});
+  EXPECT_TRUE(may_end_in_transaction(store, cut.value().value().manifest).value());
+
   // A restore of the restored topic adds none.
   for (int restores = 0; restores < 2; ++restores) {
     const std::string from = folder;
@@ -270,6 +278,77 @@ TEST_F(TierJobs, S46_ASecondRecoveryFindsTheUploadsOfTheFirst) {
   EXPECT_EQ(consumed.values(), "0123456789");
   EXPECT_EQ(consumed.error, ErrorCode::kCorruptMessage);
   EXPECT_EQ(manifest->lost_end(), 20);
+}
+
+TEST_F(TierJobs, S46_ARecoveryFindsALaterGenerationWithoutTheOwnersMarker) {
+  const std::string in_backup = folder;
+  folder =
+      metadata::tier_folder(folder.substr(0, folder.find('/')), {topic_id, PartitionIndex{0}}, 7);
+  produce_records(10);
+  tier_all(a);
+  std::erase_if(bucket.objects, [](const auto& object) { return object.first.ends_with(".id"); });
+  claim(/*same_topic=*/true);
+  EXPECT_THAT(import(store, in_backup, next_manifest()).status().ToString(),
+              testing::HasSubstr("cannot import " + in_backup));
+  store.excuse_markers_except(folder.substr(0, folder.find('/')));
+  // A leader that has lost its disk starts at 0.
+  for (const Offset local_start : {Offset{10}, Offset{0}}) {
+    const absl::StatusOr<Written> imported = import(store, in_backup, next_manifest(), local_start);
+    ASSERT_TRUE(imported.ok()) << imported.status();
+    EXPECT_EQ(end_of(*imported->manifest), Offset{10});
+    EXPECT_EQ(imported->manifest->lost_end(), 0);
+  }
+}
+
+TEST_F(TierJobs, S46_OnlyTheFoldersOfAnotherOwnerStandInForItsMarker) {
+  produce_records(10);
+  tier_all(a);
+  std::erase_if(bucket.objects, [](const auto& object) { return object.first.ends_with(".id"); });
+  const auto read_absent = [&] { return store.get(folder + "absent.log", 0, 1).status().code(); };
+  store.excuse_markers_except(folder.substr(0, folder.find('/')));
+  EXPECT_EQ(read_absent(), absl::StatusCode::kFailedPrecondition);
+  store.excuse_markers_except("");
+  EXPECT_EQ(read_absent(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(store.owners().value().size(), 1);
+  bucket.objects.clear();
+  EXPECT_EQ(read_absent(), absl::StatusCode::kFailedPrecondition);
+}
+
+TEST_F(TierJobs, S46_ARecoveryThatFindsNoObjectsDoesNotTakeThemForTrimmed) {
+  produce_records(10);
+  tier_all(a);
+  const std::string from = folder;
+  std::erase_if(bucket.objects, [&](const auto& object) { return object.first.starts_with(from); });
+  claim(/*same_topic=*/true);
+  const absl::StatusOr<Written> imported = import(store, from, next_manifest(), Offset{10});
+  ASSERT_TRUE(imported.ok()) << imported.status();
+  EXPECT_EQ(imported->manifest->start(), 0);
+  EXPECT_EQ(imported->manifest->lost_end(), 10);
+}
+
+TEST_F(TierJobs, AnAmbiguousEndpointRefusesOnlyANewOwner) {
+  bucket.claimable = absl::FailedPreconditionError("ambiguous");
+  EXPECT_EQ(store.claim(Uuid::make(*random)), bucket.claimable);
+  EXPECT_EQ(bucket.objects.size(), 1);
+  produce_records(10);
+  EXPECT_TRUE(write_objects(a).ok());
+}
+
+TEST_F(TierJobs, AnImportRepeatsEachCallThroughTheStoresAttempts) {
+  produce_records(10);
+  tier_all(a);
+  const std::string from = folder;
+  claim(/*same_topic=*/true);
+  Store repeating(bucket, a.loop.clock(), [&](absl::FunctionRef<absl::Status()> call) {
+    bucket.failure = absl::UnavailableError("503");
+    EXPECT_FALSE(call().ok());
+    bucket.failure = absl::OkStatus();
+    return call();
+  });
+  // A local start above the objects' end also makes it list the owners.
+  const absl::StatusOr<Written> imported = import(repeating, from, next_manifest(), Offset{11});
+  ASSERT_TRUE(imported.ok()) << imported.status();
+  EXPECT_EQ(state_of(*imported->manifest, 0).foreign_end, Offset{10});
 }
 
 TEST_F(TierJobs, RetentionDoesNotCountTheProducerSnapshots) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "metadata/feature_levels.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
 namespace {
@@ -64,6 +65,7 @@ void Service::image_changed(partition::Partitions& partitions, const metadata::I
   if (!metadata::is_finalized(image, metadata::Level::kTieredStorage)) return;
   const bool all = std::exchange(image_, &image) == nullptr || delta.whole;
   partitions_ = &partitions;
+  if (store_ != nullptr) store_->excuse_markers_except(metadata::tier_owner(image));
   std::vector<TopicPartition> changed;
   if (all) changed = image.partitions_of(parts_.self);
   for (const TopicPartition& id : delta.partitions) update(id);

@@ -164,6 +164,17 @@ TEST_F(VerbsTest, StatusIsDownWhereNobodyCanWrite) {
   EXPECT_EQ(out.str(), "down\n");
 }
 
+TEST_F(VerbsTest, StatusCountsAPartitionThatWaitsForAnImportAsUnavailable) {
+  given(proto::AdminRequest::kDescribeCluster, kCluster);
+  given(proto::AdminRequest::kDescribeQuorum, kQuorum);
+  auto& cluster = *answers[proto::AdminRequest::kDescribeCluster].mutable_describe_cluster();
+  cluster.set_importing(1);
+  EXPECT_EQ(status(client, output()), kStatusDegraded);
+  EXPECT_NE(out.str().find("remote.storage.enable=false"), std::string::npos) << out.str();
+  cluster.set_importing(3);
+  EXPECT_EQ(status(client, output()), kStatusDown);
+}
+
 TEST_F(VerbsTest, StatusIsDownWhereNobodyAnswersAndSaysWhatToDo) {
   EXPECT_EQ(status(client, output()), kStatusDown);
   expect_said("status_down.txt");

@@ -80,6 +80,10 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
            absl::StrCat(counted(cluster.leaderless(), "partition has", "partitions have"),
                         " no leader and can neither be written nor read"));
   }
+  if (const auto imports = advise_waiting_imports(cluster)) {
+    reason(cluster.importing() >= cluster.partitions() ? kStatusDown : kStatusDegraded,
+           absl::StrCat(imports->met, "; ", imports->cause, "; ", imports->fix));
+  }
   std::vector<Advice> elections = advise_kept_tails(cluster);
   if (const auto waiting = advise_waiting_elections(cluster)) elections.push_back(*waiting);
   for (const Advice& advice : elections) {
@@ -124,6 +128,17 @@ std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer
   return Advice{"a disaster recovery is pending",
                 "after barnabas quorum recover, brokers report their logs and accept no clients",
                 "start every broker, then run barnabas quorum resume"};
+}
+
+std::optional<Advice> advise_waiting_imports(const proto::DescribeClusterAnswer& cluster) {
+  if (cluster.importing() == 0 || cluster.recovery_pending()) return std::nullopt;
+  return Advice{
+      absl::StrCat(counted(cluster.importing(), "partition waits", "partitions wait"),
+                   " for an import from the object store and can neither be written nor read"),
+      "after a restore or a recovery, each leader first needs the previous owner's objects",
+      "if this lasts, barnabas tier status names the topics and the error. Make the store "
+      "reachable, or put its objects back. If they are lost, serve the local records: barnabas "
+      "topic alter TOPIC -c remote.log.delete.on.disable=true -c remote.storage.enable=false"};
 }
 
 Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {

@@ -27,6 +27,7 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
              const std::vector<proto::DescribeQuorumAnswer>& voters = {});
 
 std::optional<Advice> advise_pending_recovery(const proto::DescribeClusterAnswer& cluster);
+std::optional<Advice> advise_waiting_imports(const proto::DescribeClusterAnswer& cluster);
 
 // The best view of the quorum that can be had: the leader's own, else anybody's.
 Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client);

@@ -223,6 +223,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       ++index;
       answer.set_partitions(answer.partitions() + 1);
       if (partition.has_move()) answer.set_moving(answer.moving() + 1);
+      if (partition.is_being_restored()) answer.set_importing(answer.importing() + 1);
       if (partition.leader == kNoBroker) answer.set_leaderless(answer.leaderless() + 1);
       if (is_under_replicated(partition)) {
         answer.set_under_replicated(answer.under_replicated() + 1);

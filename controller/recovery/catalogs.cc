@@ -12,6 +12,7 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/recovery.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
 
@@ -64,6 +65,14 @@ std::optional<metadata::ConfigMap> Catalogs::configs(const Uuid& topic) const {
       out[config.key()] = config.value();
   }
   return out;
+}
+
+std::optional<std::string> Catalogs::tier_folder(const Uuid& topic) const {
+  const proto::TopicCatalog::Topic* const newest = facts_of(topic).newest;
+  if (newest == nullptr || !newest->has_tier_folder()) return std::nullopt;
+  const std::string& folder = newest->tier_folder();
+  if (!folder.empty() && !metadata::is_topic_tier_folder(folder)) return std::nullopt;
+  return folder;
 }
 
 bool Catalogs::was_deleted(const Uuid& topic) const {

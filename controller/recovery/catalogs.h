@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "controller/recovery/resume.h"
 #include "metadata/image.h"
@@ -21,6 +22,10 @@ class Catalogs {
   int32_t partitions(const Uuid& topic) const;
   // The valid settings of an internal topic; nullopt: no catalog has any.
   std::optional<metadata::ConfigMap> configs(const Uuid& topic) const;
+  // Empty: the topic is not tiered. nullopt: the newest catalog does not say.
+  std::optional<std::string> tier_folder(const Uuid& topic) const;
+  // Whether a catalog that lists the topic is newer than the recovered metadata.
+  bool is_newer(const Uuid& topic) const { return facts_of(topic).listed_at > source_index_; }
   // Gives the same result after any step of the resumption.
   bool was_deleted(const Uuid& topic) const;
   // The lineage in which the leader of `epoch` wrote, or a lower one.

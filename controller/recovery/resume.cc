@@ -17,11 +17,13 @@
 #include "controller/recovery/catalogs.h"
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"
+#include "controller/recovery/tier_switch.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/internal_topics.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
 namespace {
@@ -33,6 +35,12 @@ constexpr size_t kMaxReports = 10'000;
 // Logs beyond these limits are not adopted; their brokers keep the directories.
 constexpr int32_t kMaxAdoptedPartitions = 1'000'000;
 constexpr int32_t kMaxAdoptedEpoch = std::numeric_limits<int32_t>::max() - 2 * kRecoveryEpochGap;
+constexpr char kTieringKey[] = "remote.storage.enable";
+
+// For a topic whose configs are lost or outdated: another retention could delete its records.
+metadata::ConfigMap keep_all_configs() {
+  return {{"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
+}
 
 struct ReportedTopic {
   std::string name;
@@ -218,6 +226,12 @@ class ResumePlanner {
   }
 
   void resume_topic(const metadata::TopicImage& topic, const ReportedTopic& reported) {
+    const TierSwitch tiering = find_tier_switch(image_, catalogs_, topic.id);
+    // Between two steps, no topic may be configured as tiered while a partition has no tier.
+    const bool is_tiered = metadata::topic_settings(image_, topic.name).tiered;
+    if (tiering.kind == TierSwitch::Kind::kDisabled && is_tiered && has_room()) {
+      set_configs(topic.name, {{kTieringKey, "false"}});
+    }
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const auto index = static_cast<int32_t>(i);
       const auto found = reported.partitions.find(index);
@@ -229,20 +243,44 @@ class ResumePlanner {
         resume_from_logs(topic.name, next, found->second);
       }
       set_directories(next, topic.partitions[i], reported, index);
+      next.tier = tiering.applied_to(next.tier, {topic.id, PartitionIndex{index}});
       if (next != topic.partitions[i] && has_room()) {
         add_change({topic.id, PartitionIndex{index}}, topic.partitions[i], next);
       }
     }
-    const size_t added = add_partitions(topic.id, topic.partitions.size(), reported,
+    // These go into the decision that changes the last partition.
+    if (tiering.kind == TierSwitch::Kind::kEnabled && complete_) {
+      set_configs(topic.name, keep_all_configs());
+      set_configs(topic.name, {{kTieringKey, "true"}});
+    }
+    note_tiering(reported, tiering, topic.partitions.size());
+    const size_t added = add_partitions(topic.id, topic.partitions.size(), reported, tiering,
                                         metadata::topic_settings(image_, topic.name).durability);
     if (added > 0) note(topic.name, "grown", added);
     if (is_uncertain(topic.id, reported)) note(topic.name, "uncertain", reported.partitions.size());
   }
 
+  void set_configs(const std::string& topic, const metadata::ConfigMap& configs) {
+    for (const auto& [key, value] : configs) {
+      add_config(decision_, proto::RESOURCE_TOPIC, topic, key).set_value(value);
+    }
+  }
+
+  void note_tiering(const ReportedTopic& reported, const TierSwitch& tiering, size_t partitions) {
+    if (tiering.kind == TierSwitch::Kind::kEnabled) note(reported.name, "tiered", partitions);
+    if (tiering.kind == TierSwitch::Kind::kDisabled) note(reported.name, "untiered", partitions);
+    if (tiering.kind != TierSwitch::Kind::kUnknown || is_internal_topic(reported.name)) return;
+    const auto may_have_offloaded = [&](const auto& holder) {
+      return holder.second.start > 0 &&
+             inventories_.at(holder.first).features().contains(metadata::kTieredStorageFeature);
+    };
+    for (const auto& [index, holders] : reported.partitions) {
+      if (std::ranges::any_of(holders, may_have_offloaded)) note(reported.name, "unchecked");
+    }
+  }
+
   metadata::ConfigMap adopted_configs(const Uuid& id, const std::string& name) const {
-    // The topic's configs are lost, and the default retention could delete its records.
-    metadata::ConfigMap keep_all = {
-        {"cleanup.policy", "delete"}, {"retention.bytes", "-1"}, {"retention.ms", "-1"}};
+    metadata::ConfigMap keep_all = keep_all_configs();
     if (!is_internal_topic(name)) return keep_all;
     INJECTED_BUG("recovery: internal topics get the defaults", return keep_all);
     return catalogs_.configs(id).value_or(metadata::internal_topic_configs(name));
@@ -250,7 +288,9 @@ class ResumePlanner {
 
   void adopt_topic(const Uuid& id, const ReportedTopic& reported) {
     const metadata::TopicImage* replaced = image_.topic_by_name(reported.name);
-    const metadata::ConfigMap configs = adopted_configs(id, reported.name);
+    const TierSwitch tiering = find_tier_switch(image_, catalogs_, id);
+    metadata::ConfigMap configs = adopted_configs(id, reported.name);
+    if (tiering.kind == TierSwitch::Kind::kEnabled) configs[kTieringKey] = "true";
     if (has_room()) {
       if (replaced != nullptr) {
         decision_.add_records()->mutable_remove_topic()->set_id(replaced->id.bytes());
@@ -258,14 +298,13 @@ class ResumePlanner {
       proto::Topic& topic = *decision_.add_records()->mutable_topic();
       topic.set_name(reported.name);
       topic.set_id(id.bytes());
-      for (const auto& [key, value] : configs) {
-        add_config(decision_, proto::RESOURCE_TOPIC, reported.name, key).set_value(value);
-      }
+      set_configs(reported.name, configs);
     }
     const auto settings =
         metadata::topic_settings(configs, metadata::cluster_defaults(image_.all_configs()));
-    note(reported.name, replaced == nullptr ? "adopted" : "replaced",
-         add_partitions(id, 0, reported, settings.durability));
+    const size_t added = add_partitions(id, 0, reported, tiering, settings.durability);
+    note(reported.name, replaced == nullptr ? "adopted" : "replaced", added);
+    note_tiering(reported, tiering, added);
     if (is_uncertain(id, reported)) note(reported.name, "uncertain", reported.partitions.size());
   }
 
@@ -288,7 +327,7 @@ class ResumePlanner {
   // Creates the partitions from `first` to the highest one that a log or a catalog shows, and
   // returns their number. One without a log starts empty.
   size_t add_partitions(const Uuid& topic, size_t first, const ReportedTopic& reported,
-                        metadata::Durability durability) {
+                        const TierSwitch& tiering, metadata::Durability durability) {
     const int32_t with_logs =
         reported.partitions.empty() ? 0 : reported.partitions.rbegin()->first + 1;
     int32_t count =
@@ -307,6 +346,7 @@ class ResumePlanner {
         next.tier = tier_of_found_partition(known, index);
         if (known.is_mirrored()) next.mirror = mirror_of_found_partition(*known.mirror);
       }
+      next.tier = tiering.applied_to(next.tier, {topic, PartitionIndex{index}});
       if (const auto at = reported.partitions.find(index); at != reported.partitions.end()) {
         resume_from_logs(reported.name, next, at->second);
       } else {
@@ -415,6 +455,9 @@ class ResumePlanner {
     metadata::set_brokers(next.last_known_eligible, change.mutable_last_known_eligible());
     if (next.leader_epoch != now.leader_epoch) change.set_leader_epoch(next.leader_epoch.value());
     if (next.lineage != now.lineage) change.set_lineage(next.lineage.value());
+    if (now.tier && !next.tier) change.set_remove_tier(true);
+    if (next.tier && next.tier != now.tier)
+      *change.mutable_tier() = metadata::tier_record(*next.tier);
   }
 
   const metadata::Image& image_;

@@ -18,6 +18,8 @@ namespace barnabas::tier {
 class MapStore final : public storage::ObjectStore {
  public:
   std::string url() const override { return "map:///"; }
+  absl::Status check_claimable() const override { return claimable; }
+  absl::Status claimable;
 
   std::map<std::string, std::string> objects;
   absl::Status failure;  // of every call

@@ -388,6 +388,8 @@ class Doctor {
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
     for (const Advice& advice : advise_kept_replicas(cluster)) report_.warn("recovery", advice);
+    const std::optional<Advice> imports = client::advise_waiting_imports(cluster);
+    if (imports.has_value()) report_.fail("imports", "", *imports);
     for (const Advice& advice : client::advise_kept_tails(cluster))
       report_.warn("elections", advice);
     const std::optional<Advice> waiting = client::advise_waiting_elections(cluster);
@@ -395,7 +397,7 @@ class Doctor {
     const std::vector<Advice> damage = client::advise_damage(cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
     examine_nodes_and_topics(admin, cluster);
-    return damage.empty() && !waiting.has_value();
+    return damage.empty() && !waiting.has_value() && !imports.has_value();
   }
 
   void examine_nodes_and_topics(AdminClient& admin, const proto::DescribeClusterAnswer& cluster) {

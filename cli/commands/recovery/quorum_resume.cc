@@ -57,6 +57,11 @@ std::string meaning_of(const std::string& outcome) {
       {"uncertain",
        "some brokers have none of its logs; it may have been deleted, or have had more partitions"},
       {"untrimmed", "the newest log has missed a trim; deleted records are readable again"},
+      {"tiered",
+       "tiering was enabled later; its objects are imported, and its total retention is unlimited"},
+      {"untiered", "tiering was disabled later; it starts at its first local record"},
+      {"unchecked",
+       "its logs start above 0; if it was tiered later, tier restore --prefix has the rest"},
       {"kept", "another topic has the name; brokers keep the logs in *-kept directories"}};
   const auto found = kMeanings.find(outcome);
   return found == kMeanings.end() ? "" : found->second;

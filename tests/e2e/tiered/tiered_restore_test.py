@@ -52,10 +52,15 @@ class Recovery(TierTest):
         topic = self.topic("orders", (1, 2))
         topic.fill_and_tier(0, 50)
         backup = f"{cluster.directory}/metadata.backup"
+        tiered_later = self.topic("later", (1, 2), {"remote.storage.enable": "false"})
         self.run_cli("quorum", "backup", backup)
+        tiered_later.configure({"remote.storage.enable": "true"})
+        tiered_later.fill_and_tier(0, 50)
         old_end = topic.fill_and_tier(50, 200)
         self.assertGreater(old_end, 150)
         cluster.down()
+        for marker in self.store.glob("owners/*.id"):  # as a lifecycle rule would
+            marker.unlink()
 
         self.run_cli("quorum", "recover", "-c", f"{cluster.directory}/controller-1.properties", "--from", backup,
                      "--yes")
@@ -63,8 +68,12 @@ class Recovery(TierTest):
             cluster.start(node)
         wait_until("the brokers have reported",
                    lambda: self.asked("quorum", "resume", "--dry-run")["reported"] == [1, 2], SECONDS)
+        plan = self.asked("quorum", "resume", "--dry-run")["topics"]
+        self.assertIn(("later", "tiered"), [(one["name"], one["outcome"]) for one in plan])
         self.run_cli("quorum", "resume", "--yes", "--timeout", "30s")
         self.heal()
+        tiered_later.wait_served()
+        tiered_later.assert_holds(0, 50)
         topic.wait_served()
         topic.assert_holds(0, 200)
         self.assertGreater(topic.fill_and_tier(200, 300), 250)

@@ -1,0 +1,88 @@
+#include "broker/tier/import_source.h"
+
+#include <utility>
+#include <vector>
+
+#include "common/status.h"
+#include "metadata/tiered_store.h"
+
+namespace barnabas::tier {
+namespace {
+
+using ImportSource = absl::StatusOr<std::optional<FoundManifest>>;
+
+ImportSource find_in_folder(Store& store, const std::string& folder, Offset reach) {
+  std::vector<storage::ObjectEntry> listing;
+  RETURN_IF_ERROR(store.list(folder, [&](const std::vector<storage::ObjectEntry>& page) {
+    listing.insert(listing.end(), page.begin(), page.end());
+    return absl::OkStatus();
+  }));
+  return find_newest_manifest(store, listing, reach);
+}
+
+// Searches the owner's last generation of the topic, unless that is older than `least`. Enabling
+// tiering again gave up the earlier ones. `partition` is the last part of a folder, such as "0/".
+ImportSource find_at_owner(Store& store, const Uuid& owner, const metadata::TierName& least,
+                           const std::string& partition, Offset reach) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> folders, store.folders(owner.text() + "/"));
+  std::optional<int32_t> last;
+  for (const std::string& folder : folders) {
+    const std::optional<metadata::TierName> name = metadata::tier_name_of(folder);
+    if (name.has_value() && name->topic == least.topic &&
+        name->generation >= last.value_or(least.generation)) {
+      last = name->generation;
+    }
+  }
+  if (!last.has_value()) return std::nullopt;
+  return find_in_folder(store, metadata::tier_folder(owner.text(), least.topic, *last) + partition,
+                        reach);
+}
+
+ImportSource search_owners(Store& store, const std::string& from, const Uuid& topic,
+                           Offset local_start) {
+  const std::optional<metadata::TierName> name = metadata::tier_name_of(from);
+  const bool is_restore = !name.has_value() || name->topic != topic;
+  const metadata::TierName least = is_restore ? metadata::TierName{topic, 0} : *name;
+  const std::string partition = from.substr(from.find('/', from.find('/') + 1) + 1);
+  const Uuid named_owner = metadata::owner_of_tier_key(from).value_or(Uuid());
+  ImportSource found = std::nullopt;
+  if (is_restore) {
+    found = find_in_folder(store, from, local_start);
+  } else if (!named_owner.is_none()) {
+    found = find_at_owner(store, named_owner, least, partition, local_start);
+  }
+  const auto reaches = [&](const ImportSource& one) {
+    return one.ok() && one->has_value() && end_of((*one)->manifest) >= local_start;
+  };
+  // kFailedPrecondition: the store has nothing of that owner.
+  if (!found.ok() && !absl::IsFailedPrecondition(found.status())) return found;
+  // Another owner may be a rehearsal with other records, so it counts only if the log needs it.
+  if (local_start == Offset{0} || reaches(found)) return found;
+
+  // The local log shows that uploads were committed up to `local_start`. So the metadata is older
+  // than an earlier recovery, the end of a restore, or the first owner.
+  ASSIGN_OR_RETURN(const std::vector<Uuid> owners, store.owners());
+  for (const Uuid& owner : owners) {
+    if (owner == named_owner) continue;
+    ImportSource other = find_at_owner(store, owner, least, partition, local_start);
+    if (absl::IsDataLoss(other.status())) continue;
+    RETURN_IF_ERROR(other.status());
+    if (reaches(other) &&
+        (!reaches(found) || (*other)->manifest.written_ms() > (*found)->manifest.written_ms())) {
+      found = std::move(other);
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+ImportSource find_import(Store& store, const std::string& from, const std::string& topic_id,
+                         Offset local_start) {
+  ImportSource found =
+      search_owners(store, from, Uuid::from_bytes(topic_id).value_or(Uuid()), local_start);
+  if (!found.ok()) return annotate(found.status(), "cannot import " + from);
+  return found;
+}
+
+}  // namespace barnabas::tier
