@@ -89,6 +89,7 @@ void define_tier_status(Command& command);
 void define_tier_claim(Command& command);
 void define_tier_verify(Command& command);
 void define_tier_restore(Command& command);
+void define_tier_folders(Command& command);
 void define_mirror_create(Command& command);
 void define_mirror_list(Command& command);
 void define_mirror_status(Command& command);
@@ -230,6 +231,8 @@ inline constexpr CommandEntry kCommands[] = {
     {"tier verify", "Check the objects of tiered topics in the object store", define_tier_verify},
     {"tier restore", "Create topics from another cluster's objects in the store",
      define_tier_restore},
+    {"tier folders", "List the topic folders in the store, and show which are still in use",
+     define_tier_folders},
     {"mirror", "Copy topics from another cluster with their offsets, to migrate or fail over"},
     {"mirror create", "Start copying topics and group offsets from another cluster",
      define_mirror_create},

@@ -12,6 +12,7 @@
 #include "broker/tier/open/opened_store.h"
 #include "cli/commands/doctor/doctor_readiness.h"
 #include "cli/commands/testing/verb_test.h"
+#include "cli/commands/tier/store_access.h"
 #include "kafka/records/builder.h"
 #include "metadata/tiered_store.h"
 
@@ -75,6 +76,18 @@ class TierVerbTest : public VerbTest {
     }
     EXPECT_TRUE(store->put(manifest.key(), tier::encode(manifest)).ok());
     return manifest;
+  }
+
+  // The next version of `manifest` in `folder`, which lists the same objects.
+  tier::Manifest put_next(tier::Manifest manifest, const std::string& folder) {
+    const tier::ObjectName name{.version = 1, .offset = tier::end_of(manifest)};
+    manifest.set_key(folder + name.text(0, tier::kManifestSuffix));
+    manifest.set_topic_id(metadata::tier_name_of(folder).value().topic.bytes());
+    EXPECT_TRUE(store->put(manifest.key(), tier::encode(manifest)).ok());
+    return manifest;
+  }
+  std::string new_folder() {
+    return metadata::tier_folder(new_owner(), Uuid::make(*random), 0) + "0/";
   }
 
   // Makes the controller describe this manifest as committed.
@@ -252,6 +265,59 @@ TEST_F(TierVerbTest, ASecondRestoreOnlyWaitsAndRefusesAnUnrelatedTopic) {
   commit(unrelated);
   EXPECT_EQ(run_on_store({"restore"}), code(ExitCode::kExists));
   EXPECT_EQ(asked[Kind::kRestoreTopics], 0);
+}
+
+TEST_F(TierVerbTest, ASecondRestoreSaysHowManyRecordsTheTopicLacks) {
+  tier::Manifest rehearsed = upload(new_owner(), "t", 1);
+  rehearsed.mutable_objects()->DeleteSubrange(1, 2);
+  commit(put_next(rehearsed, new_folder()));
+  EXPECT_EQ(run_on_store({"restore"}), code(ExitCode::kExists));
+  EXPECT_THAT(err.str(), HasSubstr("lacks 20 records of partition 0"));
+  EXPECT_THAT(out.str(), Not(HasSubstr("already restored")));
+}
+
+TEST_F(TierVerbTest, RestoreNeedsNoMarkerAndNamesTheOffsetsOfANewerDamagedManifest) {
+  const tier::Manifest sound = upload(new_owner(), "t", 1);
+  const tier::ObjectName newer{.version = 1, .offset = Offset{50}};
+  ASSERT_TRUE(
+      store->put(tier::folder_of(sound.key()) + newer.text(0, tier::kManifestSuffix), "x").ok());
+  std::filesystem::remove_all(directory + "/owners");
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();
+  EXPECT_THAT(out.str(), HasSubstr("offsets 30 to 49 of partition 0 are left out"));
+}
+
+TEST_F(TierVerbTest, FoldersTellsImportedOnesFromThoseOfOtherOwners) {
+  given(Kind::kDescribeCluster, R"(describe_cluster { cluster_id: "here" })");
+  tier::Manifest imported = upload(new_owner(), "t", 1);
+  upload(new_owner(), "original", 1);
+  tier::Manifest earlier = upload(new_owner(), "earlier", 1);
+  earlier.set_cluster_id("here");
+  put_next(earlier, tier::folder_of(earlier.key()));
+  imported.set_topic("copy");
+  commit(put_next(imported, new_folder()));
+  EXPECT_EQ(run_on_store({"folders"}), 0) << err.str();
+  for (const char* row : {" t +imported", " original +other cluster", " earlier +earlier owner",
+                          " copy +this cluster"}) {
+    EXPECT_THAT(out.str(), testing::ContainsRegex(row));
+  }
+}
+
+TEST(StoreRetries, RepeatOnlyPassingErrorsAndNotForEver) {
+  Milliseconds now{0};
+  const Patience patience{[&] { return now; }, [&](Milliseconds time) { now += time; }};
+  const std::unique_ptr<Random> random = seeded_random(1);
+  const auto calls_with = [&](const absl::Status& error, int failures) {
+    int calls = 0;
+    const absl::Status status = store_retries(
+        patience, *random)([&] { return ++calls > failures ? absl::OkStatus() : error; });
+    EXPECT_EQ(status.ok(), calls > failures);
+    return calls;
+  };
+  EXPECT_EQ(calls_with(absl::PermissionDeniedError("403"), 3), 1);
+  EXPECT_EQ(now, Milliseconds(0));
+  EXPECT_EQ(calls_with(absl::UnavailableError("503"), 3), 4);
+  EXPECT_GE(now, Milliseconds(350));
+  EXPECT_EQ(calls_with(absl::UnavailableError("503"), 100), 8);
 }
 
 }  // namespace

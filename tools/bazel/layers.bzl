@@ -202,6 +202,7 @@ _USERS = {
     "broker/config": ["cli"],
     "broker/server": ["cli"],
     # `barnabas tier` reads the object store itself.
+    "broker/tier": ["cli/commands/tier"],
     "broker/tier/objects": ["cli"],
     "broker/tier/open": ["cli"],
     "controller/server": ["cli"],

@@ -165,6 +165,23 @@ void warn_of_gaps(PlannedRestore& planned) {
     planned.warnings.push_back(counted(more, "more object is", "more objects are") +
                                " missing; barnabas tier verify lists all after the restore");
   }
+  size_t listed = 0;
+  for (const auto& [index, range] : stored.left_out) {
+    if (listed++ == kMaxListedMissingObjects) {
+      planned.warnings.push_back(
+          absl::StrCat("the same holds for more partitions, ", stored.left_out.size(), " in all"));
+      break;
+    }
+    planned.warnings.push_back(
+        absl::StrCat("offsets ", range.first, " to ", range.end - 1, " of partition ", index,
+                     " are left out: its newest manifest is damaged, or lists a missing object"));
+  }
+  if (!stored.transactional.empty()) {
+    planned.warnings.push_back(
+        partitions_text(stored.transactional, std::ssize(stored.transactional)) +
+        " may end inside a committed transaction; read_committed consumers then get only its "
+        "uploaded part");
+  }
 }
 
 void warn_of_retention(const client::Retention& defaults, int64_t now_ms, PlannedRestore& planned) {
@@ -203,6 +220,32 @@ Result<bool> is_restored_from(tier::Store& store, const proto::TopicView& existi
   return client::is_tiered(existing) && stored.object_folders.empty();
 }
 
+// An import happens once, so a topic lacks what the other cluster has uploaded since.
+void check_complete(const proto::TopicView& existing, PlannedRestore& planned) {
+  std::map<int32_t, int64_t> imported_end;
+  for (const proto::PartitionView& partition : existing.partitions()) {
+    const proto::TierView& view = partition.tier();
+    imported_end[partition.index()] =
+        client::awaits_import(partition) ? INT64_MAX : std::max(view.foreign_end(), view.start());
+  }
+  std::vector<int32_t> behind;
+  for (const auto& [index, range] : planned.stored.ranges) {
+    const int64_t lacking = range.end - std::max(range.first, imported_end[index]);
+    if (lacking <= 0) continue;
+    planned.lacking += std::min(lacking, INT64_MAX - planned.lacking);
+    behind.push_back(index);
+  }
+  if (behind.empty()) return;
+  planned.problem = Problem{
+      ExitCode::kExists, "restore topic " + existing.name(),
+      absl::StrCat("an earlier restore created it, and it lacks ",
+                   counted(planned.lacking, "record", "records"), " of ",
+                   partitions_text(behind, std::ssize(behind)), " in ", planned.stored.folder),
+      "the other cluster uploaded them after that restore",
+      "delete the topic, which leaves the other cluster's objects, and restore it again; to keep "
+      "records that were written to it, restore under another name with --prefix"};
+}
+
 // Sets `exists` or `problem` if the topic is not to be created.
 void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedRestore& planned) {
   const std::string& name = planned.topic.name();
@@ -211,7 +254,7 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
   if (const auto existing = cluster.topics.find(name); existing != cluster.topics.end()) {
     const Result<bool> restored = is_restored_from(store, existing->second, stored);
     planned.exists = restored.ok() && restored.value();
-    if (planned.exists) return;
+    if (planned.exists) return check_complete(existing->second, planned);
     planned.problem =
         !restored.ok()
             ? restored.problem()

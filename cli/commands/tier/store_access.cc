@@ -1,14 +1,21 @@
 #include "cli/commands/tier/store_access.h"
 
+#include <chrono>
 #include <utility>
 
 #include "broker/tier/open/opened_store.h"
+#include "common/backoff.h"
 #include "common/config/providers.h"
 #include "common/process/process.h"
 #include "common/status.h"
 
 namespace barnabas::cli {
 namespace {
+
+// A call that fails for a passing reason, such as 503 SlowDown, is repeated within these limits.
+constexpr int kMaxStoreAttempts = 8;
+constexpr Milliseconds kStoreRetryLimit{30'000};
+constexpr Backoff kStoreBackoff(Milliseconds(100), Milliseconds(2000));
 
 struct StoreOptions {
   std::string broker_config;
@@ -47,6 +54,22 @@ absl::StatusOr<std::unique_ptr<tier::OpenedStore>> open_store(const StoreOptions
 
 }  // namespace
 
+tier::Store::Attempts store_retries(const Patience& patience, Random& random) {
+  return [&patience, &random](absl::FunctionRef<absl::Status()> call) {
+    const Milliseconds deadline = patience.now() + kStoreRetryLimit;
+    Backoff backoff = kStoreBackoff;
+    for (int attempts = 1;; ++attempts) {
+      absl::Status status = call();
+      if (!absl::IsUnavailable(status) || attempts == kMaxStoreAttempts ||
+          patience.now() >= deadline) {
+        return status;
+      }
+      const Milliseconds half = std::chrono::duration_cast<Milliseconds>(backoff.next()) / 2;
+      patience.wait(half + Milliseconds(random.below(static_cast<uint64_t>(half.count()))));
+    }
+  };
+}
+
 void run_with_store(Command& command, std::function<int(const Context&, tier::Store&)> run) {
   auto& options = command.store<StoreOptions>();
   command.option("--broker-config", options.broker_config,
@@ -56,7 +79,10 @@ void run_with_store(Command& command, std::function<int(const Context&, tier::St
               "The object store: s3://BUCKET/PREFIX, with credentials from the environment, or "
               "file:///DIR")
       .excludes("--broker-config");
-  command.option("--endpoint", options.endpoint, "With --url: the URL of an S3-compatible server")
+  command
+      .option("--endpoint", options.endpoint,
+              "With --url: the URL of an S3-compatible server, or 'environment' to follow the AWS "
+              "variables")
       .excludes("--broker-config");
   command.option("--region", options.region, "With --url: the bucket's region")
       .excludes("--broker-config");
@@ -75,7 +101,17 @@ void run_with_store(Command& command, std::function<int(const Context&, tier::St
                                   "--broker-config or --url has a wrong path or value",
                                   "barnabas config explain remote.storage.url"});
     }
-    tier::Store store((*opened)->objects(), system_clock());
+    for (const std::string& warning : (*opened)->warnings()) context.output.note(warning);
+    // With a broker's file, the store is the one that this broker uses.
+    if (options.broker_config.empty() && !(*opened)->objects().check_claimable().ok()) {
+      return context.output.fail(
+          usage_problem("--url without --endpoint",
+                        "the AWS configuration names another endpoint than the usual one",
+                        "add --endpoint environment, or --endpoint URL"));
+    }
+    tier::Store store((*opened)->objects(), system_clock(),
+                      store_retries(context.patience, *random));
+    store.excuse_markers_except("");
     return run(context, store);
   };
 }

@@ -1,5 +1,4 @@
-// Opens the object store that the options of `tier verify` and `tier restore` name. These commands
-// only read it.
+// Opens the object store that the options of a `tier` command name. These commands only read it.
 
 #pragma once
 
@@ -10,11 +9,15 @@
 
 #include "broker/tier/objects/store.h"
 #include "cli/framework/command.h"
+#include "common/random.h"
 
 namespace barnabas::cli {
 
 // Declares --broker-config, --url, --endpoint and --region, and sets `command.run`.
 void run_with_store(Command& command, std::function<int(const Context&, tier::Store&)> run);
+
+// Repeats a call while the store is unavailable, with growing pauses. Both must outlive the result.
+tier::Store::Attempts store_retries(const Patience& patience, Random& random);
 
 // For an error that says nothing about an object.
 Problem store_problem(const tier::Store& store, const absl::Status& status);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "broker/tier/closing_markers.h"
 #include "broker/tier/objects/manifest.h"
 #include "broker/tier/objects/names.h"
 #include "cli/commands/tier/store_access.h"
@@ -21,37 +22,40 @@ constexpr int kMaxFolderReads = 2;
 
 using NewestManifest = absl::StatusOr<std::optional<tier::FoundManifest>>;
 
-// The partitions that have a manifest, by topic folder.
-absl::StatusOr<std::map<std::string, std::set<int32_t>>> list_topic_folders(
-    tier::Store& store, const std::string& owner) {
-  std::map<std::string, std::set<int32_t>> out;
-  size_t partitions = 0;
-  RETURN_IF_ERROR(store.list(owner + "/", [&](const std::vector<storage::ObjectEntry>& page) {
-    for (const storage::ObjectEntry& entry : page) {
-      const std::string folder = topic_folder_of(entry.key);
-      if (!entry.key.ends_with(tier::kManifestSuffix) || !metadata::is_topic_tier_folder(folder)) {
-        continue;
-      }
-      const std::string rest = tier::folder_of(entry.key).substr(folder.size());
-      int32_t index = 0;
-      if (absl::SimpleAtoi(rest.substr(0, rest.find('/')), &index) && index >= 0 &&
-          index < INT32_MAX && rest == absl::StrCat(index, "/")) {
-        partitions += out[folder].insert(index).second ? 1 : 0;
-      }
+absl::StatusOr<std::set<int32_t>> list_partitions(tier::Store& store, const std::string& folder) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> folders, store.folders(folder));
+  std::set<int32_t> out;
+  for (const std::string& one : folders) {
+    const std::string rest = one.substr(folder.size());
+    int32_t index = 0;
+    if (absl::SimpleAtoi(rest.substr(0, rest.size() - 1), &index) && index >= 0 &&
+        index < INT32_MAX && rest == absl::StrCat(index, "/")) {
+      out.insert(index);
     }
-    if (partitions <= kMaxStoredPartitions) return absl::OkStatus();
-    return absl::ResourceExhaustedError(
-        absl::StrCat("owner ", owner, " has over ", kMaxStoredPartitions, " partitions"));
-  }));
+  }
   return out;
 }
 
-NewestManifest read_newest_manifest(tier::Store& store, const std::string& folder) {
+// The end that the name of the newest manifest states, whether that one is usable or not.
+int64_t newest_named_end(const std::vector<storage::ObjectEntry>& listing) {
+  tier::ObjectName newest;
+  for (const storage::ObjectEntry& entry : listing) {
+    if (!entry.key.ends_with(tier::kManifestSuffix)) continue;
+    newest = std::max(newest, tier::ObjectName::parse(entry.key).value_or(tier::ObjectName()));
+  }
+  return newest.offset.value();
+}
+
+NewestManifest read_newest_manifest(tier::Store& store, const std::string& folder,
+                                    int64_t& named_end) {
   for (int reads = 1;; ++reads) {
     ASSIGN_OR_RETURN(const auto listing, list_objects(store, folder));
+    named_end = newest_named_end(listing);
     NewestManifest found = tier::find_newest_manifest(store, listing);
-    const bool suspect = found.ok() ? found->has_value() && !(*found)->missing.empty()
-                                    : absl::IsDataLoss(found.status());
+    const bool suspect =
+        found.ok() ? found->has_value() && (!(*found)->missing.empty() ||
+                                            tier::end_of((*found)->manifest).value() < named_end)
+                   : absl::IsDataLoss(found.status());
     if (!suspect || reads == kMaxFolderReads) return found;
   }
 }
@@ -67,7 +71,7 @@ absl::Status add_missing_imports(tier::Store& store, tier::FoundManifest& found)
     if (key.starts_with(own)) continue;
     if (const std::string folder = tier::folder_of(key); folder != listed) {
       absl::StatusOr<ObjectSizes> listing = list_object_sizes(store, folder);
-      // Without its owner's marker, no broker reads a folder.
+      // Its owner has neither a marker nor any object.
       if (absl::IsFailedPrecondition(listing.status())) listing = ObjectSizes();
       ASSIGN_OR_RETURN(sizes, std::move(listing));
       listed = folder;
@@ -103,8 +107,9 @@ void add_stored_partition(int32_t index, const tier::FoundManifest& found, Store
   const metadata::TierState state = tier::state_of(manifest, /*manifest_bytes=*/0);
   topic.offsets += std::min(state.end.value() - state.start.value(), INT64_MAX - topic.offsets);
   topic.bytes += std::min(state.bytes, INT64_MAX - topic.bytes);
-  for (const std::string& folder : manifest.folders()) {
-    topic.object_folders.insert(topic_folder_of(folder));
+  topic.ranges[index] = {state.start.value(), state.end.value()};
+  for (const proto::TierObject& object : manifest.objects()) {
+    topic.object_folders.insert(topic_folder_of(tier::key_of(manifest, object)));
   }
   const proto::TierObject& first = manifest.objects(0);
   topic.oldest_object_ms = std::min(topic.oldest_object_ms, tier::newest_ms(first));
@@ -112,12 +117,25 @@ void add_stored_partition(int32_t index, const tier::FoundManifest& found, Store
       topic.bytes_after_first_object, state.bytes - static_cast<int64_t>(first.record_bytes()));
 }
 
+absl::Status describe_end(tier::Store& store, int32_t index, const tier::Manifest& manifest,
+                          int64_t named_end, StoredTopic& topic) {
+  const int64_t end = tier::end_of(manifest).value();
+  if (end < named_end) topic.left_out[index] = {end, named_end};
+  const absl::StatusOr<bool> is_cut = tier::may_end_in_transaction(store, manifest);
+  // An unreadable last object returns none of its records.
+  if (absl::IsDataLoss(is_cut.status())) return absl::OkStatus();
+  if (is_cut.value_or(false)) topic.transactional.push_back(index);
+  return is_cut.status();
+}
+
 // False if the topic is not wanted, or has just been deleted.
 absl::StatusOr<bool> read_stored_topic(tier::Store& store, const std::set<int32_t>& partitions,
                                        absl::FunctionRef<bool(const std::string&)> is_wanted,
                                        StoredTopic& topic) {
   for (const int32_t index : partitions) {
-    NewestManifest found = read_newest_manifest(store, absl::StrCat(topic.folder, index, "/"));
+    int64_t named_end = 0;
+    NewestManifest found =
+        read_newest_manifest(store, absl::StrCat(topic.folder, index, "/"), named_end);
     if (absl::IsDataLoss(found.status())) {
       topic.damaged.push_back(index);
     } else {
@@ -126,6 +144,7 @@ absl::StatusOr<bool> read_stored_topic(tier::Store& store, const std::set<int32_
       if (!is_wanted((*found)->manifest.topic())) return false;
       RETURN_IF_ERROR(add_missing_imports(store, **found));
       add_stored_partition(index, **found, topic);
+      RETURN_IF_ERROR(describe_end(store, index, (*found)->manifest, named_end, topic));
     }
     topic.with_manifest.insert(index);
     topic.partitions = std::max(topic.partitions, index + 1);
@@ -142,9 +161,17 @@ std::string topic_folder_of(const std::string& key) {
 absl::StatusOr<std::vector<StoredTopic>> find_stored_topics(
     tier::Store& store, const std::string& owner,
     absl::FunctionRef<bool(const std::string& name)> is_wanted) {
-  ASSIGN_OR_RETURN(const auto folders, list_topic_folders(store, owner));
+  ASSIGN_OR_RETURN(const std::vector<std::string> folders, store.folders(owner + "/"));
   std::vector<StoredTopic> out;
-  for (const auto& [folder, partitions] : folders) {
+  size_t all_partitions = 0;
+  for (const std::string& folder : folders) {
+    if (!metadata::is_topic_tier_folder(folder)) continue;
+    ASSIGN_OR_RETURN(const std::set<int32_t> partitions, list_partitions(store, folder));
+    all_partitions += partitions.size();
+    if (all_partitions > kMaxStoredPartitions) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("owner ", owner, " has over ", kMaxStoredPartitions, " partitions"));
+    }
     StoredTopic topic;
     topic.owner = owner;
     topic.folder = folder;

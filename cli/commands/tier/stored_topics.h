@@ -27,6 +27,11 @@ struct StoredTopic {
     std::string key;
   };
 
+  struct Range {
+    int64_t first = 0;
+    int64_t end = 0;
+  };
+
   std::string owner;
   std::string folder;  // OWNER/TOPIC_ID-GENERATION/
   // From the manifest that was written last. The name is empty if none is readable.
@@ -39,6 +44,10 @@ struct StoredTopic {
   int32_t partitions = 0;
   std::set<int32_t> with_manifest;  // readable or not
   std::vector<int32_t> damaged;     // none of their manifests is readable
+  std::map<int32_t, Range> ranges;  // of the partitions that have records
+  // Offsets after a partition's range that only a damaged or incomplete manifest lists.
+  std::map<int32_t, Range> left_out;
+  std::vector<int32_t> transactional;  // a transaction may span the end of their ranges
   int64_t offsets = 0;
   int64_t bytes = 0;
   int64_t missing_objects = 0;

@@ -145,6 +145,7 @@ Json restore_json(const RestorePlan& plan, bool dry_run, bool imported) {
          {"records", stored.offsets},
          {"bytes", stored.bytes},
          {"partitions_without_manifest", stored.partitions - std::ssize(stored.with_manifest)},
+         {"lacking_records", one.lacking},
          {"missing_objects", stored.missing_objects},
          {"warnings", one.warnings}}));
   }
