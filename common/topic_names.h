@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <string>
 #include <string_view>
+
+#include "common/uuid.h"
 
 namespace barnabas {
 
@@ -21,6 +24,15 @@ inline constexpr char kMetadataTopic[] = "__cluster_metadata";
 constexpr bool is_internal_topic(std::string_view name) {
   return std::ranges::find(kInternalTopics, name) != kInternalTopics.end();
 }
+
+// Committed offsets are stored under this prefix and the topic's id while the topic is in the
+// trash (metadata/trash.h). No topic can have such a name.
+inline constexpr std::string_view kTrashPrefix = "trash:";
+
+inline std::string trash_name(const Uuid& topic) {
+  return std::string(kTrashPrefix) + topic.text();
+}
+constexpr bool is_trash_name(std::string_view name) { return name.starts_with(kTrashPrefix); }
 
 inline constexpr size_t kMaxTopicNameLength = 249;
 

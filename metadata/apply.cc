@@ -185,6 +185,12 @@ class Applier {
     topic.id = uuid_of(record.id());
     topic.name = record.name();
     CHECK(!topic.id.is_none());
+    if (record.has_trashed()) {
+      CHECK(snapshot_ && image_.trash_.emplace(topic.id, trashed_topic_of(record)).second);
+      return;
+    }
+    CHECK_EQ(image_.trash_.erase(topic.id) > 0, record.undeleted()) << "entry " << index_;
+    if (record.undeleted()) delta_.trash.insert(topic.id);
     CHECK(image_.names_.emplace(topic.name, topic.id).second)
         << "entry " << index_ << " creates topic " << topic.name << ", which exists";
     delta_.new_topics[topic.id] = topic.name;
@@ -196,8 +202,16 @@ class Applier {
 
   void apply(const proto::RemoveTopic& record) {
     const Uuid id = uuid_of(record.id());
+    if (record.purged()) {
+      const auto purged = image_.trash_.extract(id);
+      CHECK(!purged.empty()) << "entry " << index_ << ": no deleted topic " << id;
+      delta_.purged_topics[id] = purged.mapped().topic.name;
+      delta_.trash.insert(id);
+      return;
+    }
     const auto found = image_.topics_.find(id);
     CHECK(found != image_.topics_.end()) << "entry " << index_ << ": no topic " << id;
+    if (record.has_grace()) add_to_trash(found->second, record.grace());
     const TopicImage& topic = found->second;
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       delta_.partitions.erase({id, PartitionIndex{static_cast<int32_t>(i)}});
@@ -210,6 +224,21 @@ class Applier {
     image_.names_.erase(topic.name);
     image_.topics_.erase(found);
     topic_ = nullptr;
+  }
+
+  void add_to_trash(const TopicImage& topic, const proto::Grace& grace) {
+    TrashedTopic& trashed = image_.trash_[topic.id];
+    trashed.topic = topic;
+    trashed.configs = configs_of(image_.configs_, ResourceType::kTopic, topic.name);
+    trashed.index = index_;
+    set_grace(grace, trashed);
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      PartitionImage& partition = trashed.topic.partitions.change(i);
+      partition.partition_epoch = partition.partition_epoch.next();
+      if (std::exchange(partition.leader, kNoBroker) == kNoBroker) continue;
+      partition.leader_epoch = partition.leader_epoch.next();
+    }
+    delta_.trash.insert(topic.id);
   }
 
   void apply(const proto::Partition& record) {
@@ -229,6 +258,8 @@ class Applier {
   void apply(const proto::PartitionChange& record) {
     const TopicPartition at = partition_id(record.topic_id(), record.index());
     TopicImage* topic = topic_of(at.topic);
+    const bool is_live = topic != nullptr;
+    if (!is_live && image_.trash_.contains(at.topic)) topic = &image_.trash_.at(at.topic).topic;
     const auto place = static_cast<size_t>(record.index());
     CHECK(topic != nullptr && record.index() >= 0 && place < topic->partitions.size())
         << "entry " << index_ << ": no partition " << at.topic << "-" << at.index;
@@ -237,10 +268,10 @@ class Applier {
         << "entry " << index_ << ": partition " << at.topic << "-" << at.index;
     changed.partition_epoch = PartitionEpoch{record.partition_epoch()};
     if (record.has_replicas()) {
-      forget_replicas(at.topic, changed);
+      if (is_live) forget_replicas(at.topic, changed);
       changed.replicas = brokers_of(record.replicas().ids());
       changed.directories = uuids_of(record.directories());
-      remember_replicas(at.topic, changed);
+      if (is_live) remember_replicas(at.topic, changed);
     }
     if (record.has_in_sync()) changed.in_sync = brokers_of(record.in_sync().ids());
     if (record.has_eligible()) changed.eligible = brokers_of(record.eligible().ids());
@@ -274,7 +305,12 @@ class Applier {
     }
     change_tier_and_mirror(record, changed);
     check(at, changed);
-    delta_.partitions.insert(delta_.partitions.end(), at);
+    if (is_live) {
+      delta_.partitions.insert(delta_.partitions.end(), at);
+    } else {
+      CHECK(changed.leader == kNoBroker) << "entry " << index_ << ": a leader in the trash";
+      delta_.trash.insert(at.topic);
+    }
   }
 
   void apply(const proto::Config& record) {

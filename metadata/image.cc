@@ -14,6 +14,12 @@ auto find_or_null(const Map& map, const Key& key) -> const typename Map::mapped_
   return found == map.end() ? nullptr : &found->second;
 }
 
+const PartitionImage* partition_in(const TopicImage* topic, PartitionIndex at) {
+  if (topic == nullptr || at.value() < 0) return nullptr;
+  const auto index = static_cast<size_t>(at.value());
+  return index < topic->partitions.size() ? &topic->partitions[index] : nullptr;
+}
+
 }  // namespace
 
 bool BrokerImage::has_directory(const Uuid& directory) const {
@@ -47,10 +53,14 @@ const TopicImage* Image::topic_by_name(std::string_view name) const {
 }
 
 const PartitionImage* Image::partition(const TopicPartition& partition) const {
-  const TopicImage* found = topic(partition.topic);
-  if (found == nullptr || partition.index.value() < 0) return nullptr;
-  const auto index = static_cast<size_t>(partition.index.value());
-  return index < found->partitions.size() ? &found->partitions[index] : nullptr;
+  return partition_in(topic(partition.topic), partition.index);
+}
+
+const TrashedTopic* Image::trashed(const Uuid& id) const { return find_or_null(trash_, id); }
+
+const PartitionImage* Image::trashed_partition(const TopicPartition& partition) const {
+  const TrashedTopic* found = trashed(partition.topic);
+  return found == nullptr ? nullptr : partition_in(&found->topic, partition.index);
 }
 
 void Image::for_each_partition_of(

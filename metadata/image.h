@@ -126,6 +126,18 @@ enum class ResourceType {
 };
 using ConfigMap = std::map<std::string, std::string>;
 
+// A deleted topic that can still be undeleted. See trash.h.
+struct TrashedTopic {
+  TopicImage topic;
+  ConfigMap configs;
+  LogIndex index{0};  // of the deletion
+  int64_t deleted_ms = 0;
+  std::chrono::milliseconds grace{0};
+  bool clock_confirmed = false;  // a majority of the clocks agreed with `deleted_ms`
+
+  int64_t expires_ms() const { return deleted_ms + grace.count(); }
+};
+
 // The cluster's part of the object store. See tiered_store.h.
 struct TieredStore {
   std::string owner;  // name of the cluster's folder; empty until a broker has claimed its store
@@ -151,6 +163,8 @@ struct Delta {
   absl::btree_set<TopicPartition> partitions;  // created, changed
   std::map<Uuid, std::string> new_topics;      // id -> name
   std::map<Uuid, std::string> removed_topics;  // id -> name
+  std::map<Uuid, std::string> purged_topics;   // id -> name; they were in the trash
+  std::set<Uuid> trash;                        // topics that entered, left or changed in it
   std::set<std::pair<ResourceType, std::string>> configs;
   std::set<std::string> users;  // whose SCRAM credentials changed
   bool features = false;
@@ -195,6 +209,11 @@ class Image {
   void for_each_partition_of(
       BrokerId broker,
       absl::FunctionRef<void(const TopicPartition&, const PartitionImage&)> each) const;
+
+  // No other accessor shows these topics.
+  const std::map<Uuid, TrashedTopic>& trash() const { return trash_; }
+  const TrashedTopic* trashed(const Uuid& id) const;
+  const PartitionImage* trashed_partition(const TopicPartition& partition) const;
 
   // The settings of exactly this resource, without defaults; nullptr if it has none.
   const ConfigMap* configs(ResourceType type, std::string_view name) const;
@@ -243,6 +262,7 @@ class Image {
   // Broker -> topic -> number of the topic's partitions with a replica on that broker.
   std::map<BrokerId, absl::btree_map<Uuid, size_t>> by_broker_;
   size_t partition_count_ = 0;
+  std::map<Uuid, TrashedTopic> trash_;
   std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
   // These four are derived from configs_, which snapshots store.
   std::map<std::string, MirrorLink, std::less<>> mirrors_;

@@ -47,6 +47,10 @@ void Image::for_each_record(absl::FunctionRef<void(const proto::Record&)> each) 
       each(of_partition);
     }
   }
+  for (const auto& [id, trashed] : trash_) {
+    *record.mutable_topic() = trashed_topic_record(trashed);
+    each(record);
+  }
   for (const auto& [resource, values] : configs_) {
     for (const auto& [key, value] : values) {
       proto::Config* config = record.mutable_config();

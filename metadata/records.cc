@@ -80,6 +80,7 @@ void write_partition(const TopicPartition& id, const PartitionImage& partition,
   record.set_uncompared_epoch(partition.uncompared_epoch.value());
   if (partition.tier) *record.mutable_tier() = tier_record(*partition.tier);
   if (partition.mirror) *record.mutable_mirror() = mirror_record(*partition.mirror);
+  record.set_undeleted_epoch(partition.undeleted_epoch.value());
 }
 
 proto::Tier tier_record(const TierState& tier) {
@@ -191,7 +192,50 @@ PartitionImage partition_of(const proto::Partition& record) {
       .uncompared_epoch = LeaderEpoch{record.uncompared_epoch()},
       .tier = record.has_tier() ? Tier(tier_of(record.tier())) : Tier(),
       .mirror = record.has_mirror() ? Mirror(mirror_of(record.mirror())) : Mirror(),
+      .undeleted_epoch = LeaderEpoch{record.undeleted_epoch()},
   };
+}
+
+proto::Topic trashed_topic_record(const TrashedTopic& trashed) {
+  proto::Topic record;
+  record.set_name(trashed.topic.name);
+  record.set_id(trashed.topic.id.bytes());
+  proto::Trashed& out = *record.mutable_trashed();
+  out.set_index(trashed.index.value());
+  out.mutable_grace()->set_deleted_ms(trashed.deleted_ms);
+  out.mutable_grace()->set_length_ms(trashed.grace.count());
+  out.mutable_grace()->set_clock_confirmed(trashed.clock_confirmed);
+  for (const PartitionImage& partition : trashed.topic.partitions) {
+    const TopicPartition id{trashed.topic.id, PartitionIndex{out.partitions_size()}};
+    write_partition(id, partition, out.add_partitions());
+  }
+  for (const auto& [key, value] : trashed.configs) {
+    proto::Config& config = *out.add_configs();
+    config.set_key(key);
+    config.set_value(value);
+  }
+  return record;
+}
+
+TrashedTopic trashed_topic_of(const proto::Topic& record) {
+  TrashedTopic out;
+  out.topic.id = uuid_of(record.id());
+  out.topic.name = record.name();
+  out.index = LogIndex{record.trashed().index()};
+  set_grace(record.trashed().grace(), out);
+  for (const proto::Partition& partition : record.trashed().partitions()) {
+    out.topic.partitions.push_back(partition_of(partition));
+  }
+  for (const proto::Config& config : record.trashed().configs()) {
+    out.configs[config.key()] = config.value();
+  }
+  return out;
+}
+
+void set_grace(const proto::Grace& grace, TrashedTopic& trashed) {
+  trashed.deleted_ms = grace.deleted_ms();
+  trashed.grace = std::chrono::milliseconds(grace.length_ms());
+  trashed.clock_confirmed = grace.clock_confirmed();
 }
 
 proto::RegisterBroker broker_record(const BrokerImage& broker) {

@@ -30,6 +30,10 @@ proto::Mirror mirror_record(const MirrorState& mirror);
 MirrorState mirror_of(const proto::Mirror& record);
 void change_tier_and_mirror(const proto::PartitionChange& change, PartitionImage& partition);
 
+proto::Topic trashed_topic_record(const TrashedTopic& trashed);
+TrashedTopic trashed_topic_of(const proto::Topic& record);
+void set_grace(const proto::Grace& grace, TrashedTopic& trashed);
+
 proto::RegisterBroker broker_record(const BrokerImage& broker);
 // `index` is the broker's epoch where the record does not name one.
 BrokerImage broker_of(const proto::RegisterBroker& record, LogIndex index);

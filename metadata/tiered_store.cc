@@ -58,11 +58,17 @@ void parse_tiered_store(const std::string& resource, const ConfigMap& values, Ti
 }
 
 bool has_any_manifest(const Image& image) {
-  for (const auto& [name, id] : image.topics_by_name()) {
-    const PartitionList& partitions = image.topic(id)->partitions;
+  const auto has_manifest = [](const PartitionList& partitions) {
     for (size_t i = 0; i < partitions.size() && partitions[i].tier; ++i) {
       if (!partitions[i].tier->manifest.empty()) return true;
     }
+    return false;
+  };
+  for (const auto& [name, id] : image.topics_by_name()) {
+    if (has_manifest(image.topic(id)->partitions)) return true;
+  }
+  for (const auto& [id, trashed] : image.trash()) {
+    if (has_manifest(trashed.topic.partitions)) return true;
   }
   return false;
 }

@@ -23,6 +23,7 @@ constexpr Duration kApplyTime = std::chrono::seconds(2);
 int64_t index_of(const proto::AdminAnswer& answer) {
   if (answer.has_create_topics()) return answer.create_topics().index();
   if (answer.has_delete_topics()) return answer.delete_topics().index();
+  if (answer.has_undelete_topic()) return answer.undelete_topic().index();
   if (answer.has_alter_configs()) return answer.alter_configs().index();
   if (answer.has_create_partitions()) return answer.create_partitions().index();
   if (answer.has_create_acls()) return answer.create_acls().index();

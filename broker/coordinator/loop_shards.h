@@ -53,7 +53,7 @@ class LoopShards {
   // Sends the command to every shard of this loop.
   void ask_each(const Command& command, AllDone done);
   void topic_deleted(const std::string& topic);
-  void levels_changed();
+  void reconcile_topics();
 
   Facts facts() const;
 
@@ -125,8 +125,8 @@ void LoopShards<Machine>::topic_deleted(const std::string& topic) {
 }
 
 template <class Machine>
-void LoopShards<Machine>::levels_changed() {
-  for (const auto& [partition, shard] : shards_) shard->levels_changed();
+void LoopShards<Machine>::reconcile_topics() {
+  for (const auto& [partition, shard] : shards_) shard->reconcile_topics();
 }
 
 template <class Machine>

@@ -142,8 +142,9 @@ void Runtime<Machine>::image_changed(const metadata::Image& image, const metadat
   for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
     for (const auto& [id, name] : *deleted) topic_deleted(name);
   }
-  if ((delta.features || delta.whole) && !led_.empty()) {
-    for (const Shards& shards : loops_) shards->loop().post([shards] { shards->levels_changed(); });
+  if ((delta.features || delta.whole || !delta.trash.empty()) && !led_.empty()) {
+    for (const Shards& shards : loops_)
+      shards->loop().post([shards] { shards->reconcile_topics(); });
   }
   const metadata::TopicImage* topic = image.topic_by_name(Machine::kNames.topic);
   if (topic == nullptr) return;

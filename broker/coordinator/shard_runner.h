@@ -66,7 +66,7 @@ class ShardRunner final : public partition::Waiter,
   void ask(Command command, Done done);
   // Tells the shard that a topic was deleted, so that it drops its state for the topic.
   void topic_deleted(const std::string& topic);
-  void levels_changed();
+  void reconcile_topics();
   void resign();
   void limit_appends(size_t bytes) { shard_.limit_appends(bytes); }
 
@@ -306,7 +306,7 @@ void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
 }
 
 template <class Machine>
-void ShardRunner<Machine>::levels_changed() {
+void ShardRunner<Machine>::reconcile_topics() {
   if (phase_ != Phase::kServing || is_failing_) return;
   Effects effects;
   shard_.reconcile_topics(now(), effects);

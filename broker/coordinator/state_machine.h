@@ -87,7 +87,7 @@ class StateMachine {
   // A topic was deleted. The runtime defers this call while loading.
   virtual void topic_deleted(const std::string&, Now, Effects&) {}
   // Catches up on missed deletions. Called after a load or, if an append has failed, after the next
-  // commit; and when a feature level changes.
+  // commit; and when a feature level or the trash changes.
   virtual void reconcile_topics(Now, Effects&) {}
   // Carries out the members that EffectsType adds, before the runtime appends and answers.
   virtual void perform(const Effects&) {}

@@ -101,7 +101,7 @@ void LogDir::write_epoch(const std::string& cluster_id, BrokerEpoch epoch,
 }
 
 uint64_t LogDir::room() const {
-  const uint64_t free = storage_->state().free_bytes;
+  const uint64_t free = storage_->state().free_bytes + storage_->state().trash_bytes;
   return free - std::min(free, storage_->state().free_min_bytes.load());
 }
 
@@ -120,6 +120,23 @@ void LogDir::add_to(proto::Inventory& inventory, int32_t index) const {
     log.set_start(view.local_start.value());
     log.set_end(view.log_end.value());
     log.set_lineage(view.lineage.value());
+    log.set_directory(index);
+  }
+  topic = nullptr;
+  for (const auto copies = storage_->trash().all(); const auto& [id, copy] : *copies) {
+    if (copy.is_lost) continue;
+    if (topic == nullptr || topic->id() != id.topic.view()) {
+      topic = inventory.add_topics();
+      topic->set_name(copy.topic);
+      topic->set_id(id.topic.bytes());
+      topic->set_trashed(true);
+    }
+    proto::Inventory::Log& log = *topic->add_logs();
+    log.set_partition(id.index.value());
+    log.set_last_epoch(copy.last_epoch.value());
+    log.set_start(copy.known.local_start.value_or(Offset{0}).value());
+    log.set_end(copy.end.value());
+    log.set_lineage(copy.known.lineage.value_or(Lineage{0}).value());
     log.set_directory(index);
   }
   catalog_.add_to(inventory);

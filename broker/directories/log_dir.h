@@ -88,10 +88,10 @@ class LogDir {
   partition::FileWorker& files() { return files_; }
   const proto::LastStop& last_stop() const { return last_stop_; }
   const metadata::Tenure& seen_at_start() const { return seen_metadata_->at_start(); }
-  // The free space above log.dirs.free.min.bytes.
+  // The free space above log.dirs.free.min.bytes. The trash counts as free (S73).
   uint64_t room() const;
-  // Lists the open logs for a disaster recovery. They do not change, because the broker is not
-  // registered yet. `index`: of this directory in the registration.
+  // Lists the open logs and the trash for a disaster recovery. They do not change, because the
+  // broker is not registered yet. `index`: of this directory in the registration.
   void add_to(proto::Inventory& inventory, int32_t index) const;
 
   // For images that include this broker's registration.

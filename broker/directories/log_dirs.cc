@@ -273,6 +273,7 @@ bool LogDirs::is_cordoned() const {
 
 void LogDirs::add_to(proto::Heartbeat& heartbeat) const {
   heartbeat.set_cordoned(is_cordoned());
+  for (const LogDir* dir : online_) dir->replicas().add_to(heartbeat);
   if (!several_) return;
   proto::LogDirectories& report = *heartbeat.mutable_directories();
   for (const LogDir& dir : entries_) {
@@ -362,18 +363,22 @@ absl::Status LogDirs::take_offline(LogDir& dir, const absl::Status& seen) {
 void LogDirs::combine_states() {
   int32_t kept_replicas = 0, kept_tails = 0;
   int64_t wait_ms = 0;
-  uint64_t damaged_files = 0;
+  uint64_t damaged_files = 0, trash_bytes = 0, dropped_copies = 0;
   for (const LogDir* dir : online_) {
     const partition::DiskState& disk = dir->storage().state();
     kept_replicas += disk.kept_replicas;
     kept_tails += disk.kept_tails;
     wait_ms = std::max(wait_ms, disk.wait_ms.load());
     damaged_files += disk.damaged_files;
+    trash_bytes += disk.trash_bytes;
+    dropped_copies += disk.dropped_copies;
   }
   combined_.kept_replicas = kept_replicas;
   combined_.kept_tails = kept_tails;
   combined_.wait_ms = wait_ms;
   combined_.damaged_files = damaged_files;
+  combined_.trash_bytes = trash_bytes;
+  combined_.dropped_copies = dropped_copies;
   const auto free_share = [](const LogDir* dir) {
     const partition::DiskState& disk = dir->storage().state();
     return disk.full

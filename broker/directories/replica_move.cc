@@ -186,8 +186,8 @@ void ReplicaMove::publish() {
       [&to = to_, copy = to_.replicas().hold(work_->replica)](Work& work) -> absl::Status {
         RETURN_IF_ERROR(publish_copy(to.storage().disk(), work.future, work.names,
                                      to.storage().path_of(work.replica)));
-        RETURN_IF_ERROR(to.storage().checkpoints().put({work.replica.topic, work.replica.partition},
-                                                       work.known));
+        RETURN_IF_ERROR(to.storage().checkpoints().put(
+            {{{work.replica.topic, work.replica.partition}, work.known}}));
         ASSIGN_OR_RETURN(*copy,
                          to.replicas().files().reopen(work.replica, work.known, /*clean=*/true));
         const Offset end = (*copy)->view().intact_end;
@@ -222,10 +222,14 @@ void ReplicaMove::cancel() {
 
 void ReplicaMove::release_if_unassigned() {
   const metadata::Image& image = *context_.image;
-  if (from_.storage().assigned(image, id_) != nullptr) return;
-  if (phase_ == Phase::kCommitting && to_.storage().assigned(image, id_) != nullptr) return;
+  const bool is_assigned =
+      from_.storage().assigned(image, id_) != nullptr ||
+      (phase_ == Phase::kCommitting && to_.storage().assigned(image, id_) != nullptr);
+  // A snapshot may hide a deletion, and an undelete under another name.
+  if (is_assigned && image.topic(id_.topic)->name == work_->replica.topic) return;
   drop_copy();
-  if (phase_ != Phase::kCopying && from_.is_online()) from_.replicas().drop_held(/*keep=*/false);
+  if (phase_ != Phase::kCopying && from_.is_online())
+    from_.replicas().drop_held(image, /*keep=*/false);
   finish(absl::CancelledError());
 }
 
@@ -234,7 +238,7 @@ void ReplicaMove::check() {
   if (phase_ == Phase::kCommitting) {
     if (to_.storage().assigned(image, id_) != nullptr) {
       reached("move: a replica has changed its directory");
-      if (from_.is_online()) from_.replicas().drop_held(/*keep=*/!to_.is_online());
+      if (from_.is_online()) from_.replicas().drop_held(image, /*keep=*/!to_.is_online());
       if (to_.is_online()) to_.replicas().serve_held(image);
       return finish(to_.is_online() ? absl::OkStatus() : directory_failed(to_));
     }
@@ -283,7 +287,7 @@ void ReplicaMove::fail(const absl::Status& why) {
 
 void ReplicaMove::drop_copy() {
   if (std::exchange(holds_copy_, false) && to_.is_online())
-    to_.replicas().drop_held(/*keep=*/false);
+    to_.replicas().drop_held(*context_.image, /*keep=*/false);
 }
 
 void ReplicaMove::finish(const absl::Status& status) {

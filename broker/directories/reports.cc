@@ -70,7 +70,8 @@ void add_disk_health(LogDirs& dirs, const metadata::Image& image, proto::Heartbe
   // Sums, because the controller plans moves between brokers with them.
   uint64_t free = 0, total = 0;
   for (const LogDir* dir : dirs.online()) {
-    free += dir->storage().state().free_bytes;
+    // The trash counts as free, so that it blocks no move (S73).
+    free += dir->storage().state().free_bytes + dir->storage().state().trash_bytes;
     total += dir->storage().state().total_bytes;
   }
   heartbeat.set_disk_free_bytes(static_cast<int64_t>(free));

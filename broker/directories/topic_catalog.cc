@@ -62,6 +62,9 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
     for (const auto& [name, id] : image.topics_by_name()) record_topic(image, *image.topic(id));
   } else {
     for (const auto& [id, name] : delta.removed_topics) record_deletion(id);
+    for (const auto& [id, name] : delta.new_topics) {
+      if (delta.trash.contains(id)) std::erase(deleted_, id);  // undeleted
+    }
     for (const metadata::TopicPartition& id : delta.partitions) {
       record_partition(*image.topic(id.topic), id.index.value());
       record_tier(image, *image.topic(id.topic));

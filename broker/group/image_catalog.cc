@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::group {
@@ -17,7 +18,7 @@ std::optional<TopicInfo> info_of(const metadata::TopicImage* topic) {
 void ImageCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
   const bool topics =
       std::exchange(partition_count_, image.partition_count()) != image.partition_count() ||
-      !delta.new_topics.empty() || !delta.removed_topics.empty();
+      !delta.new_topics.empty() || !delta.removed_topics.empty() || !delta.purged_topics.empty();
   // The image never changes a set that is held here, so a change of the ACLs gives another pointer.
   const bool acls = std::exchange(acls_, image.acls()) != image.acls();
   const bool settings = metadata::affects_group_settings(delta);
@@ -37,6 +38,15 @@ std::optional<TopicInfo> ImageCatalog::topic(const Uuid& id) const {
   std::optional<TopicInfo> info;
   session_.with_image([&](const metadata::Image& image) { info = info_of(image.topic(id)); });
   return info;
+}
+
+std::string ImageCatalog::stored_name(const Uuid& id) const {
+  std::string name;
+  session_.with_image([&](const metadata::Image& image) {
+    if (const metadata::TopicImage* topic = image.topic(id)) name = topic->name;
+    if (image.trashed(id) != nullptr) name = trash_name(id);
+  });
+  return name;
 }
 
 void ImageCatalog::each_topic(absl::FunctionRef<void(const std::string& name)> visit) const {

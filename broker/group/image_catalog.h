@@ -24,6 +24,7 @@ class ImageCatalog final : public Catalog {
   uint64_t version() const override { return version_.load(std::memory_order_acquire); }
   std::optional<TopicInfo> topic_by_name(std::string_view name) const override;
   std::optional<TopicInfo> topic(const Uuid& id) const override;
+  std::string stored_name(const Uuid& id) const override;
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override;
   bool offsets_have_topic_ids() const override;
   metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const override;

@@ -17,6 +17,7 @@
 #include "common/escape.h"
 #include "common/probe.h"
 #include "common/status.h"
+#include "common/topic_names.h"
 
 namespace barnabas::group {
 
@@ -267,6 +268,7 @@ void Shard::add_facts(CoordinatorFacts& facts) const {
   });
   for (const auto& [name, group] : coordination_->table.groups()) {
     for (const auto& [topic, partitions] : group->offsets.committed()) {
+      if (is_trash_name(topic)) continue;
       for (const auto& [partition, offset] : partitions) {
         facts.offsets.push_back({name, topic, partition, offset.offset});
       }

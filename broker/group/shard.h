@@ -106,7 +106,7 @@ class Shard final : public coordinator::StateMachine<Command, Effects, Coordinat
   bool waits_for_appends(const Command& command) const override {
     return std::holds_alternative<FetchOffsetsCommand>(command);
   }
-  // Both delete the committed offsets of deleted topics.
+  // Both delete the committed offsets of deleted topics, or move them to the trash and back.
   void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
   void reconcile_topics(Now now, Effects& effects) override;
 

@@ -105,6 +105,11 @@ void BrokerMetrics::show_disk(Exposition& into) const {
   into.gauge("barnabas_kept_replicas",
              "Directories set aside after a disaster recovery or an election",
              sources_.disk.kept_replicas.load());
+  into.gauge("barnabas_trash_bytes", "Bytes of deleted topics that are kept for an undelete",
+             sources_.disk.trash_bytes.load());
+  into.counter("barnabas_trash_dropped_replicas_total",
+               "Replicas of deleted topics that were removed early because a disk ran low",
+               sources_.disk.dropped_copies.load());
   into.gauge("barnabas_disk_slow_sync_seconds",
              "Slowest sync of the last minute while syncs repeatedly take 0.5 s or more; else 0",
              static_cast<double>(sources_.disk.wait_ms.load()) / 1000);

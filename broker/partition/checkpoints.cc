@@ -142,22 +142,27 @@ absl::Status Checkpoints::write_starts(const std::map<Name, Offset>& starts) {
   return absl::OkStatus();
 }
 
-absl::Status Checkpoints::put(const Name& name, const Known& known) {
-  RETURN_IF_ERROR(forget({name}));
-  const auto with = [&name](auto entries, auto value) {
-    entries[name] = value;
-    return entries;
-  };
-  if (known.lineage > Lineage{0}) {
-    RETURN_IF_ERROR(
-        write_lineages(with(lineages_, LineageMark{*known.lineage, known.high_watermark})));
+absl::Status Checkpoints::put(const std::map<Name, Known>& replicas) {
+  std::set<Name> names;
+  for (const auto& [name, known] : replicas) names.insert(name);
+  RETURN_IF_ERROR(forget(names));
+  LineageMarks lineages = lineages_;
+  storage::OffsetCheckpoint marks = high_watermarks_;
+  std::map<Name, Offset> starts;
+  for (const auto& [name, known] : replicas) {
+    if (known.lineage > Lineage{0}) lineages[name] = {*known.lineage, known.high_watermark};
+    marks[name] = known.high_watermark;
+    if (known.local_start > Offset{0}) starts[name] = *known.local_start;
   }
-  RETURN_IF_ERROR(directory_.write_high_watermarks(with(high_watermarks_, known.high_watermark)));
-  high_watermarks_[name] = known.high_watermark;
-  if (known.local_start > Offset{0}) RETURN_IF_ERROR(write_starts({{name, *known.local_start}}));
+  if (lineages != lineages_) RETURN_IF_ERROR(write_lineages(std::move(lineages)));
+  RETURN_IF_ERROR(directory_.write_high_watermarks(marks));
+  high_watermarks_ = std::move(marks);
+  if (!starts.empty()) RETURN_IF_ERROR(write_starts(starts));
   MutexLock lock(mutex_);
-  RETURN_IF_ERROR(directory_.write_recovery_points(with(recovery_points_, known.recovery_point)));
-  recovery_points_[name] = known.recovery_point;
+  storage::OffsetCheckpoint points = recovery_points_;
+  for (const auto& [name, known] : replicas) points[name] = known.recovery_point;
+  RETURN_IF_ERROR(directory_.write_recovery_points(points));
+  recovery_points_ = std::move(points);
   return absl::OkStatus();
 }
 

@@ -55,8 +55,8 @@ class Checkpoints final : public RecoveryPoints {
                      const std::set<Name>& silent);
   // Checkpoints log start offsets before they move (LogStarts). They are on disk on return.
   absl::Status write_starts(const std::map<Name, Offset>& starts);
-  // Sets the entries of a replica that was copied here. They are on disk on return.
-  absl::Status put(const Name& name, const Known& known);
+  // Sets the entries of replicas that were copied or renamed. They are on disk on return.
+  absl::Status put(const std::map<Name, Known>& replicas);
   // The partitions that had committed records, according to the previous run's checkpoint.
   std::set<Name> with_records() const;
   // Removes the entries of deleted partitions, so that a new topic of the same name does not

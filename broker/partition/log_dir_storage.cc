@@ -8,6 +8,8 @@
 #include "broker/partition/shell/kept_tail.h"
 #include "common/probe.h"
 #include "common/status.h"
+#include "common/topic_names.h"
+#include "metadata/trash.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
 #include "storage/directory/state_files.h"
@@ -43,11 +45,32 @@ absl::StatusOr<std::unique_ptr<LogDirStorage>> LogDirStorage::open(Options optio
       new LogDirStorage(std::move(options), disk, disk_loop, std::move(data)));
 }
 
+bool LogDirStorage::is_here(const metadata::PartitionImage* state) const {
+  if (state == nullptr || !state->has_replica(options_.self)) return false;
+  return !options_.one_of_several || state->directory_of(options_.self) == id_;
+}
+
 const metadata::PartitionImage* LogDirStorage::assigned(const metadata::Image& image,
                                                         const metadata::TopicPartition& id) const {
   const metadata::PartitionImage* state = image.partition(id);
-  if (state == nullptr || !state->has_replica(options_.self)) return nullptr;
-  return !options_.one_of_several || state->directory_of(options_.self) == id_ ? state : nullptr;
+  return is_here(state) ? state : nullptr;
+}
+
+const metadata::PartitionImage* LogDirStorage::assigned_or_trashed(
+    const metadata::Image& image, const metadata::TopicPartition& id) const {
+  const metadata::PartitionImage* state = metadata::live_or_trashed(image, id);
+  return is_here(state) ? state : nullptr;
+}
+
+bool LogDirStorage::belongs_in_trash(const metadata::Image& image,
+                                     const metadata::TopicPartition& id,
+                                     const std::string& topic) const {
+  INJECTED_BUG("partition: a deleted topic's files go at once", return false);
+  const metadata::PartitionImage* state = assigned_or_trashed(image, id);
+  // A directory that was copied by hand may have any name.
+  if (state == nullptr || !has_only_topic_name_characters(topic)) return false;
+  const metadata::TopicImage* live = image.topic(id.topic);
+  return live == nullptr || (state->undeleted_epoch > LeaderEpoch{0} && live->name != topic);
 }
 
 // From feature level 8, the controller compares the logs after an unclean stop, so a replica that

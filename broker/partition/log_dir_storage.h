@@ -19,6 +19,7 @@
 #include "broker/partition/disk_watch.h"
 #include "broker/partition/file_worker.h"
 #include "broker/partition/partitions.h"
+#include "broker/partition/trashed_copies.h"
 #include "storage/disk/error_policy.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
@@ -62,9 +63,17 @@ class LogDirStorage {
   // The partition's state if this directory is to hold a replica of it, else nullptr (S48).
   const metadata::PartitionImage* assigned(const metadata::Image& image,
                                            const metadata::TopicPartition& id) const;
+  // The same, also for a partition in the trash.
+  const metadata::PartitionImage* assigned_or_trashed(const metadata::Image& image,
+                                                      const metadata::TopicPartition& id) const;
+  // True if this directory's replica has to leave the name `topic`: the topic is in the trash, or
+  // was undeleted under another name. In the second case it comes back from the trash at once.
+  bool belongs_in_trash(const metadata::Image& image, const metadata::TopicPartition& id,
+                        const std::string& topic) const;
   storage::Disk& disk() { return disk_; }
   storage::DataDirectory& data() { return *data_; }
   Checkpoints& checkpoints() { return checkpoints_; }
+  TrashedCopies& trash() { return trash_; }
   storage::FlushScheduler& flusher() { return flusher_; }
   DiskState& state() { return *state_; }
 
@@ -94,6 +103,8 @@ class LogDirStorage {
                 std::unique_ptr<storage::DataDirectory> data)
       : options_(std::move(options)), disk_(disk), disk_loop_(disk_loop), data_(std::move(data)) {}
 
+  bool is_here(const metadata::PartitionImage* state) const;
+
   const Options options_;
   storage::Disk& disk_;
   Executor& disk_loop_;
@@ -101,6 +112,7 @@ class LogDirStorage {
   const std::unique_ptr<storage::DataDirectory> data_;
   const Uuid id_ = data_->identity().directory_id;
   Checkpoints checkpoints_{*data_};  // after recovery, written on the files thread
+  TrashedCopies trash_{disk_, *data_};
   DiskWatch watch_;
   absl::Status failed_;
   std::atomic<bool> vanished_ = false;

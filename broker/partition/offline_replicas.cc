@@ -71,6 +71,14 @@ void OfflineReplicas::check_last_epochs(const metadata::Image& image) {
 void OfflineReplicas::find_lost(const metadata::Image& image) {
   const std::set<Checkpoints::Name> missing = std::exchange(unopened_.missing, {});
   if (missing.empty()) return;
+  const storage::TopicCheckpoint& topics = directory_.data().topics();
+  for (const auto& [name, index] : missing) {
+    const auto stored = topics.find(name);
+    if (stored == topics.end()) continue;
+    const TopicPartition id{stored->second.id, PartitionIndex{index}};
+    if (!directory_.belongs_in_trash(image, id, name) || table_.find(id) != nullptr) continue;
+    lifecycle_.move_to_trash(image, directory_of(id, name), std::make_shared<Shell>());
+  }
   for (const TopicPartition& id : image.partitions_of(self_)) {
     if (directory_.assigned(image, id) == nullptr) continue;
     const Checkpoints::Name name{image.topic(id.topic)->name, id.index.value()};
@@ -95,7 +103,7 @@ void OfflineReplicas::find_lost(const metadata::Image& image) {
 void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
   const bool recovered = metadata::may_hold_unknown_replicas(image, self_);
   const auto keep = [&](const TopicPartition& id, const ReplicaDirectory& directory) {
-    if (directory_.assigned(image, id) != nullptr) return false;
+    if (directory_.assigned_or_trashed(image, id) != nullptr) return false;
     const metadata::PartitionImage* state = image.partition(id);
     if (!recovered && (state == nullptr || !directory_.is_one_of_several())) return false;
     const Shell here = table_.find(id);
@@ -126,6 +134,16 @@ void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
 }
 
 void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metadata::Delta& delta) {
+  const auto is_lost_in_trash = [&](const TopicPartition& id, const std::string& topic) {
+    if (!directory_.belongs_in_trash(image, id, topic)) return false;
+    lifecycle_.move_to_trash(image, directory_of(id, topic), std::make_shared<Shell>());
+    return true;
+  };
+  std::erase_if(unopened_.damaged, [&](const auto& damaged) {
+    return is_lost_in_trash(damaged.first, damaged.second.topic);
+  });
+  std::erase_if(lost_,
+                [&](const auto& lost) { return is_lost_in_trash(lost.first, lost.second.first); });
   for (auto entry = unopened_.damaged.begin(); entry != unopened_.damaged.end();) {
     const auto& [id, directory] = *entry;
     const metadata::PartitionImage* state = image.partition(id);
@@ -196,14 +214,24 @@ void OfflineReplicas::cannot_open(const ReplicaDirectory& replica, const std::st
   proposer_.out_of_service(partition_of(replica), why);
 }
 
+void OfflineReplicas::cannot_restore(const metadata::Image& image, const NewReplica& replica) {
+  const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
+  const std::string why(replica.opened.status().message());
+  LOG(ERROR) << directory_.path_of(directory) << " cannot be opened after an undelete: " << why;
+  cannot_open(directory, why);
+  handle_damaged(replica.id, *image.partition(replica.id));
+}
+
 std::set<Checkpoints::Name> OfflineReplicas::without_log() const {
   std::set<Checkpoints::Name> names = unopened_.missing;
+  names.insert(lifecycle_.opening().begin(), lifecycle_.opening().end());
   if (held_.has_value()) names.insert({held_->topic, held_->partition});
   for (const auto& [id, name] : lost_) names.insert(name);
   for (const auto& [id, directory] : unopened_.damaged) {
     names.insert({directory.topic, directory.partition});
   }
   for (const Retirement& retirement : lifecycle_.retiring()) {
+    if (retirement.from_trash) continue;
     names.insert({retirement.directory.topic, retirement.directory.partition});
   }
   return names;

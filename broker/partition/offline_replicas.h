@@ -36,6 +36,7 @@ class OfflineReplicas {
   void hold(ReplicaDirectory replica) { held_ = std::move(replica); }
   ReplicaDirectory release() { return std::exchange(held_, std::nullopt).value(); }
   void cannot_open(const ReplicaDirectory& replica, const std::string& why);
+  void cannot_restore(const metadata::Image& image, const NewReplica& replica);
 
   bool any_damaged() const { return !unopened_.damaged.empty(); }
   // The replicas whose logs are not open, including those that are being retired.

@@ -37,12 +37,14 @@ struct DiskState {
   std::atomic<uint64_t> free_bytes{0};
   std::atomic<uint64_t> total_bytes{0};
   std::atomic<uint64_t> free_min_bytes{0};
-  std::atomic<int64_t> room{INT64_MAX};    // see PartitionEnvironment::disk_room
-  std::atomic<int64_t> wait_ms{0};         // the slowest recent sync if the disk is slow, else 0
-  std::atomic<int32_t> kept_replicas{0};   // directories set aside after a disaster recovery
-  std::atomic<int32_t> kept_tails{0};      // of those, the copies of truncated records (S31)
-  std::atomic<bool> tail_kept{false};      // a copy was made since they were counted
-  std::atomic<uint64_t> damaged_files{0};  // as barnabas_damaged_files_total
+  std::atomic<int64_t> room{INT64_MAX};     // see PartitionEnvironment::disk_room
+  std::atomic<int64_t> wait_ms{0};          // the slowest recent sync if the disk is slow, else 0
+  std::atomic<int32_t> kept_replicas{0};    // directories set aside after a disaster recovery
+  std::atomic<int32_t> kept_tails{0};       // of those, the copies of truncated records (S31)
+  std::atomic<bool> tail_kept{false};       // a copy was made since they were counted
+  std::atomic<uint64_t> damaged_files{0};   // as barnabas_damaged_files_total
+  std::atomic<uint64_t> trash_bytes{0};     // of deleted topics; they go when the disk runs low
+  std::atomic<uint64_t> dropped_copies{0};  // the replicas that have gone so
 };
 
 // The progress of recover(); thread-safe.

@@ -3,6 +3,8 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
+
 #include "common/status.h"
 #include "storage/log/resources.h"
 
@@ -76,11 +78,20 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
                                                        ReplicaTable& table) {
   Checkpoints& checkpoints = directory_.checkpoints();
   RETURN_IF_ERROR(checkpoints.load());
+  RETURN_IF_ERROR(load_trash());
   storage::JournaledTails journaled;
   if (!clean) {
     ASSIGN_OR_RETURN(journaled, directory_.read_journals());
   }
   ASSIGN_OR_RETURN(const std::vector<ReplicaDirectory> found, directory_.find_replicas());
+  // A crash came between a replica's line in the trash checkpoint and its rename.
+  std::vector<TopicPartition> not_lost;
+  const std::shared_ptr<const TrashedCopies::Copies> trashed = directory_.trash().all();
+  for (const ReplicaDirectory& directory : found) {
+    const auto copy = trashed->find(partition_of(directory));
+    if (copy != trashed->end() && copy->second.is_lost) not_lost.push_back(copy->first);
+  }
+  directory_.trash().erase(not_lost);
   UnopenedReplicas unopened;
   unopened.missing = checkpoints.with_records();
   if (progress != nullptr) progress->found += static_cast<int64_t>(found.size());
@@ -153,12 +164,27 @@ absl::Status ReplicaFiles::remove_replayed_journals(const storage::JournaledTail
 }
 
 void ReplicaFiles::create(std::vector<NewReplica>& step) {
+  const std::shared_ptr<const TrashedCopies::Copies> copies = directory_.trash().all();
+  for (NewReplica& replica : step) {
+    const auto copy = copies->find(replica.id);
+    if (copy == copies->end()) continue;
+    replica.trash = copy->second.is_lost ? NewReplica::Trash::kLost : NewReplica::Trash::kKept;
+  }
+  const bool restores = step.front().trash == NewReplica::Trash::kKept;
+  const auto is_other_kind = [&](const NewReplica& replica) {
+    return (replica.trash == NewReplica::Trash::kKept) != restores;
+  };
+  step.erase(std::ranges::find_if(step, is_other_kind), step.end());
+  if (restores) return restore(step, *copies);
   // Checkpoints are keyed by name. After a crash or with a full disk they may still describe a
   // deleted topic of the same name, which the next start would take for this one.
   std::set<Checkpoints::Name> names;
   for (const NewReplica& replica : step) names.insert({replica.topic, replica.id.index.value()});
   const absl::Status forgotten = directory_.checkpoints().forget(names);
   const auto create_one = [&](NewReplica& replica) -> absl::StatusOr<Shell> {
+    if (replica.trash == NewReplica::Trash::kLost && !replica.may_lose_records) {
+      return absl::FailedPreconditionError("its copy was lost while the topic was deleted");
+    }
     RETURN_IF_ERROR(forgotten);
     RETURN_IF_ERROR(directory_.check_present());
     ASSIGN_OR_RETURN(const std::string path,
@@ -180,20 +206,29 @@ void ReplicaFiles::create(std::vector<NewReplica>& step) {
 }
 
 void ReplicaFiles::retire(const std::vector<Retirement>& step) {
-  std::set<Checkpoints::Name> gone;
-  for (const Retirement& retirement : step) {
+  const auto rename = [&](const Retirement& retirement) {
     const ReplicaDirectory& directory = retirement.directory;
     storage::DataDirectory& data = directory_.data();
     const absl::Status status =
         !retirement.suffix.empty() ? data.set_aside(directory, retirement.suffix, *random_)
         : retirement.keep          ? data.keep(directory, *random_)
                                    : data.retire(directory, retirement.stray, *random_);
-    // A step that stop() has interrupted is done twice.
-    if (status.ok() || absl::IsNotFound(status)) {
-      if (retirement.forget) gone.insert({directory.topic, directory.partition});
-    } else {
-      LOG(ERROR) << "retiring " << directory.name << ": " << status.message();
-    }
+    // It has gone to the trash, or stop() has interrupted the step, which is then done twice.
+    if (status.ok() || absl::IsNotFound(status)) return true;
+    LOG(ERROR) << "retiring " << directory.name << ": " << status.message();
+    return false;
+  };
+  std::vector<const Retirement*> from_trash, to_trash;
+  for (const Retirement& retirement : step) {
+    if (retirement.from_trash && rename(retirement)) from_trash.push_back(&retirement);
+    if (retirement.to_trash != nullptr) to_trash.push_back(&retirement);
+  }
+  note_removed_from_trash(from_trash);
+  move_to_trash(to_trash);
+  std::set<Checkpoints::Name> gone;
+  for (const Retirement& retirement : step) {
+    if (retirement.from_trash || !rename(retirement) || !retirement.forget) continue;
+    gone.insert({retirement.directory.topic, retirement.directory.partition});
   }
   if (absl::Status status = directory_.checkpoints().forget(gone); !status.ok()) {
     LOG(ERROR) << "forgetting " << gone.size() << " partitions: " << status.message();

@@ -22,6 +22,8 @@ struct NewReplica {
   TopicPartition id;
   std::string topic;
   metadata::TopicSettings settings;
+  bool may_lose_records = false;  // it may start empty although its copy in the trash is lost
+  enum class Trash { kNoCopy, kKept, kLost } trash = Trash::kNoCopy;
   bool has_directory = false;
   absl::StatusOr<Shell> opened{};
 };
@@ -32,6 +34,10 @@ struct Retirement {
   bool forget = false;      // remove its checkpoint entries
   bool keep = false;        // keep the directory until an operator removes it
   std::string suffix = {};  // if set, it ends the directory's new name (old_copies.h)
+  // If set, the replica in this slot is closed and goes to the trash. An empty slot stands for a
+  // lost copy. The other members apply if the directory does not get there.
+  std::shared_ptr<Shell> to_trash = nullptr;
+  bool from_trash = false;  // `forget` then removes its line; else the line marks a lost copy
   uint64_t number = 0;      // set by ReplicaLifecycle
 };
 
@@ -43,7 +49,8 @@ class ReplicaFiles {
   // See ReplicaManager::recover(). Inserts the replicas that it opens into `table`.
   absl::StatusOr<UnopenedReplicas> recover(bool clean, RecoveryProgress* progress,
                                            ReplicaTable& table);
-  // Shortens `step` to the replicas that it had time for, at least one.
+  // Shortens `step` to the replicas that it had time for, at least one. A replica that has a copy
+  // in the trash gets that.
   void create(std::vector<NewReplica>& step);
   void retire(const std::vector<Retirement>& step);
   // Opens a log that this process has closed, here or before it was copied. `clean`: closing
@@ -62,6 +69,13 @@ class ReplicaFiles {
                              const storage::JournaledTails& tails);
   absl::Status remove_replayed_journals(const storage::JournaledTails& journaled,
                                         const UnopenedReplicas& unopened);
+
+  // ---- replica_files_trash.cc ----
+  absl::Status load_trash();
+  absl::StatusOr<TrashedCopy> close_for_trash(const ReplicaDirectory& replica, Shell shell);
+  void move_to_trash(const std::vector<const Retirement*>& step);
+  void note_removed_from_trash(const std::vector<const Retirement*>& step);
+  void restore(std::vector<NewReplica>& step, const TrashedCopies::Copies& copies);
 
   PartitionEnvironment environment_;
   LogDirStorage& directory_;

@@ -6,12 +6,22 @@
 
 #include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
+#include "metadata/trash.h"
 
 namespace barnabas::partition {
 namespace {
 
 constexpr size_t kCreationsPerStep = 256;
 constexpr size_t kRetirementsPerStep = 2048;  // a rename each, and one checkpoint for all
+constexpr size_t kClosingsPerStep = 256;      // of those, the ones that go to the trash
+
+// True if an empty log on this broker hides no record that another replica could serve.
+bool may_lose_records(const metadata::PartitionImage& state, BrokerId self) {
+  const bool is_only_copy =
+      state.replication_factor() == 1 && state.in_sync.size() + state.eligible.size() <= 1;
+  return is_only_copy || !metadata::has_whole_copy(state, self) ||
+         (state.recovering && state.leader == self);
+}
 
 }  // namespace
 
@@ -77,6 +87,12 @@ void ReplicaLifecycle::create(const TopicPartition& id) {
 void ReplicaLifecycle::retire(Retirement retirement) {
   retirement.number = ++queued_;
   to_retire_.push_back(std::move(retirement));
+}
+
+void ReplicaLifecycle::move_to_trash(const metadata::Image& image, const ReplicaDirectory& replica,
+                                     std::shared_ptr<Shell> slot) {
+  const bool is_live = image.topic(replica.topic_id) != nullptr;
+  retire({.directory = replica, .stray = is_live, .forget = true, .to_trash = std::move(slot)});
 }
 
 ReplicaLifecycle::Assignment ReplicaLifecycle::assignment_of(const TopicPartition& id) const {
@@ -148,8 +164,14 @@ void ReplicaLifecycle::end_step() {
 
 void ReplicaLifecycle::begin_retirements() {
   stepping_ = true;
-  const auto count = static_cast<std::ptrdiff_t>(std::min(to_retire_.size(), kRetirementsPerStep));
-  std::vector<Retirement> step(to_retire_.begin(), to_retire_.begin() + count);
+  std::vector<Retirement> step;
+  size_t closings = 0;
+  for (const Retirement& retirement : to_retire_) {
+    if (step.size() == kRetirementsPerStep || closings == kClosingsPerStep) break;
+    step.push_back(retirement);
+    closings += retirement.to_trash != nullptr ? 1U : 0U;
+  }
+  const std::ptrdiff_t count = std::ssize(step);
   worker_.run([this, count, step = std::move(step)]() -> Task {
     files_.retire(step);
     return [this, count] {
@@ -185,7 +207,12 @@ void ReplicaLifecycle::begin_creations() {
         same_topic ? step.back().settings
                    : metadata::topic_settings(*image_, topic, options_.environment.self,
                                               options_.topic_defaults);
-    step.push_back({.id = creation.id, .topic = topic, .settings = std::move(settings)});
+    step.push_back({.id = creation.id,
+                    .topic = topic,
+                    .settings = std::move(settings),
+                    .may_lose_records = may_lose_records(*image_->partition(creation.id),
+                                                         options_.environment.self)});
+    opening_.insert({topic, creation.id.index.value()});
   }
   CHECK(!step.empty());
   worker_.run([this, step = std::move(step)]() mutable -> Task {
@@ -204,14 +231,7 @@ void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
     to_create_.pop_front();
     const Assignment assignment = assignment_of(replica.id);
     creating_.erase(replica.id);
-    if (assignment != Assignment::kWanted) {
-      if (replica.opened.ok()) (*replica.opened)->abandon();
-      if (replica.has_directory) {
-        retire({.directory = directory_of(replica.id, replica.topic),
-                .stray = assignment == Assignment::kUnknown});
-      }
-      continue;
-    }
+    if (discard_if_outdated(replica, assignment)) continue;
     if (!replica.opened.ok()) {
       creation_failed(replica);
       continue;
@@ -224,18 +244,51 @@ void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
     }
     here->update_settings(known->second);
     events_.starting(image, here);
-    if (awaited_.erase(replica.id) > 0) options_.environment.proposer.back_in_service(replica.id);
+    if (awaited_.erase(replica.id) > 0 || replica.trash == NewReplica::Trash::kLost) {
+      options_.environment.proposer.back_in_service(replica.id);
+    }
     published.partitions.insert(replica.id);
     table_.insert(here);
   }
+  opening_.clear();
   events_.published(image, published);
   end_step();
 }
 
-// Retries the creation after a full disk. Other errors do not go away by themselves.
+bool ReplicaLifecycle::discard_if_outdated(const NewReplica& replica, Assignment assignment) {
+  const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
+  const bool has_records = replica.trash == NewReplica::Trash::kKept;
+  if (directory_.belongs_in_trash(*image_, replica.id, replica.topic)) {
+    if (replica.opened.ok() || (replica.has_directory && has_records)) {
+      move_to_trash(*image_, directory, std::make_shared<Shell>(replica.opened.value_or(nullptr)));
+    } else if (replica.has_directory) {
+      retire({.directory = directory});
+    }
+    if (assignment == Assignment::kWanted) create(replica.id);  // under its new name
+    return true;
+  }
+  if (assignment == Assignment::kWanted) return false;
+  if (replica.opened.ok()) (*replica.opened)->abandon();
+  if (replica.has_directory) {
+    retire({.directory = directory,
+            .stray = assignment == Assignment::kUnknown,
+            .forget = has_records});
+  }
+  return true;
+}
+
+// Retries the creation after a full disk, and while a lost copy is still in the ISR or ELR. Other
+// errors do not go away by themselves.
 void ReplicaLifecycle::creation_failed(const NewReplica& replica) {
   const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
   const absl::Status& why = replica.opened.status();
+  if (replica.trash == NewReplica::Trash::kKept && replica.has_directory && !is_disk_failure(why)) {
+    return events_.damaged(*image_, replica);
+  }
+  if (replica.trash == NewReplica::Trash::kLost && !replica.may_lose_records) {
+    awaited_.insert(replica.id);
+    return options_.environment.proposer.out_of_service(replica.id, std::string(why.message()));
+  }
   const bool no_space = absl::IsResourceExhausted(why);
   if (no_space && replica.has_directory) retire({.directory = directory});
   if (is_disk_failure(why)) {

@@ -23,6 +23,8 @@ class ReplicaLifecycle {
     std::function<void(const metadata::Image& image, const Shell& replica)> starting;
     // After each step of creations, with the replicas that it has added to the table.
     std::function<void(const metadata::Image& image, const metadata::Delta& added)> published;
+    // A replica is back from the trash, and cannot be opened.
+    std::function<void(const metadata::Image& image, const NewReplica& replica)> damaged;
   };
 
   ReplicaLifecycle(const PartitionsOptions& options, LogDirStorage& directory, ReplicaTable& table,
@@ -38,6 +40,9 @@ class ReplicaLifecycle {
   void image_changed(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void create(const TopicPartition& id);
   void retire(Retirement retirement);
+  // For a replica that LogDirStorage::belongs_in_trash(). `slot`: see Retirement::to_trash.
+  void move_to_trash(const metadata::Image& image, const ReplicaDirectory& replica,
+                     std::shared_ptr<Shell> slot);
   void advance();
   // Retries a failed write of the topic checkpoint.
   void tick();
@@ -52,6 +57,8 @@ class ReplicaLifecycle {
   const std::set<TopicPartition>& awaited() const { return awaited_; }
   void await(const TopicPartition& id) { awaited_.insert(id); }
   const std::deque<Retirement>& retiring() const { return to_retire_; }
+  // The replicas of the running step of creations. Those from the trash have checkpoint entries.
+  const std::set<Checkpoints::Name>& opening() const { return opening_; }
   // True if a step has retired directories since the last call.
   bool take_retired() { return std::exchange(retired_, false); }
 
@@ -71,6 +78,8 @@ class ReplicaLifecycle {
   void write_topics();
   void begin_creations();
   void created(const std::vector<NewReplica>& step);
+  // False: the image still wants the replica as it was created.
+  bool discard_if_outdated(const NewReplica& replica, Assignment assignment);
   void creation_failed(const NewReplica& replica);
   void run_apply_waiters();
 
@@ -86,6 +95,7 @@ class ReplicaLifecycle {
   std::deque<Retirement> to_retire_;
   std::map<TopicPartition, Assignment> creating_;  // the ids in to_create_
   std::set<TopicPartition> awaited_;
+  std::set<Checkpoints::Name> opening_;
   std::deque<std::pair<uint64_t, Task>> apply_waiters_;
   storage::TopicCheckpoint topics_;
   bool topics_stale_ = false;         // `topics_` is to be written before the next creation

@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "metadata/config_keys.h"
+#include "metadata/trash.h"
 
 namespace barnabas::partition {
 namespace {
@@ -36,7 +37,11 @@ ReplicaManager::ReplicaManager(PartitionsOptions options, LogDirStorage& directo
           throttles_.incoming()),
       lifecycle_(options_, directory, table_, files_, worker_,
                  {.starting = std::bind_front(&ReplicaManager::update, this),
-                  .published = std::bind_front(&ReplicaManager::published, this)}),
+                  .published = std::bind_front(&ReplicaManager::published, this),
+                  .damaged =
+                      [this](const metadata::Image& image, const NewReplica& replica) {
+                        offline_.cannot_restore(image, replica);
+                      }}),
       offline_(options_.environment, directory, table_, files_, worker_, lifecycle_, old_copies_),
       compaction_(options_, directory.disk(), loop),
       upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, *options_.sizes, loop) {}
@@ -59,6 +64,7 @@ void ReplicaManager::tick() {
   upkeep_.tick(here, now);
   compaction_.tick(here, now);
   old_copies_.tick();
+  trash_.tick(now);
 }
 
 void ReplicaManager::update(const metadata::Image& image, const Shell& here) {
@@ -96,6 +102,7 @@ void ReplicaManager::apply(const metadata::Image& image, const metadata::Delta& 
   upkeep_.invalidate_checkpoints();
   own_epoch_ = own_epoch;
   old_copies_.image_changed(image);
+  trash_.image_changed(image, delta);
   // The first valid image is applied in full, since all earlier ones were skipped.
   const bool all = delta.whole || !judged_;
   if (!std::exchange(judged_, true)) offline_.check_recovered(image);
@@ -107,6 +114,11 @@ void ReplicaManager::apply(const metadata::Image& image, const metadata::Delta& 
     }
   }
   for (const TopicPartition& id : changed) {
+    if (const Shell here = table_.find(id);
+        here != nullptr && directory_.belongs_in_trash(image, id, here->topic())) {
+      move_to_trash(image, here);
+      continue;
+    }
     if (directory_.assigned(image, id) != nullptr) continue;
     // A topic counts as deleted only if the deletion was seen. A whole image that lacks the topic
     // may belong to another cluster, or may have been restored (S8).
@@ -159,6 +171,17 @@ void ReplicaManager::retire(const metadata::Image& image, const TopicPartition& 
   lifecycle_.retire({.directory = directory, .stray = stray, .forget = true});
 }
 
+void ReplicaManager::move_to_trash(const metadata::Image& image, const Shell& going) {
+  remove(going->id());
+  reached("broker: a replica of a deleted topic is kept");
+  // It resigns now, so that waiting requests fail at once. The files thread closes it.
+  metadata::PartitionImage leaderless = *metadata::live_or_trashed(image, going->id());
+  leaderless.leader = kNoBroker;
+  going->update(leaderless, own_epoch_, epochs_);
+  lifecycle_.move_to_trash(image, directory_of(going->id(), going->topic()),
+                           std::make_shared<Shell>(going));
+}
+
 void ReplicaManager::update_settings(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
   bool everything = all;
@@ -208,12 +231,18 @@ void ReplicaManager::serve_held(const metadata::Image& image) {
   published(image, added);
 }
 
-void ReplicaManager::drop_held(bool keep) {
-  worker_.run([slot = std::exchange(held_, nullptr)]() -> Task {
-    if (*slot != nullptr) (*slot)->abandon();
-    return [] {};
-  });
-  lifecycle_.retire({.directory = offline_.release(), .forget = true, .keep = keep});
+void ReplicaManager::drop_held(const metadata::Image& image, bool keep) {
+  const ReplicaDirectory replica = offline_.release();
+  std::shared_ptr<Shell> slot = std::exchange(held_, nullptr);
+  if (directory_.belongs_in_trash(image, partition_of(replica), replica.topic)) {
+    lifecycle_.move_to_trash(image, replica, std::move(slot));
+  } else {
+    worker_.run([slot = std::move(slot)]() -> Task {
+      if (*slot != nullptr) (*slot)->abandon();
+      return [] {};
+    });
+    lifecycle_.retire({.directory = replica, .forget = true, .keep = keep});
+  }
   lifecycle_.advance();
 }
 
@@ -228,6 +257,7 @@ void ReplicaManager::take_offline() {
   leaders_.stop();
   lifecycle_.abandon();
   old_copies_.abandon();
+  trash_.abandon();
 }
 
 absl::Status ReplicaManager::stop() {
@@ -246,6 +276,8 @@ absl::Status ReplicaManager::stop() {
     first = annotate(closed[i], directory_of(here[i]->id(), here[i]->topic()).name);
   }
   first.Update(directory_.checkpoints().write(here, offline_.without_log()));
+  // A lost copy must not pass for an empty one after a clean stop (S70).
+  first.Update(directory_.trash().save());
   // A replica that could not be opened was not checked, so the next start must run recovery.
   if (first.ok() && offline_.any_damaged()) {
     first = absl::FailedPreconditionError("a replica is offline because it is damaged");

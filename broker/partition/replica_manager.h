@@ -7,6 +7,7 @@
 //   ReplicaFiles         recovers, creates and retires logs       files thread
 //   ReplicaLifecycle     the queues of creations and retirements  metadata loop
 //   OldCopies            copies that wait for their replacement   metadata loop
+//   TrashKeeper          the copies of deleted topics             metadata loop
 //   OfflineReplicas      damaged and lost replicas                metadata loop
 //   CompactionScheduler  rounds of compaction                     metadata loop, background thread
 //   Upkeep               ticks, retention and checkpoints         metadata loop, upkeep thread
@@ -17,6 +18,7 @@
 #include "broker/partition/leaders.h"
 #include "broker/partition/log_start_writer.h"
 #include "broker/partition/throttles.h"
+#include "broker/partition/trash_keeper.h"
 #include "broker/partition/upkeep.h"
 
 namespace barnabas::partition {
@@ -44,6 +46,7 @@ class ReplicaManager final : public Partitions {
   // True if some replicas could not be created for lack of space. apply() retries them.
   bool lacks_replicas() const { return !lifecycle_.awaited().empty(); }
   SizeReporter* size_reporter() { return options_.sizes.get(); }
+  void add_to(proto::Heartbeat& heartbeat) const { trash_.add_to(heartbeat); }
   // Writes high watermark, recovery point and log start checkpoints; background deletion.
   void tick();
 
@@ -78,13 +81,14 @@ class ReplicaManager final : public Partitions {
   // Serves the replica in the slot, after the last such job. An empty slot counts as damage.
   void serve_held(const metadata::Image& image);
   // Retires the replica's files, if there are any. `keep`: see Retirement.
-  void drop_held(bool keep);
+  void drop_held(const metadata::Image& image, bool keep);
 
  private:
   // The local partitions that `delta` may have changed, or all of them if `all` is set.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;
   void retire(const metadata::Image& image, const TopicPartition& id, bool stray);
+  void move_to_trash(const metadata::Image& image, const Shell& going);
   // Ends all use of an open replica by this class.
   void remove(const TopicPartition& id);
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
@@ -102,6 +106,7 @@ class ReplicaManager final : public Partitions {
   Leaders leaders_;
   ReplicaLifecycle lifecycle_;
   OldCopies old_copies_{options_, directory_, worker_, lifecycle_};
+  TrashKeeper trash_{options_, directory_, table_, lifecycle_, old_copies_};
   OfflineReplicas offline_;
   CompactionScheduler compaction_;
   Upkeep upkeep_;

@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -87,6 +88,8 @@ class EntryGuard {
   Failure check_deletion(const metadata::Image& image, const proto::TopicName& topic) const;
   Failure check_group_settings(const proto::ConfigResource& group) const;
   void filter_descriptions();
+  void filter_deleted_topics();
+  void undelete_if_allowed();
 
   // `judge(entry, result)` returns why an entry is denied, and names it in `result`. `results`
   // finds the list in the response, which keeps the order of the request.
@@ -176,6 +179,40 @@ void EntryGuard::filter_descriptions() {
   };
 }
 
+void EntryGuard::filter_deleted_topics() {
+  answered_ = [caller = caller_, answered = std::move(answered_)](AdminAnswer answer) mutable {
+    if (answer.has_list_deleted_topics()) {
+      auto& topics = *answer.mutable_list_deleted_topics()->mutable_topics();
+      const auto is_hidden = [&](const proto::DeletedTopicView& topic) {
+        return !caller->access.allows(Operation::kDescribe, Resource::kTopic, topic.name());
+      };
+      topics.erase(std::remove_if(topics.begin(), topics.end(), is_hidden), topics.end());
+    }
+    answered(std::move(answer));
+  };
+}
+
+// Without Read, a new name would show the records to a caller that could never read them. The
+// cluster can stand in for a topic, as in CreateTopics and DeleteTopics.
+void EntryGuard::undelete_if_allowed() {
+  const proto::UndeleteTopicRequest& asked = request_.undelete_topic();
+  const auto check_topic_or_cluster = [this](Operation operation, const std::string& name) {
+    return caller_->access.allows(operation, Resource::kCluster)
+               ? Failure()
+               : caller_->check(operation, Resource::kTopic, name);
+  };
+  Failure failure = caller_->check(Operation::kRead, Resource::kTopic, asked.name());
+  if (!failure.failed()) failure = check_topic_or_cluster(Operation::kDelete, asked.name());
+  if (!failure.failed()) {
+    failure = check_topic_or_cluster(Operation::kCreate,
+                                     asked.new_name().empty() ? asked.name() : asked.new_name());
+  }
+  if (!failure.failed()) return execute_(request_, std::move(answered_));
+  AdminAnswer answer;
+  set_error(answer.mutable_error(), failure);
+  answered_(std::move(answer));
+}
+
 void EntryGuard::run(const metadata::Image& image) {
   const auto by_name = [this](const auto& topic, auto& result) {
     result.set_name(topic.name());
@@ -206,6 +243,15 @@ void EntryGuard::run(const metadata::Image& image) {
             result.set_id(topic.id());
             return check_deletion(image, topic);
           });
+    case AdminRequest::kListDeletedTopics:
+      filter_deleted_topics();
+      return execute_(request_, std::move(answered_));
+    case AdminRequest::kUndeleteTopic:
+      return undelete_if_allowed();
+    case AdminRequest::kPurgeTopics:
+      return execute_allowed(
+          *request_.mutable_purge_topics()->mutable_topics(),
+          [](AdminAnswer& a) { return a.mutable_purge_topics()->mutable_topics(); }, by_name);
     case AdminRequest::kDescribeTopics:
       // Without names, the handler lists only the topics that the caller may describe.
       filter_descriptions();

@@ -35,6 +35,9 @@ using Kind = proto::AdminRequest;
 inline constexpr OperationPermission kRows[] = {
     {Kind::kCreateTopics, kCreate, Scope::kTopicsOrCluster},
     {Kind::kDeleteTopics, kDelete, Scope::kTopicsOrCluster},
+    {Kind::kListDeletedTopics, kDescribe, Scope::kTopics},
+    {Kind::kUndeleteTopic, kCreate, Scope::kTopics},  // also Read and Delete on the old name
+    {Kind::kPurgeTopics, kDelete, Scope::kTopicsOrCluster},
     {Kind::kCreatePartitions, kAlter, Scope::kTopics},
     {Kind::kDescribeTopics, kDescribe, Scope::kTopics},  // its configs need DescribeConfigs
     {Kind::kAlterConfigs, kAlterConfigs, Scope::kConfigResources},

@@ -61,7 +61,7 @@ constexpr int kMaxChangedResources = 10'000;
 
 bool changes_too_much(const AdminRequest& request) {
   return std::max({request.create_topics().topics_size(), request.delete_topics().topics_size(),
-                   request.create_partitions().topics_size(),
+                   request.purge_topics().topics_size(), request.create_partitions().topics_size(),
                    request.restore_topics().topics_size(),
                    request.alter_configs().resources_size()}) > kMaxChangedResources;
 }

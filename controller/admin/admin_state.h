@@ -19,6 +19,7 @@ struct AdminState {
   BackupPages backups;
   Inventories inventories;                       // while a disaster recovery is pending
   std::shared_ptr<const Conditions> conditions;  // of this controller; may be null
+  const Clock* clock = nullptr;                  // checked against the majority (S64)
 };
 
 }  // namespace barnabas::controller

@@ -7,6 +7,7 @@
 #include <map>
 #include <string_view>
 
+#include "controller/admin/admin_state.h"
 #include "controller/admin/describe.h"
 #include "controller/decide/elect_leaders.h"
 #include "controller/decide/retire_broker.h"
@@ -65,7 +66,8 @@ proto::Decision handle_restore_topics(const ChangeContext& context,
 proto::Decision handle_delete_topics(const ChangeContext& context,
                                      const proto::AdminRequest& request,
                                      proto::AdminAnswer& answer) {
-  auto decided = decide_delete_topics(context.image, request.delete_topics(), context.limits);
+  auto decided = decide_delete_topics(context.image, request.delete_topics(), context.limits,
+                                      context.state.clock);
   for (const proto::DeletedTopic& topic : decided.answer.topics()) {
     const std::string warning = metadata::deletion_warning(topic.name());
     LOG_IF(WARNING, topic.error().code() == 0 && !warning.empty()) << warning;

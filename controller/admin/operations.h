@@ -71,6 +71,9 @@ struct Operation {
 
 ChangeHandler handle_create_topics;
 ChangeHandler handle_delete_topics;
+QueryHandler handle_list_deleted_topics;
+ChangeHandler handle_undelete_topic;
+ChangeHandler handle_purge_topics;
 ChangeHandler handle_alter_configs;
 ChangeHandler handle_create_partitions;
 ChangeHandler handle_elect_leaders;
@@ -108,6 +111,9 @@ QueryHandler handle_describe_mirrors;
 inline constexpr Operation kOperations[] = {
     {.kind = proto::AdminRequest::kCreateTopics, .change = handle_create_topics},
     {.kind = proto::AdminRequest::kDeleteTopics, .change = handle_delete_topics},
+    {.kind = proto::AdminRequest::kListDeletedTopics, .query = handle_list_deleted_topics},
+    {.kind = proto::AdminRequest::kUndeleteTopic, .change = handle_undelete_topic},
+    {.kind = proto::AdminRequest::kPurgeTopics, .change = handle_purge_topics},
     {.kind = proto::AdminRequest::kAlterConfigs, .change = handle_alter_configs},
     {.kind = proto::AdminRequest::kCreatePartitions, .change = handle_create_partitions},
     {.kind = proto::AdminRequest::kElectLeaders, .change = handle_elect_leaders},

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "controller/brokers/directory_placement.h"
+#include "controller/decide/dropped_copies.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/offline_replicas.h"
 #include "controller/decide/registration.h"
@@ -249,6 +250,14 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
   if (broker == nullptr || broker->epoch != who.epoch) return;
   if (heartbeat.has_directories() || heartbeat.cordoned() != broker->cordoned) {
     if (!handle_directories(who, heartbeat)) return;
+    broker = ledger_.working().broker(who.broker);
+  }
+  if (heartbeat.dropped_copies_size() > 0) {
+    const proto::Decision decision =
+        decide_dropped_copies(ledger_.working(), who, heartbeat.dropped_copies(), limits_);
+    // The broker repeats a report that Raft refuses.
+    if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
+    if (!ledger_.is_active()) return;
     broker = ledger_.working().broker(who.broker);
   }
   bool may_unfence = true;

@@ -36,6 +36,8 @@ class Clocks {
 
   void heartbeat(BrokerId broker, const proto::Heartbeat& heartbeat,
                  proto::HeartbeatAnswer& response);
+  // This controller's clock, as the majority has checked it.
+  const Clock& checked() const { return *own_; }
   void passive();
 
  private:

@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "common/probe.h"
@@ -13,6 +14,7 @@
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/retired_brokers.h"
+#include "metadata/trash.h"
 
 namespace barnabas::controller {
 
@@ -68,6 +70,13 @@ Failure check_directories(const Image& image, const proto::Register& command) {
 bool compares_restarted_replicas(const Image& image) {
   INJECTED_BUG("controller: elects a restarted replica without a comparison", return false);
   return metadata::is_finalized(image, metadata::Level::kVerifiedData);
+}
+
+// The copies in the trash are judged like the others, because they may lead after an undelete.
+std::vector<TopicPartition> partitions_to_judge(const Image& image, BrokerId broker) {
+  std::vector<TopicPartition> out = image.partitions_of(broker);
+  std::ranges::copy(metadata::trashed_partitions_of(image, broker), std::back_inserter(out));
+  return out;
 }
 
 // Decides whether the new incarnation still has the records that the previous one acknowledged.
@@ -137,9 +146,9 @@ class Trust {
       return;
     }
     std::set<Uuid> used;
-    image.for_each_partition_of(
-        before_->id,
-        [&](const TopicPartition&, const PartitionImage& state) { used.insert(held_in(state)); });
+    for (const TopicPartition& id : partitions_to_judge(image, before_->id)) {
+      used.insert(held_in(*metadata::live_or_trashed(image, id)));
+    }
     for (const Uuid& directory : used) {
       const bool goes = before_->has_directory(directory) && !is_registered(directory);
       if (!goes && !before_->absent_directories.contains(directory)) continue;
@@ -254,9 +263,9 @@ proto::Decision take_back_replicas(const Image& image, const Trust& trust, Broke
   proto::Decision decision;
   const auto eligibility = eligibility_in(image);
   PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
-  for (const TopicPartition& partition : image.partitions_of(id)) {
+  for (const TopicPartition& partition : partitions_to_judge(image, id)) {
     PartitionIntent intent;
-    const PartitionImage& state = *image.partition(partition);
+    const PartitionImage& state = *metadata::live_or_trashed(image, partition);
     intent.returned = trust.returned(state, id);
     if (!intent.returned) continue;
     // Also after a clean stop: the replica may have been unconfirmed when its directory vanished.
@@ -355,8 +364,8 @@ Registration decide_registration(const Image& image, const proto::Register& comm
     return broker == id ? restarted : eligibility_in(image)(broker);
   };
   PartitionSweep sweep(image, eligibility, limits.max_changes, out.decision);
-  for (const TopicPartition& partition : image.partitions_of(id)) {
-    const PartitionImage& state = *image.partition(partition);
+  for (const TopicPartition& partition : partitions_to_judge(image, id)) {
+    const PartitionImage& state = *metadata::live_or_trashed(image, partition);
     if (trust.returned(state, id)) out.again = true;
     PartitionIntent intent = trust.intent(state, id);
     if (const auto newer = newer_logs.find(partition); newer != newer_logs.end()) {

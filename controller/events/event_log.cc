@@ -111,6 +111,7 @@ class EventLog::PageWriter {
 
   std::string name_of(const Uuid& id) const {
     if (const metadata::TopicImage* topic = image_.topic(id)) return topic->name;
+    if (const metadata::TrashedTopic* trashed = image_.trashed(id)) return trashed->topic.name;
     const auto removed = log_.removed_names_.find(id);
     return removed == log_.removed_names_.end() ? id.text() : removed->second;
   }
@@ -136,9 +137,13 @@ void EventLog::add(LogIndex index, Term term, std::string_view payload,
   entry.time = loop_.clock().wall();
   entry.payload = payload;
   entry.new_term = std::exchange(term_, term) == term ? Term{0} : term;
-  for (const auto& [id, name] : delta.removed_topics) {
-    entry.removed_topics.push_back(id);
-    removed_names_[id] = name;
+  for (const auto* removed : {&delta.removed_topics, &delta.purged_topics}) {
+    for (const auto& [id, name] : *removed) {
+      // The trash has the name until the purge.
+      if (removed == &delta.removed_topics && delta.trash.contains(id)) continue;
+      entry.removed_topics.push_back(id);
+      removed_names_[id] = name;
+    }
   }
   bytes_ += sizeof(Entry) + payload.size();
   while (bytes_ > max_bytes_ && entries_.size() > 1) evict_oldest();

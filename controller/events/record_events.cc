@@ -40,9 +40,11 @@ class RecordDescriber {
     } else if (record.has_broker_change()) {
       describe(record.broker_change());
     } else if (record.has_topic()) {
-      add("topic_created").set_topic(record.topic().name());
+      add(record.topic().undeleted() ? "topic_undeleted" : "topic_created")
+          .set_topic(record.topic().name());
     } else if (record.has_remove_topic()) {
-      add("topic_deleted").set_topic(topic_name_(metadata::uuid_of(record.remove_topic().id())));
+      add(record.remove_topic().purged() ? "topic_purged" : "topic_deleted")
+          .set_topic(topic_name_(metadata::uuid_of(record.remove_topic().id())));
     } else if (record.has_partition()) {
       add_for(record.partition(), "partition_created",
               absl::StrCat("replicas ", broker_list(record.partition().replicas())));
@@ -142,7 +144,7 @@ const std::set<std::string>& event_types() {
         "config_changed",   "decommission_cancelled", "decommission_started", "feature_finalized",
         "isr_changed",      "leader_changed",         "leader_lost",          "partition_created",
         "quota_changed",    "replicas_changed",       "topic_created",        "topic_deleted",
-        "unclean_election", kControllerElected};
+        "topic_purged",     "topic_undeleted",        "unclean_election",     kControllerElected};
     for (int i = 0; i < Record::descriptor()->field_count(); ++i) {
       const google::protobuf::FieldDescriptor& kind = *Record::descriptor()->field(i);
       if (kind.number() == Record::kTenureFieldNumber) continue;  // shown as kControllerElected

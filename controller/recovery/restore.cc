@@ -149,6 +149,8 @@ Backup prepare_recovery(const Backup& source, WallTime now) {
   const std::string tier_owner = metadata::tier_owner(source.image);
   source.image.for_each_record([&](const proto::Record& known) {
     if (known.has_requests() || known.config().type() == proto::RESOURCE_TIERED_STORE) return;
+    // Its ISR may be outdated. Brokers report their copies, from which a resume can revive it.
+    if (known.topic().has_trashed()) return;
     proto::Record& record = *out.add_records() = known;
     if (record.has_register_broker()) fence_for_recovery(*record.mutable_register_broker(), index);
     if (record.has_partition()) depose_for_recovery(*record.mutable_partition(), tier_owner);

@@ -46,6 +46,7 @@ struct ReportedTopic {
   std::string name;
   std::map<int32_t, Holders> partitions;
   size_t logs = 0;
+  bool is_trashed = true;  // on every broker that has a log
 };
 
 std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
@@ -63,7 +64,9 @@ std::map<Uuid, ReportedTopic> reported_topics(const Inventories& inventories,
         if (std::max(log.last_epoch(), lineage) > kMaxAdoptedEpoch) continue;
         if (log.directory() < 0 || log.directory() >= command.directories_size()) continue;
         ReportedTopic& reported = out[id];
-        reported.name = topic.name();
+        // A copy in the trash has missed an undelete under another name.
+        if (reported.name.empty() || !topic.trashed()) reported.name = topic.name();
+        reported.is_trashed = reported.is_trashed && topic.trashed();
         const ReportedLog copy{log.last_epoch(), log.start(), log.end(), lineage, log.directory()};
         const auto [known, is_new] = reported.partitions[log.partition()].try_emplace(broker, copy);
         // A directory that was offline holds older copies of the replicas that were rebuilt.
@@ -161,7 +164,9 @@ class ResumePlanner {
     for (const auto& [id, topic] : reported) names.try_emplace(id, topic.name);
     std::set<Uuid> deleted;
     for (const auto& [id, name] : names) {
-      if (!catalogs_.was_deleted(id)) continue;
+      // A crash may have kept the deletion out of the catalogs.
+      const bool is_trashed = image_.topic(id) == nullptr && reported.at(id).is_trashed;
+      if (!is_trashed && !catalogs_.was_deleted(id)) continue;
       const size_t found = reported.contains(id) ? reported.at(id).partitions.size() : 0;
       if (revive_.contains(name)) {
         note(name, "revived", found);

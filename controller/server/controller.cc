@@ -26,6 +26,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       clocks_(ledger_, loop, options_.limits, *options_.conditions,
               [this] { tasks_.post([this] { hand_over(*node_, loop_, [] {}); }); }),
+      trash_expiry_(ledger_, loop, clocks_.checked()),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
       mover_(ledger_, brokers_.usage(), loop, options_.limits),
       admin_(
@@ -38,6 +39,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       sessions_(ledger_, feed_, brokers_, clocks_, admin_, loop, random, options_.limits,
                 options_.authorizer, *options_.conditions) {
   admin_.state().conditions = options_.conditions;
+  admin_.state().clock = &clocks_.checked();
 }
 
 absl::Status Controller::load() {
@@ -97,6 +99,7 @@ void Controller::batch_committed() {
   if (!is_active()) return;
   brokers_.committed();
   sessions_.committed();
+  trash_expiry_.watch();
   if (std::exchange(file_due_, false)) {
     tasks_.post([this] {
       if (!is_active()) return;
@@ -156,6 +159,7 @@ void Controller::active(Term) {
   ledger_.mark_unfinished();
   schedule_repair();
   if (options_.balance_leaders) balance_.active();
+  if (is_active()) trash_expiry_.watch();
   if (is_active()) mover_.active();
 }
 
@@ -245,6 +249,7 @@ void Controller::passive() {
   mover_.passive();
   brokers_.passive();
   clocks_.passive();
+  trash_expiry_.passive();
   sessions_.passive();
   admin_.state().inventories.clear();
 }

@@ -26,6 +26,7 @@
 #include "controller/brokers/balance.h"
 #include "controller/brokers/brokers.h"
 #include "controller/brokers/clocks.h"
+#include "controller/brokers/trash_expiry.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/mover.h"
 #include "controller/sessions/metadata_feed.h"
@@ -114,6 +115,7 @@ class Controller final : private Ledger::Watcher {
   MetadataFeed feed_;
   Brokers brokers_;
   Clocks clocks_;
+  TrashExpiry trash_expiry_;
   Balance balance_;
   Mover mover_;
   Admin admin_;

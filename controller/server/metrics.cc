@@ -28,6 +28,8 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
   into.gauge("barnabas_cluster_waiting_elections",
              "Leaderless partitions that wait for a second replica after an unclean restart",
              cluster.waiting_elections);
+  into.gauge("barnabas_cluster_deleted_topics", "Deleted topics that can still be undeleted",
+             cluster.deleted_topics);
   into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
              cluster.metadata_index);
 }
@@ -59,6 +61,7 @@ ClusterFacts collect_cluster_facts(const metadata::Image& image) {
   ClusterFacts out;
   out.topics = static_cast<int64_t>(image.topics_by_name().size());
   out.partitions = static_cast<int64_t>(image.partition_count());
+  out.deleted_topics = static_cast<int64_t>(image.trash().size());
   out.recovery_pending = metadata::is_recovery_pending(image);
   out.metadata_index = image.index().value();
   out.metadata_version = image.feature_level(metadata::kMetadataVersion);

@@ -27,6 +27,7 @@ struct ClusterFacts {
   int32_t metadata_version = 0;
   bool recovery_pending = false;
   int64_t waiting_elections = 0;
+  int64_t deleted_topics = 0;  // in the trash
 };
 
 // Scans the whole image. Call it on the loop that owns the image.

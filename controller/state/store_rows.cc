@@ -62,6 +62,11 @@ class Pieces {
     put(topic_key(topic.id));
   }
 
+  void add(const metadata::TrashedTopic& trashed) {
+    *fresh().mutable_topic() = metadata::trashed_topic_record(trashed);
+    put(topic_key(trashed.topic.id));
+  }
+
   void add(const TopicPartition& id, const metadata::PartitionImage& partition) {
     metadata::write_partition(id, partition, of_partition_.mutable_records(0)->mutable_partition());
     out_.push_back({partition_key(id), of_partition_.SerializeAsString()});
@@ -165,6 +170,7 @@ void StoreRows::after(const Image& image, const proto::Decision& decision,
   }
   brokers_.insert(delta.brokers.begin(), delta.brokers.end());
   for (const auto& [id, name] : delta.new_topics) topics_.insert(id);
+  topics_.insert(delta.trash.begin(), delta.trash.end());
   for (const TopicPartition& id : delta.partitions) partitions_.insert(partitions_.end(), id);
   configs_.insert(delta.configs.begin(), delta.configs.end());
   users_.insert(delta.users.begin(), delta.users.end());
@@ -190,6 +196,10 @@ std::vector<storage::StoreWrite> StoreRows::made(const Image& image) const {
     broker == nullptr ? pieces.remove(broker_key(id)) : pieces.add(*broker);
   }
   for (const Uuid& id : topics_) {
+    if (const metadata::TrashedTopic* trashed = image.trashed(id)) {
+      pieces.add(*trashed);
+      continue;
+    }
     const metadata::TopicImage* topic = image.topic(id);
     topic == nullptr ? pieces.remove(topic_key(id)) : pieces.add(*topic);
   }
@@ -230,6 +240,7 @@ std::vector<storage::StoreWrite> rows_of(const Image& image) {
       pieces.add({id, PartitionIndex{static_cast<int32_t>(i)}}, topic.partitions[i]);
     }
   }
+  for (const auto& [id, trashed] : image.trash()) pieces.add(trashed);
   for (const auto& [resource, values] : image.all_configs()) {
     pieces.add(resource.first, resource.second, values);
   }

@@ -21,6 +21,8 @@ namespace barnabas::storage {
 inline constexpr char kDeleteSuffix[] = "-delete";
 inline constexpr char kStraySuffix[] = "-stray";
 inline constexpr char kKeptSuffix[] = "-kept";  // never removed
+inline constexpr char kTrashSuffix[] =
+    "-trash";  // a deleted topic; the broker ends its grace period
 inline constexpr char kStraySinceName[] = "stray-since";
 
 // nullopt: `text` is not a valid stray-since file.

@@ -35,6 +35,8 @@ class Catalog {
   virtual uint64_t version() const = 0;
   virtual std::optional<TopicInfo> topic_by_name(std::string_view name) const = 0;
   virtual std::optional<TopicInfo> topic(const Uuid& id) const = 0;
+  // The topic's name, or its trash_name() while it can be undeleted. Empty: it is gone for good.
+  virtual std::string stored_name(const Uuid& id) const = 0;
   // In the order of the names. `visit` must not call the catalog.
   virtual void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const = 0;
   // Whether the finalized level lets committed offsets be stored with their topic's id.

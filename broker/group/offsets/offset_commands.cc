@@ -11,13 +11,10 @@
 #include "common/utf8.h"
 
 namespace barnabas::group {
-namespace {
 
 using kafka::ErrorCode;
 
-// Kafka's limit. The handler has already checked that the topic exists.
-
-// Looks up each topic name in the catalog once. Without a catalog, every offset is current.
+// Looks up each topic name and id in the catalog once. Without a catalog, every offset is current.
 class CurrentTopics {
  public:
   explicit CurrentTopics(const GroupTable& table) : catalog_(table.options.catalog.get()) {}
@@ -36,20 +33,45 @@ class CurrentTopics {
     INJECTED_BUG("group: offsets belong to a topic's name", return false);
     return id != id_of(topic);
   }
+  // As Catalog::stored_name(). Only with a catalog.
+  const std::string& stored_name(const Uuid& id) {
+    const auto [entry, added] = names_.try_emplace(id);
+    if (added) entry->second = catalog_->stored_name(id);
+    return entry->second;
+  }
+  // True if the offset has an id, and its topic is gone or is stored under another name.
+  bool is_misplaced(const std::string& topic, const StoredOffset& offset) {
+    if (catalog_ == nullptr || offset.topic_id.is_none()) return false;
+    INJECTED_BUG("group: offsets belong to a topic's name", return id_of(topic).is_none());
+    return stored_name(offset.topic_id) != topic;
+  }
 
  private:
   const Catalog* const catalog_;
   std::map<std::string, Uuid> ids_;
+  std::map<Uuid, std::string> names_;
 };
+
+namespace {
+
+// True if the group has committed offsets under this name for another topic than `id`.
+bool has_offsets_of_namesake(const Group& group, const std::string& topic, const Uuid& id) {
+  const auto found = group.offsets.committed().find(topic);
+  return found != group.offsets.committed().end() && found->second.begin()->second.topic_id != id;
+}
 
 FetchedOffset fetched(const Group* group, const std::string& topic, int32_t partition,
                       CurrentTopics& current) {
   FetchedOffset out;
   out.partition = partition;
-  const StoredOffset* stored =
-      group == nullptr ? nullptr : group->offsets.find_committed(topic, partition);
-  // The tombstone of a deleted topic's offset may not be committed yet.
-  if (stored == nullptr || current.was_deleted(topic, stored->topic_id)) return out;
+  if (group == nullptr) return out;
+  const StoredOffset* stored = group->offsets.find_committed(topic, partition);
+  // The tombstone of a deleted topic's offset may not be committed yet. Nor may the offset of an
+  // undeleted topic have moved back, and a consumer without an offset would reset its position.
+  if (stored == nullptr || current.was_deleted(topic, stored->topic_id)) {
+    stored = group->offsets.find_committed(trash_name(current.id_of(topic)), partition);
+  }
+  if (stored == nullptr) return out;
   out.offset = stored->offset;
   out.is_copied = stored->leader_epoch == kCopiedOffsetEpoch;
   out.leader_epoch = out.is_copied ? -1 : stored->leader_epoch;
@@ -117,6 +139,11 @@ void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, 
     TopicOffsetsToCommit& topic = command.topics[i];
     // The request may have waited, as a transactional one does for its verification.
     const bool deleted = current.was_deleted(topic.topic, topic.topic_id);
+    // The commit of a namesake may arrive before topic_deleted().
+    if (group != nullptr && with_ids && !deleted &&
+        has_offsets_of_namesake(*group, topic.topic, topic.topic_id)) {
+      copy_misplaced(*group, current, now, effects);
+    }
     for (size_t j = 0; j < topic.partitions.size(); ++j) {
       OffsetToCommit& offset = topic.partitions[j];
       ErrorCode& partition_error = answer.topics[i].partitions[j].error;
@@ -246,9 +273,10 @@ void OffsetCommands::topic_deleted(const std::string& deleted, Now now, Effects&
   const auto is_deleted = [&](const std::string& topic, const StoredOffset& offset) {
     if (topic != deleted) return false;
     // An offset of the next topic with this name may have arrived before this call.
-    return offset.topic_id.is_none() || offset.topic_id != current.id_of(topic);
+    return offset.topic_id.is_none() || table_.options.catalog == nullptr ||
+           current.stored_name(offset.topic_id) != topic;
   };
-  drop_obsolete(is_deleted, now, effects);
+  drop_obsolete(current, is_deleted, now, effects);
 }
 
 void OffsetCommands::reconcile(Now now, Effects& effects) {
@@ -256,8 +284,10 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
   if (catalog == nullptr) return;
   CurrentTopics current(table_);
   drop_obsolete(
+      current,
       [&](const std::string& topic, const StoredOffset& offset) {
-        return current.id_of(topic).is_none() || current.was_deleted(topic, offset.topic_id);
+        return offset.topic_id.is_none() ? current.id_of(topic).is_none()
+                                         : current.is_misplaced(topic, offset);
       },
       now, effects);
   if (!catalog->offsets_have_topic_ids()) return;
@@ -275,9 +305,38 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
   }
 }
 
+// Writes each offset that is under an outdated name again, under its topic's present one. False: a
+// copy has to wait, because it would supersede the offset of an open transaction.
+bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now now,
+                                    Effects& effects) {
+  std::vector<OffsetChange> copies;
+  bool is_complete = true;
+  group.offsets.each_working(
+      [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+        if (!current.is_misplaced(topic, offset)) return;
+        const std::string& name = current.stored_name(offset.topic_id);
+        if (name.empty()) return;
+        const StoredOffset* const there = group.offsets.find_working(name, partition);
+        if (is_trash_name(name)) {
+          if (there == nullptr || *there != offset) copies.push_back({name, partition, offset});
+        } else if (there != nullptr && there->topic_id == offset.topic_id) {
+          return;  // a copy, or a commit since the undelete
+        } else if (transactional_.involves(group.id(), name, partition)) {
+          is_complete = false;
+        } else {
+          copies.push_back({name, partition, offset});
+        }
+      });
+  // A namesake's offset must be in the trash before a copy overwrites it.
+  std::ranges::stable_partition(copies, is_trash_name, &OffsetChange::topic);
+  table_.append_changes(group, std::move(copies), false, now, effects);
+  return is_complete;
+}
+
 // A tombstone deletes a partition's committed and pending offsets alike. So it is written only if
 // all of them are obsolete.
-void OffsetCommands::drop_obsolete(IsObsolete is_obsolete, Now now, Effects& effects) {
+void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now,
+                                   Effects& effects) {
   using Place = std::pair<std::string, int32_t>;
   std::map<std::string, std::map<Place, bool>> verdicts;  // by group
   transactional_.each_open([&](const std::string& group, const std::string& topic,
@@ -287,6 +346,11 @@ void OffsetCommands::drop_obsolete(IsObsolete is_obsolete, Now now, Effects& eff
   });
   for (const auto& [name, group] : table_.groups()) {
     const std::string& id = name;
+    // The next reconcile() retries.
+    if (!copy_misplaced(*group, current, now, effects)) {
+      verdicts.erase(id);
+      continue;
+    }
     const bool has_open = verdicts.contains(id);
     group->offsets.each_working(
         [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
@@ -332,7 +396,8 @@ void OffsetCommands::expire_group(Group& group, Now now, Effects& effects) {
   bool all = true;
   group.offsets.each_working(
       [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
-        const bool used = !simple && !empty && topics->contains(topic);
+        // The grace period bounds the life of an offset in the trash.
+        const bool used = is_trash_name(topic) || (!simple && !empty && topics->contains(topic));
         const bool due = wall >= group.expiry_of(offset, table_.options.offsets_retention);
         if (due && !used) {
           expired.push_back({topic, partition, std::nullopt});

@@ -6,6 +6,9 @@
 //
 // An offset belongs to a topic id. One without an id belongs to the topic that has its name, and is
 // stored again with that topic's id as soon as the finalized level allows it.
+//
+// Records are keyed by topic name. So the offsets of a topic in the trash are stored under its
+// trash_name(), where a namesake cannot overwrite them, and move back after an undelete (S71).
 
 #pragma once
 
@@ -22,6 +25,8 @@
 
 namespace barnabas::group {
 
+class CurrentTopics;
+
 class OffsetCommands {
  public:
   OffsetCommands(GroupTable& table, TransactionalOffsets& transactional)
@@ -31,7 +36,7 @@ class OffsetCommands {
   void handle(Token token, const FetchOffsetsCommand& command, Now now, Effects& effects);
   void handle(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
   void topic_deleted(const std::string& deleted, Now now, Effects& effects);
-  // Catches up on deletions that this shard has missed, and gives ids to offsets without one.
+  // Catches up on deletions, undeletes and purges, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);
   // Deletes offsets older than the retention time, and empty groups that have no offset left.
   void expire(Now now, Effects& effects);
@@ -39,7 +44,9 @@ class OffsetCommands {
  private:
   kafka::ErrorCode check_commit(const CommitOffsetsCommand& command, Group* group) const;
   using IsObsolete = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
-  void drop_obsolete(IsObsolete is_obsolete, Now now, Effects& effects);
+  // `current` is the view of the topics that `is_obsolete` uses.
+  void drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now, Effects& effects);
+  bool copy_misplaced(Group& group, CurrentTopics& current, Now now, Effects& effects);
   void expire_group(Group& group, Now now, Effects& effects);
 
   GroupTable& table_;

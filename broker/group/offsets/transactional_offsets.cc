@@ -68,6 +68,17 @@ bool TransactionalOffsets::involves(const std::string& group) const {
          std::ranges::find(in_flight_, group, &InFlight::group) != in_flight_.end();
 }
 
+bool TransactionalOffsets::involves(const std::string& group, const std::string& topic,
+                                    int32_t partition) const {
+  const auto is_place = [&](const OffsetChange& change) {
+    return change.partition == partition && change.topic == topic;
+  };
+  return table_.pending_offsets.contains(group, topic, partition) ||
+         std::ranges::any_of(in_flight_, [&](const InFlight& commit) {
+           return commit.group == group && std::ranges::any_of(commit.changes, is_place);
+         });
+}
+
 void TransactionalOffsets::each_open(PendingOffsets::Visit visit) const {
   table_.pending_offsets.each_of_all(visit);
   for (const InFlight& commit : in_flight_) {

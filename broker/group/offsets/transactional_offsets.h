@@ -34,6 +34,7 @@ class TransactionalOffsets {
   void hide_unstable(const std::string& group, FetchOffsetsAnswer& answer) const;
   // True if the group has an offset that is pending, or on its way to the log.
   bool involves(const std::string& group) const;
+  bool involves(const std::string& group, const std::string& topic, int32_t partition) const;
   // Visits all such offsets.
   void each_open(PendingOffsets::Visit visit) const;
   void clear() { in_flight_.clear(); }

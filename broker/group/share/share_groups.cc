@@ -79,8 +79,9 @@ ShareGroups::Check ShareGroups::check_room(const ShareGroup* group,
 
 // The share coordinators remove the state of a deleted topic themselves.
 bool ShareGroups::forget_deleted_topics(ShareGroup& group) const {
+  const Catalog& catalog = *table_.options.catalog;
   return std::erase_if(group.topics, [&](const auto& topic) {
-           return !table_.options.catalog->topic(topic.first).has_value();
+           return catalog.stored_name(topic.first).empty();
          }) > 0;
 }
 
@@ -97,8 +98,9 @@ void ShareGroups::handle(Token token, const DescribeShareGroupCommand& command, 
   const ShareGroup& group = entry->second;
   DescribeShareGroupAnswer answer{.epoch = group.epoch};
   for (const auto& [id, topic] : group.topics) {
-    if (!table_.options.catalog->topic(id).has_value()) continue;
-    answer.topics.push_back({id, topic.name, topic.tracked});
+    // An undelete may have renamed the topic.
+    const std::optional<TopicInfo> live = table_.options.catalog->topic(id);
+    if (live.has_value()) answer.topics.push_back({id, live->name, topic.tracked});
   }
   std::ranges::sort(answer.topics, {}, &TopicInfo::name);
   if (command.with_members) {

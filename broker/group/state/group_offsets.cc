@@ -36,12 +36,15 @@ size_t GroupOffsets::committed_count() const {
   return count;
 }
 
-bool GroupOffsets::working_has(const std::string& topic, int32_t partition) const {
+const StoredOffset* GroupOffsets::find_working(const std::string& topic, int32_t partition) const {
   if (uncommitted_ != nullptr) {
     const auto newest = uncommitted_->find({topic, partition});
-    if (newest != uncommitted_->end()) return newest->second.value.has_value();
+    if (newest != uncommitted_->end()) {
+      const std::optional<StoredOffset>& value = newest->second.value;
+      return value.has_value() ? &*value : nullptr;
+    }
   }
-  return find_committed(topic, partition) != nullptr;
+  return find_committed(topic, partition);
 }
 
 bool GroupOffsets::working_empty() const {

@@ -56,7 +56,10 @@ class GroupOffsets {
   const StoredOffset* find_committed(std::string_view topic, int32_t partition) const;
   size_t committed_count() const;
 
-  bool working_has(const std::string& topic, int32_t partition) const;
+  const StoredOffset* find_working(const std::string& topic, int32_t partition) const;
+  bool working_has(const std::string& topic, int32_t partition) const {
+    return find_working(topic, partition) != nullptr;
+  }
   bool working_empty() const;
   void each_working(absl::FunctionRef<void(const std::string& topic, int32_t partition,
                                            const StoredOffset& offset)>

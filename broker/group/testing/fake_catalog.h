@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "broker/group/assignment/catalog.h"
+#include "common/topic_names.h"
 
 namespace barnabas::group {
 
@@ -28,6 +29,18 @@ class FakeCatalog final : public Catalog {
   }
   void delete_topic(const std::string& name) {
     topics_.erase(name);
+    ++version_;
+  }
+  void move_to_trash(const std::string& name) {
+    trash_[topics_.at(name).id] = topics_.at(name).partitions;
+    delete_topic(name);
+  }
+  void undelete(const Uuid& id, const std::string& name) {
+    topics_[name] = {id, name, trash_.at(id)};
+    purge(id);
+  }
+  void purge(const Uuid& id) {
+    trash_.erase(id);
     ++version_;
   }
   // For all groups.
@@ -56,6 +69,9 @@ class FakeCatalog final : public Catalog {
     }
     return std::nullopt;
   }
+  std::string stored_name(const Uuid& id) const override {
+    return trash_.contains(id) ? trash_name(id) : topic(id).value_or(TopicInfo()).name;
+  }
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override {
     for (const auto& [name, info] : topics_) visit(name);
   }
@@ -72,6 +88,7 @@ class FakeCatalog final : public Catalog {
 
  private:
   std::map<std::string, TopicInfo, std::less<>> topics_;
+  std::map<Uuid, int32_t> trash_;  // partitions by topic
   metadata::ConsumerGroupSettings consumer_;
   metadata::ShareGroupSettings share_;
   metadata::StreamsGroupSettings streams_;

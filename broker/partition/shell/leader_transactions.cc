@@ -1,5 +1,7 @@
 // The part of LeaderAppender that guards transactional batches and appends markers.
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 #include "broker/partition/shell/leader_appender.h"
@@ -72,6 +74,41 @@ std::optional<ProduceResult> LeaderAppender::append_marker(const MarkerArgs& arg
   if (answer.error != ErrorCode::kNone) return answer;
   INJECTED_BUG("transactions: a marker is acknowledged before it is replicated", return answer);
   return acknowledge(std::move(answer), end, /*acks=*/-1, deadline, loop, done, outcome);
+}
+
+bool LeaderAppender::precedes_undelete(Offset offset) const {
+  const LeaderEpoch undeleted = core_.state().undeleted_epoch;
+  if (core_.leader_epoch() == undeleted) return true;  // the first leader has appended nothing yet
+  // An offset below the log's start is no newer than the first record.
+  const LeaderEpoch epoch = log().epoch_before(std::max(offset, log().local_start()).next());
+  return epoch != kNoLeaderEpoch && epoch < undeleted;
+}
+
+// S72. Coordinators write no marker to a deleted topic, so these transactions would hold back
+// read_committed consumers forever. Each leader checks, because the markers may be truncated.
+std::optional<ProduceResult> LeaderAppender::abort_interrupted(Outcome& outcome) {
+  if (replica_.is_out_of_service() || producers_.lacks_batches_below() != kNoOffset) {
+    return std::nullopt;
+  }
+  if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
+    return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
+  }
+  const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
+  std::string markers;
+  for (const ActiveProducer& producer : producers_.state().describe()) {
+    if (producer.transaction_start == kNoOffset || !precedes_undelete(producer.transaction_start)) {
+      continue;
+    }
+    markers += kafka::marker_batch(
+        {producer.id, producer.epoch, /*commit=*/false, producer.coordinator_epoch}, now_ms);
+  }
+  if (!markers.empty()) {
+    Offset end;
+    ProduceResult answer = write(markers, end, outcome);
+    if (answer.error != ErrorCode::kNone) return answer;
+  }
+  interrupted_aborted_in_ = core_.leader_epoch();
+  return std::nullopt;
 }
 
 }  // namespace barnabas::partition

@@ -9,6 +9,7 @@
 #include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
+#include "metadata/trash.h"
 
 namespace barnabas::share {
 namespace {
@@ -27,8 +28,9 @@ Coordinator::Options coordinator_options(const metadata::ShareSettings& settings
   out.runner.shard.partition_exists = [&session =
                                            services.session](const metadata::TopicPartition& id) {
     bool exists = false;
-    session.with_image(
-        [&](const metadata::Image& image) { exists = image.partition(id) != nullptr; });
+    session.with_image([&](const metadata::Image& image) {
+      exists = metadata::live_or_trashed(image, id) != nullptr;
+    });
     return exists;
   };
   out.runner.shard.leader_epoch = [&session =

@@ -12,6 +12,7 @@
 
 #include "common/invariant.h"
 #include "metadata/records.h"
+#include "metadata/trash.h"
 
 namespace barnabas::controller {
 
@@ -213,7 +214,7 @@ bool check_decision(const metadata::Image& image, const proto::Decision& decisio
     const metadata::TopicPartition id = metadata::partition_id(change.topic_id(), change.index());
     const auto known = states.find(id);
     const PartitionImage* const before =
-        known != states.end() ? &known->second : image.partition(id);
+        known != states.end() ? &known->second : metadata::live_or_trashed(image, id);
     if (before == nullptr) continue;  // this decision creates it
     PartitionImage after = changed(*before, change);
     if (const Violation violation = record_violation(*before, change, after)) {

@@ -1,21 +1,37 @@
 #include "controller/decide/rules/partition_sweep.h"
 
 #include "controller/decide/rules/partition_invariants.h"
+#include "metadata/default_layers.h"
 
 namespace barnabas::controller {
 
 using metadata::TopicPartition;
 
+namespace {
+
+// In the trash no replica leads, and only a lost copy leaves the ISR.
+constexpr auto kEligibilityInTrash = [](BrokerId) {
+  return BrokerEligibility{.may_lead = false, .may_be_in_sync = true};
+};
+
+}  // namespace
+
 void PartitionSweep::load_topic(const Uuid& topic) {
   if (topic_ != nullptr && topic_->id == topic) return;
-  topic_ = image_.topic(topic);
-  settings_ = metadata::topic_settings(image_, topic_->name);
+  const metadata::TrashedTopic* trashed = image_.trashed(topic);
+  is_trashed_ = trashed != nullptr;
+  topic_ = is_trashed_ ? &trashed->topic : image_.topic(topic);
+  settings_ = is_trashed_ ? metadata::topic_settings(
+                                trashed->configs, metadata::cluster_defaults(image_.all_configs()))
+                          : metadata::topic_settings(image_, topic_->name);
 }
 
 PartitionRules PartitionSweep::rules(const TopicPartition& id) {
   load_topic(id.topic);
   const metadata::PartitionImage& now = topic_->partitions[static_cast<size_t>(id.index.value())];
-  PartitionRules out = rules_of(settings_, now.replication_factor(), eligibility_);
+  PartitionRules out =
+      rules_of(settings_, now.replication_factor(),
+               is_trashed_ ? EligibilityLookup(kEligibilityInTrash) : eligibility_);
   out.topic = topic_->name;
   return out;
 }

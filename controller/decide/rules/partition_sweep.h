@@ -21,7 +21,7 @@ class PartitionSweep {
       : image_(image), eligibility_(eligibility), room_(max_changes), decision_(decision) {}
 
   // Adds the change that the intent asks for, if there is one. Returns false if it does not fit; it
-  // is then left to Repair.
+  // is then left to Repair. The partition may be in the trash.
   bool add(const metadata::TopicPartition& id, const PartitionIntent& intent);
   // Likewise without an intent. A change that would break an invariant is left out, so that one
   // partition cannot hold up the failover of the others. That is as safe as one that does not fit.
@@ -40,6 +40,7 @@ class PartitionSweep {
   // Cached from the previous partition, because a sweep mostly goes topic by topic.
   const metadata::TopicImage* topic_ = nullptr;
   metadata::TopicSettings settings_;
+  bool is_trashed_ = false;
   bool complete_ = true;
 };
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "controller/decide/topics/tiers.h"
+#include "controller/decide/topics/trash.h"
 #include "metadata/default_layers.h"
 #include "metadata/published_keys.h"
 #include "metadata/schema_settings.h"
@@ -68,7 +68,7 @@ Failure check_deletion_enabled(const Image& image, const Limits& limits) {
 
 Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
                                                         const proto::DeleteTopicsRequest& command,
-                                                        const Limits& limits) {
+                                                        const Limits& limits, const Clock* clock) {
   Decided<proto::DeleteTopicsAnswer> out;
   // A topic that is named twice, whether by name or by id, gets an error and is not deleted.
   std::map<Uuid, int> named;
@@ -77,6 +77,7 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     if (!find(image, asked, &topic).failed()) ++named[topic->id];
   }
   const Failure disabled = check_deletion_enabled(image, limits);
+  TrashIntake trash(image, command.purge() ? nullptr : clock, limits);
   size_t gone = 0;
   for (const proto::TopicName& asked : command.topics()) {
     proto::DeletedTopic* answer = out.answer.add_topics();
@@ -99,8 +100,7 @@ Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const Image& image,
     ++gone;
     answer->set_name(topic->name);
     answer->set_id(topic->id.bytes());
-    out.decision.add_records()->mutable_remove_topic()->set_id(topic->id.bytes());
-    add_deleted_tier(image, *topic, out.decision);
+    answer->set_kept_until_ms(trash.add_deletion(*topic, out.decision));
   }
   return out;
 }

@@ -61,14 +61,15 @@ void switch_tier(const metadata::TopicImage& topic, size_t index, bool enable,
 }
 
 void add_deleted_tier(const metadata::Image& image, const metadata::TopicImage& topic,
-                      proto::Decision& decision) {
+                      proto::Decision& decision, std::optional<int64_t> delay_ms) {
   const metadata::Tier& tier = topic.partitions[0].tier;
   if (!tier) return;
   const std::string owner = metadata::tier_owner(image);
   if (owner.empty()) return;
   add_config(decision, proto::RESOURCE_TIERED_STORE, metadata::kDeletedTiersResource,
              metadata::tier_folder(owner, topic.id, tier->generation))
-      .set_value(absl::StrCat(metadata::topic_settings(image, topic.name).file_delete_delay_ms));
+      .set_value(absl::StrCat(
+          delay_ms.value_or(metadata::topic_settings(image, topic.name).file_delete_delay_ms)));
 }
 
 DecidedOrRefused<proto::CreateTopicsAnswer> decide_restore_topics(

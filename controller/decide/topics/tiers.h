@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "common/random.h"
@@ -17,9 +19,9 @@ metadata::Tier tier_of_new_partition(const metadata::Image& image, const Uuid& i
 void switch_tier(const metadata::TopicImage& topic, size_t index, bool enable,
                  proto::PartitionChange& change);
 
-// Has the topic's objects deleted, if it has any.
+// Has the topic's objects deleted, if it has any. The default delay is its file.delete.delay.ms.
 void add_deleted_tier(const metadata::Image& image, const metadata::TopicImage& topic,
-                      proto::Decision& decision);
+                      proto::Decision& decision, std::optional<int64_t> delay_ms = std::nullopt);
 
 DecidedOrRefused<proto::CreateTopicsAnswer> decide_restore_topics(
     const metadata::Image& image, const proto::RestoreTopicsRequest& command, Random& random,
