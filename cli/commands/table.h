@@ -15,6 +15,8 @@ void define_topic_add_partitions(Command& command);
 void define_topic_trim(Command& command);
 void define_topic_elect(Command& command);
 void define_topic_delete(Command& command);
+void define_topic_undelete(Command& command);
+void define_topic_purge(Command& command);
 void define_topic_apply(Command& command);
 void define_topic_export(Command& command);
 void define_quorum_status(Command& command);
@@ -140,6 +142,9 @@ inline constexpr CommandEntry kCommands[] = {
     {"topic elect", "Elect preferred leaders, or force a leader of a leaderless partition",
      define_topic_elect},
     {"topic delete", "Delete topics and their records", define_topic_delete},
+    {"topic undelete", "Bring back a deleted topic with its records and offsets",
+     define_topic_undelete},
+    {"topic purge", "Remove the records of deleted topics now", define_topic_purge},
     {"topic apply", "Create and change topics to match a YAML file", define_topic_apply},
     {"topic export", "Print topics as a file for topic apply", define_topic_export},
     {"quorum", "Manage the controller quorum"},

@@ -348,6 +348,14 @@ TEST_F(VerbsTest, TopicDeleteOfAnUnknownTopicExitsWith3UnlessThatIsFine) {
   EXPECT_EQ(topic_delete(client, output(), {{"x"}, true}), 0);
 }
 
+TEST_F(VerbsTest, TopicUndeleteNamesTheWayOutForALostPartition) {
+  given(proto::AdminRequest::kUndeleteTopic,
+        R"(undelete_topic { name: "b" partitions: 3 lost_partitions: 1 })");
+  EXPECT_EQ(run({"topic", "undelete", "a", "--as", "b"}), static_cast<int>(ExitCode::kPartial));
+  EXPECT_EQ(out.str(), "undeleted topic b  3 partitions\n");
+  EXPECT_NE(err.str().find("barnabas topic elect b --unclean"), std::string::npos);
+}
+
 TEST_F(VerbsTest, TopicDeleteSaysWhatAnInternalTopicHeld) {
   given(proto::AdminRequest::kDeleteTopics,
         R"(delete_topics { topics { name: "__consumer_offsets" } })");

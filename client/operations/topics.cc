@@ -78,8 +78,9 @@ Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
 }
 
 Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
-                                                const std::vector<std::string>& names) {
+                                                const std::vector<std::string>& names, bool purge) {
   proto::AdminRequest request;
+  request.mutable_delete_topics()->set_purge(purge);
   for (const std::string& name : names) {
     request.mutable_delete_topics()->add_topics()->set_name(name);
   }

@@ -39,7 +39,7 @@ struct AddedPartitions {
 Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
                                                 const TopicCreateOptions& options);
 Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
-                                                const std::vector<std::string>& names);
+                                                const std::vector<std::string>& names, bool purge);
 std::optional<Problem> check_partition_count(const AddPartitionsOptions& options);
 Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options);
 

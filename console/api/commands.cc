@@ -18,6 +18,7 @@
 #include "client/operations/share_groups.h"
 #include "client/operations/topics.h"
 #include "client/operations/transactions.h"
+#include "client/operations/trash.h"
 #include "client/operations/trim.h"
 #include "client/text/message_json.h"
 #include "common/escape.h"
@@ -148,10 +149,33 @@ CommandResponse topic_add_partitions(Call& call, CommandOptions& given) {
 
 CommandResponse topic_delete(Call& call, CommandOptions& given) {
   const auto names = given.required_list("topics");
+  const bool purge = given.flag("--purge");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto deleted = client::delete_topics(call.controllers, names);
+  const auto deleted = client::delete_topics(call.controllers, names, purge);
   if (!deleted.ok()) return deleted.problem();
   return respond_with_topics(deleted.value());
+}
+
+CommandResponse topic_undelete(Call& call, CommandOptions& given) {
+  client::UndeleteOptions options;
+  options.name = given.required_text("topic");
+  options.new_name = given.text("--as").value_or("");
+  options.id = given.text("--id").value_or("");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  const auto topic = client::undelete_topic(call.controllers, options);
+  if (!topic.ok()) return topic.problem();
+  return respond(client::message_json(topic.value()), {client::undelete_warning(topic.value())});
+}
+
+CommandResponse topic_purge(Call& call, CommandOptions& given) {
+  client::PurgeOptions options;
+  options.names = given.required_list("topics");
+  options.id = given.text("--id").value_or("");
+  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  const auto purged = client::purge_topics(call.controllers, options);
+  if (!purged.ok()) return purged.problem();
+  return respond(client::message_json(purged.value()), {},
+                 problems_of(purged.value().topics(), client::purge_problem));
 }
 
 CommandResponse topic_trim(Call& call, CommandOptions& given) {
@@ -284,6 +308,8 @@ constexpr AllowedCommand kAllowedCommands[] = {
     {"topic create", topic_create},
     {"topic add-partitions", topic_add_partitions},
     {"topic delete", topic_delete},
+    {"topic undelete", topic_undelete},
+    {"topic purge", topic_purge},
     {"topic trim", topic_trim},
     {"group seek", group_seek<false>},
     {"group delete", group_delete},

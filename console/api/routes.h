@@ -51,6 +51,7 @@ Handler describe_brokers;
 Handler sample_throughput;
 Handler list_events;
 Handler list_topics;
+Handler list_deleted_topics;
 Handler describe_topic;
 Handler list_partitions;
 Handler read_messages;
@@ -83,6 +84,7 @@ inline constexpr Route kRoutes[] = {
     {"throughput", sample_throughput},
     {"events", list_events},
     {"topics", list_topics},
+    {"deleted-topics", list_deleted_topics},
     {"topic", describe_topic},
     {"partitions", list_partitions},
     {"messages", read_messages},

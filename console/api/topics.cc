@@ -8,6 +8,7 @@
 #include "client/operations/group_facts.h"
 #include "client/operations/partition_logs.h"
 #include "client/operations/tiers.h"
+#include "client/operations/trash.h"
 #include "client/text/message_json.h"
 #include "console/api/log_totals.h"
 #include "console/api/paging.h"
@@ -90,6 +91,23 @@ Json partition_row(const proto::PartitionView& partition, const client::Partitio
 }
 
 }  // namespace
+
+client::Result<std::string> list_deleted_topics(Call& call) {
+  Paging paging(call.params);
+  if (call.params.problem()) return *call.params.problem();
+  const auto answer = client::list_deleted_topics(call.controllers);
+  if (!answer.ok()) return answer.problem();
+  std::vector<const proto::DeletedTopicView*> topics;
+  for (const proto::DeletedTopicView& topic : answer.value().topics()) {
+    if (paging.matches(topic.name())) topics.push_back(&topic);
+  }
+  std::ranges::reverse(topics);  // the last deletion first
+  std::vector<Json> rows;
+  for (const proto::DeletedTopicView* topic : paging.select(topics)) {
+    rows.push_back(client::message_json(*topic));
+  }
+  return paging.json(rows);
+}
 
 client::Result<std::string> list_topics(Call& call) {
   Paging paging(call.params);

@@ -8,6 +8,7 @@ import { button, emptyState, errorBox, pageHeader } from "./lib/widgets.js";
 import { aclsPage } from "./pages/acls.js";
 import { brokerPage, brokersPage, settingsPage } from "./pages/brokers.js";
 import { clientPage, clientsPage } from "./pages/clients.js";
+import { deletedTopicsPage } from "./pages/deleted_topics.js";
 import { eventsPage } from "./pages/events.js";
 import { groupPage } from "./pages/group.js";
 import { groupsPage } from "./pages/groups.js";
@@ -39,6 +40,7 @@ const SECTIONS = [
   { group: "Cluster", path: "events", title: "Events", page: eventsPage },
   { group: "Cluster", path: "moves", title: "Replica moves", page: movesPage },
   { group: "Data", path: "topics", title: "Topics", page: topicsPage, item: topicPage },
+  { group: "Data", path: "deleted-topics", title: "Deleted topics", page: deletedTopicsPage },
   { group: "Data", path: "schemas", title: "Schemas", page: schemasPage, item: subjectPage },
   { group: "Data", path: "groups", title: "Consumer groups", page: groupsPage, item: groupPage },
   {

@@ -11,6 +11,7 @@
 #include "cli/commands/config/config_verbs.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
+#include "cli/output/record_layout.h"
 #include "cli/output/tally.h"
 #include "client/text/message_json.h"
 #include "kafka/errors.h"
@@ -65,7 +66,7 @@ int topic_create(AdminClient& client, const Output& output, const TopicCreateOpt
 }
 
 int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options) {
-  const auto answer = client::delete_topics(client, options.names);
+  const auto answer = client::delete_topics(client, options.names, options.purge);
   if (!answer.ok()) return output.fail(answer.problem());
   if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
   Tally tally(output);
@@ -78,6 +79,9 @@ int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOpt
       if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
     } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
       output.out << "deleted topic " << topic.name() << '\n';
+      if (topic.kept_until_ms() == 0) continue;
+      output.note(absl::StrCat("to undo this before ", date_text(topic.kept_until_ms()),
+                               ": barnabas topic undelete ", topic.name()));
     }
   }
   return tally.exit();
@@ -126,6 +130,8 @@ void define_topic_delete(Command& command) {
   auto& options = command.store<TopicDeleteOptions>();
   command.option("topics", options.names, "Topic names").required();
   command.option("--if-exists", options.if_exists, "Succeed if the topic does not exist");
+  command.option("--purge", options.purge,
+                 "Remove the records at once, so that no undelete is possible");
   command.destroys([&](const Context&) {
     std::string loss =
         client::with_topics("deletes", options.names) + " with all records and committed offsets";

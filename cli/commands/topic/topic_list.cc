@@ -81,7 +81,10 @@ void define_topic_list(Command& command) {
   auto& options = command.store<TopicListOptions>();
   command.watchable = true;
   command.option("--internal", options.internal, "Include internal topics");
+  auto& deleted = command.store<bool>();
+  command.option("--deleted", deleted, "List the deleted topics that can still be undeleted");
   command.run = [&](const Context& context) {
+    if (deleted) return topic_list_deleted(context.client, context.output);
     options.hidden = hidden_topics(context);
     return topic_list(context.client, context.output, options);
   };

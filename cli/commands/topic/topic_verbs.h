@@ -13,6 +13,7 @@ using client::TopicCreateOptions;
 struct TopicDeleteOptions {
   std::vector<std::string> names;
   bool if_exists = false;
+  bool purge = false;
 };
 
 struct TopicListOptions {
@@ -37,6 +38,7 @@ struct TopicTrimOptions {
 int topic_create(AdminClient& client, const Output& output, const TopicCreateOptions& options);
 int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options);
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options);
+int topic_list_deleted(AdminClient& client, const Output& output);
 // `brokers` are asked for offsets and sizes; nullptr, or none that answers: without those.
 int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& output,
                    const TopicDescribeOptions& options);

@@ -18,7 +18,7 @@ import { topicHealth } from "./topics.js";
 function deleteTopicDialog(topic) {
   confirmDialog({
     title: "Delete topic",
-    text: "This deletes the topic and all its records. It cannot be undone.",
+    text: "This deletes the topic and all its records. It can be undeleted only during its grace period, by default an hour.",
     typed: topic,
     submit: "Delete topic",
     async run() {

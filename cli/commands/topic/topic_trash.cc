@@ -1,0 +1,106 @@
+// barnabas topic list --deleted, barnabas topic undelete, barnabas topic purge.
+
+#include <absl/strings/str_cat.h>
+
+#include <string>
+
+#include "cli/commands/table.h"
+#include "cli/commands/topic/topic_verbs.h"
+#include "cli/output/record_layout.h"
+#include "cli/output/table.h"
+#include "cli/output/tally.h"
+#include "client/operations/trash.h"
+#include "client/text/message_json.h"
+
+namespace barnabas::cli {
+namespace {
+
+constexpr char kDeletedIdHelp[] = "Topic ID from topic list --deleted, if several have this name";
+
+int topic_undelete(AdminClient& client, const Output& output,
+                   const client::UndeleteOptions& options) {
+  const auto answer = client::undelete_topic(client, options);
+  if (!answer.ok()) return output.fail(answer.problem());
+  const proto::UndeleteTopicAnswer& topic = answer.value();
+  if (output.data()) {
+    output.print_data(client::message_json(topic));
+  } else if (!output.quiet) {
+    output.out << "undeleted topic " << topic.name() << "  "
+               << counted(topic.partitions(), "partition", "partitions") << '\n';
+  }
+  const std::string warning = client::undelete_warning(topic);
+  if (warning.empty()) return 0;
+  output.err << "warning: " << warning << '\n';
+  return static_cast<int>(ExitCode::kPartial);
+}
+
+int topic_purge(AdminClient& client, const Output& output, const client::PurgeOptions& options) {
+  const auto answer = client::purge_topics(client, options);
+  if (!answer.ok()) return output.fail(answer.problem());
+  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
+  Tally tally(output);
+  for (const proto::DeletedTopic& topic : answer.value().topics()) {
+    if (tally.add(client::purge_problem(topic)) && !output.data() && !output.quiet) {
+      output.out << "purged topic " << topic.name() << '\n';
+    }
+  }
+  return tally.exit();
+}
+
+}  // namespace
+
+int topic_list_deleted(AdminClient& client, const Output& output) {
+  const auto answer = client::list_deleted_topics(client);
+  if (!answer.ok()) return output.fail(answer.problem());
+  const auto& topics = answer.value().topics();
+  if (output.data()) {
+    output.print_data(client::message_json(answer.value()), "topics");
+    return 0;
+  }
+  if (output.quiet) {
+    for (const proto::DeletedTopicView& topic : topics) output.out << topic.name() << '\n';
+    return 0;
+  }
+  if (topics.empty()) {
+    output.note("no deleted topic is kept");
+    return 0;
+  }
+  Table table({{"topic"},
+               {"partitions", Align::kRight},
+               {"lost", Align::kRight},
+               {"deleted"},
+               {"kept until"},
+               {"id"}});
+  for (const proto::DeletedTopicView& topic : topics) {
+    table.add({topic.name(), absl::StrCat(topic.partitions()),
+               absl::StrCat(topic.lost_partitions()), date_text(topic.deleted_ms()),
+               date_text(topic.kept_until_ms()), id_text(topic.id())});
+  }
+  output.print(table);
+  return 0;
+}
+
+void define_topic_undelete(Command& command) {
+  auto& options = command.store<client::UndeleteOptions>();
+  command.option("topic", options.name, "Name of the deleted topic").required();
+  command.option("--as", options.new_name, "New name, if another topic has taken the old one");
+  command.option("--id", options.id, kDeletedIdHelp);
+  command.run = [&](const Context& context) {
+    return topic_undelete(context.client, context.output, options);
+  };
+}
+
+void define_topic_purge(Command& command) {
+  auto& options = command.store<client::PurgeOptions>();
+  command.option("topics", options.names, "Names of deleted topics").required();
+  command.option("--id", options.id, kDeletedIdHelp);
+  command.destroys([&](const Context&) {
+    return client::with_topics("purges deleted", options.names) +
+           " with all records and committed offsets, which cannot be undone";
+  });
+  command.run = [&](const Context& context) {
+    return topic_purge(context.client, context.output, options);
+  };
+}
+
+}  // namespace barnabas::cli

@@ -1,0 +1,33 @@
+// Lists, undeletes and purges deleted topics.
+
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/admin_client.h"
+
+namespace barnabas::client {
+
+struct UndeleteOptions {
+  std::string name;
+  std::string new_name;  // empty: `name`
+  std::string id;        // as text; empty: the topic of this name that was deleted last
+};
+
+struct PurgeOptions {
+  std::vector<std::string> names;
+  std::string id;  // as text; empty: all deleted topics with these names
+};
+
+Result<proto::ListDeletedTopicsAnswer> list_deleted_topics(AdminClient& client);
+Result<proto::UndeleteTopicAnswer> undelete_topic(AdminClient& client,
+                                                  const UndeleteOptions& options);
+Result<proto::DeleteTopicsAnswer> purge_topics(AdminClient& client, const PurgeOptions& options);
+
+// Empty if every partition is back.
+std::string undelete_warning(const proto::UndeleteTopicAnswer& topic);
+std::optional<Problem> purge_problem(const proto::DeletedTopic& topic);
+
+}  // namespace barnabas::client
