@@ -34,6 +34,14 @@ int64_t count_mutations(const metadata::Image& image, const proto::AdminRequest&
     count += partitions_in(by_id ? image.topic(metadata::uuid_of(topic.id()))
                                  : image.topic_by_name(topic.name()));
   }
+  if (message.has_undelete_topic()) {
+    int64_t most = 0;
+    for (const auto& [id, trashed] : image.trash()) {
+      if (trashed.topic.name != message.undelete_topic().name()) continue;
+      most = std::max(most, partitions_in(&trashed.topic));
+    }
+    count += most;
+  }
   return count;
 }
 

@@ -14,6 +14,7 @@
 #include "common/probe.h"
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
+#include "metadata/trash.h"
 #include "storage/directory/leftovers.h"
 
 namespace barnabas::partition {
@@ -61,7 +62,7 @@ std::optional<OldCopies::Copy> OldCopies::parse(const std::string& name) {
 }
 
 const char* OldCopies::next_suffix(const Copy& copy) const {
-  const metadata::PartitionImage* state = image_->partition(copy.id);
+  const metadata::PartitionImage* state = metadata::live_or_trashed(*image_, copy.id);
   if (state == nullptr) {
     // Recovered metadata may lack a topic that was never deleted.
     return metadata::was_recovered(*image_) ? storage::kKeptSuffix : storage::kStraySuffix;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <string_view>
 #include <utility>
 
 #include "broker/group/state/refusals.h"
@@ -60,8 +61,29 @@ bool has_offsets_of_namesake(const Group& group, const std::string& topic, const
   return found != group.offsets.committed().end() && found->second.begin()->second.topic_id != id;
 }
 
+// Finds a group's committed offsets by topic id, under whichever name they are stored.
+class OffsetsByTopicId {
+ public:
+  const StoredOffset* find(const Group& group, const Uuid& id, int32_t partition) {
+    if (id.is_none()) return nullptr;
+    if (names_.empty()) {
+      for (const auto& [name, partitions] : group.offsets.committed()) {
+        names_.emplace(partitions.begin()->second.topic_id, name);
+      }
+    }
+    for (auto [next, end] = names_.equal_range(id); next != end; ++next) {
+      const StoredOffset* stored = group.offsets.find_committed(next->second, partition);
+      if (stored != nullptr && stored->topic_id == id) return stored;
+    }
+    return nullptr;
+  }
+
+ private:
+  std::multimap<Uuid, std::string_view> names_;  // filled at the first call
+};
+
 FetchedOffset fetched(const Group* group, const std::string& topic, int32_t partition,
-                      CurrentTopics& current) {
+                      CurrentTopics& current, OffsetsByTopicId& by_id) {
   FetchedOffset out;
   out.partition = partition;
   if (group == nullptr) return out;
@@ -69,7 +91,7 @@ FetchedOffset fetched(const Group* group, const std::string& topic, int32_t part
   // The tombstone of a deleted topic's offset may not be committed yet. Nor may the offset of an
   // undeleted topic have moved back, and a consumer without an offset would reset its position.
   if (stored == nullptr || current.was_deleted(topic, stored->topic_id)) {
-    stored = group->offsets.find_committed(trash_name(current.id_of(topic)), partition);
+    stored = by_id.find(*group, current.id_of(topic), partition);
   }
   if (stored == nullptr) return out;
   out.offset = stored->offset;
@@ -196,12 +218,13 @@ void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now
     }
   }
   CurrentTopics current(table_);
+  OffsetsByTopicId by_id;
   if (command.topics.has_value()) {
     for (const TopicPartitions& asked : *command.topics) {
       FetchedTopic& topic = answer.topics.emplace_back();
       topic.topic = asked.topic;
       for (const int32_t partition : asked.partitions) {
-        topic.partitions.push_back(fetched(group, asked.topic, partition, current));
+        topic.partitions.push_back(fetched(group, asked.topic, partition, current, by_id));
       }
     }
   } else if (group != nullptr) {
@@ -210,7 +233,7 @@ void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now
       topic.topic = name;
       for (const auto& [partition, offset] : partitions) {
         if (current.was_deleted(name, offset.topic_id)) continue;
-        topic.partitions.push_back(fetched(group, name, partition, current));
+        topic.partitions.push_back(fetched(group, name, partition, current, by_id));
       }
       if (topic.partitions.empty()) answer.topics.pop_back();
     }
@@ -315,6 +338,7 @@ bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now no
       [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
         if (!current.is_misplaced(topic, offset)) return;
         const std::string& name = current.stored_name(offset.topic_id);
+        INJECTED_BUG("group: drops the offsets of a topic in the trash", return);
         if (name.empty()) return;
         const StoredOffset* const there = group.offsets.find_working(name, partition);
         if (is_trash_name(name)) {

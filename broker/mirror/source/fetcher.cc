@@ -20,6 +20,14 @@ constexpr int16_t kNewestFetch = 16;
 }  // namespace
 
 void Fetcher::assign(const Target& target) {
+  // The source has undeleted a topic under another name. Responses name only its id.
+  if (const auto known = names_.find(target.topic);
+      known != names_.end() && !target.topic.is_none() && known->second != target.name) {
+    const auto is_outdated = [&](const Key& key) { return key.first == known->second; };
+    std::erase_if(slots_, [&](const auto& slot) { return is_outdated(slot.first); });
+    std::erase_if(to_examine_, is_outdated);
+    needs_full_ = true;
+  }
   const auto [place, is_new] = slots_.try_emplace(key_of(target), Slot{target});
   if (!is_new && place->second.target == target) return;
   const bool is_other_topic = !is_new && place->second.target.topic != target.topic;
