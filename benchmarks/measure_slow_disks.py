@@ -100,7 +100,7 @@ def create() -> None:
             cluster.create("wide", 10_000)
             time.sleep(15)  # the replicas open, and two checkpoints pass
         with bystander(cluster, "while they are deleted"):
-            cluster.barnabas("topic", "delete", "wide")
+            cluster.barnabas("topic", "delete", "wide", "--purge")
             time.sleep(5)
 
 

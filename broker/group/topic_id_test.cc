@@ -130,6 +130,54 @@ TEST_F(OffsetTopicIds, ALateDeletionSparesTheOffsetsOfTheNewTopic) {
   }
 }
 
+TEST_F(OffsetTopicIds, S71_OffsetsWaitInTheTrashWhileANamesakeCommits) {
+  commit(100);
+  const Uuid old = topic_id;
+  catalog->move_to_trash("t");
+  topic_id = catalog->set_topic("t", 1);
+  EXPECT_EQ(fetch(), -1);
+  commit(7);  // before the shard hears of the deletion
+  reload();
+  EXPECT_EQ(fetch(), 7);
+
+  catalog->undelete(old, "u");
+  const FetchOffsetsCommand of_old{"g", std::vector<TopicPartitions>{{"u", {0}}}, false};
+  const auto fetch_old = [&] {
+    return std::get<FetchOffsetsAnswer>(run(of_old)).topics.at(0).partitions.at(0).offset;
+  };
+  EXPECT_EQ(fetch_old(), 100) << "even before it has moved back";
+  reload();
+  EXPECT_EQ(fetch_old(), 100);
+  EXPECT_EQ(fetch(), 7);
+  EXPECT_EQ(machine->statistics().offsets, 2U);
+}
+
+TEST_F(OffsetTopicIds, APurgeDeletesTheOffsetsInTheTrash) {
+  commit(100);
+  catalog->move_to_trash("t");
+  reconcile();
+  EXPECT_EQ(fetch(), -1);
+  EXPECT_EQ(machine->statistics().offsets, 1U);
+  catalog->purge(topic_id);
+  reconcile();
+  EXPECT_EQ(machine->statistics().offsets, 0U);
+}
+
+TEST_F(OffsetTopicIds, AnOffsetFromTheTrashSupersedesNoNewerCommit) {
+  for (const bool transactional : {false, true}) {
+    commit(100);
+    catalog->move_to_trash("t");
+    reconcile();
+    catalog->undelete(topic_id, "t");
+    commit(101, transactional);
+    reconcile();
+    commit_transaction();
+    reload();
+    EXPECT_EQ(fetch(), 101);
+    EXPECT_EQ(machine->statistics().offsets, 1U);
+  }
+}
+
 TEST_F(OffsetTopicIds, AnOffsetWithoutAnIdGetsOneWhenTheLevelAllowsIt) {
   catalog->topic_ids = false;
   commit(100);

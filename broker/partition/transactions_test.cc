@@ -46,6 +46,21 @@ TEST_F(PartitionTransactions, TheLastStableOffsetWaitsUntilTheMarkerIsCommitted)
   EXPECT_EQ(consume(b, Offset{0}).values(), "ab");
 }
 
+TEST_F(PartitionTransactions, S72_AnUndeleteAbortsOnlyTheTransactionsThatWereOpenBeforeIt) {
+  lead_alone();
+  ASSERT_EQ(write(a, {7, 0, 0}), ErrorCode::kNone);
+  image.undeleted_epoch = image.leader_epoch.next();
+  lead(kSelf);
+  run();
+  EXPECT_EQ(a.partition->view().open_transactions, 0U);
+  EXPECT_EQ(a.partition->view().log_end, Offset{2});
+
+  ASSERT_EQ(write(a, {8, 0, 0}), ErrorCode::kNone);
+  lead(kSelf);
+  run();
+  EXPECT_EQ(a.partition->view().open_transactions, 1U);
+}
+
 TEST_F(PartitionTransactions, AMarkerDuringVerificationKeepsTheBatchOut) {
   lead_alone();
   const TransactionGuard guard = guard_of(a, 7, 0);

@@ -75,6 +75,7 @@ void TrashKeeper::remove(const TopicPartition& id, const TrashedCopy& copy) {
 }
 
 uint64_t TrashKeeper::missing_bytes() const {
+  INJECTED_BUG("partition: the trash stays on a low disk", return 0);
   const DiskState& disk = directory_.state();
   const uint64_t wanted = disk.free_min_bytes + std::min(kMaxMarginBytes, disk.total_bytes / 10);
   return wanted - std::min(wanted, disk.free_bytes.load());

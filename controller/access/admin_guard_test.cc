@@ -45,6 +45,8 @@ acl::Acl alice(Op operation, Resource resource, acl::Effect effect = acl::Effect
 
 // The operation with one entry for the topic "board", if it has entries.
 AdminRequest sample_request(const google::protobuf::FieldDescriptor& field, Scope scope) {
+  if (field.name() == "undelete_topic")
+    return parsed("undelete_topic {name: 'old' new_name: 'board'}");
   const char* entry = scope == Scope::kCluster            ? ""
                       : scope == Scope::kConfigResources  ? "resources {type: 2 name: 'board'}"
                       : field.name() == "describe_topics" ? "names: 'board'"
@@ -62,10 +64,14 @@ TEST(AdminMatrix, EveryOperationHasARowAndNeedsExactlyItsPermission) {
     const auto* row =
         find_permission(static_cast<AdminRequest::KindCase>(kinds.field(i)->number()));
     ASSERT_NE(row, nullptr) << "add it to controller/access/permissions.h";
+    if (row->kind == AdminRequest::kListDeletedTopics) continue;  // it is filtered, never refused
     AdminRequest request = sample_request(*kinds.field(i), row->scope);
     const auto outcome = [&](const char* principal, const std::vector<acl::Acl>& acls) {
       auto set = std::make_shared<acl::AclSet>();
       for (const acl::Acl& acl : acls) set->insert(acl);
+      for (const Op on_old : {Op::kRead, Op::kDelete}) {
+        set->insert(alice(on_old, Resource::kTopic, acl::Effect::kAllow, "old"));
+      }
       authorizer.publish(std::move(set));
       request.set_principal(principal);
       std::string said;
@@ -231,6 +237,40 @@ TEST_F(GuardedController, AListingAndItsPageTokenShowOnlyDescribableTopics) {
   const proto::DeletedTopic refused = ask_as("alice", by_id).delete_topics().topics(0);
   EXPECT_EQ(refused.error().code(), 29);
   EXPECT_EQ(refused.name(), "");
+}
+
+TEST(AdminMatrix, AnUndeleteNeedsReadAndDeleteOnTheOldNameAndCreateOnTheNew) {
+  acl::Authorizer authorizer({true, {}, false}, no_audit_log());
+  const AdminGuard guard(&authorizer, no_audit_log());
+  const std::vector<acl::Acl> needed = {
+      alice(Op::kRead, Resource::kTopic), alice(Op::kDelete, Resource::kTopic),
+      alice(Op::kCreate, Resource::kTopic, acl::Effect::kAllow, "new")};
+  for (size_t missing = 0; missing <= needed.size(); ++missing) {
+    auto set = std::make_shared<acl::AclSet>();
+    for (size_t i = 0; i < needed.size(); ++i) {
+      if (i != missing) set->insert(needed[i]);
+    }
+    authorizer.publish(std::move(set));
+    bool executed = false;
+    guard.call(
+        parsed("principal: 'User:alice' undelete_topic {name: 'board' new_name: 'new'}"), {},
+        [](const AdminAnswer& answer) { EXPECT_EQ(answer.error().code(), 29); },
+        [&](const AdminRequest&, AdminGuard::Answered) { executed = true; });
+    EXPECT_EQ(executed, missing == needed.size()) << missing;
+  }
+}
+
+TEST_F(GuardedController, TheListOfDeletedTopicsHasOnlyThoseThatTheCallerMayDescribe) {
+  for (const std::string name : {"a", "board"}) {
+    ask_as("root", create(name));
+    ask_as("root", parsed("delete_topics {topics {name: '" + name + "'}}"));
+  }
+  add({alice(Op::kDescribe, Resource::kTopic)});
+  const AdminRequest list = parsed("list_deleted_topics {}");
+  EXPECT_EQ(ask_as("root", list).list_deleted_topics().topics_size(), 2);
+  const auto shown = ask_as("alice", list).list_deleted_topics();
+  ASSERT_EQ(shown.topics_size(), 1);
+  EXPECT_EQ(shown.topics(0).name(), "board");
 }
 
 TEST_F(GuardedController, ARepeatedDeletionByIdGetsItsFirstResponse) {

@@ -75,6 +75,7 @@ bool compares_restarted_replicas(const Image& image) {
 // The copies in the trash are judged like the others, because they may lead after an undelete.
 std::vector<TopicPartition> partitions_to_judge(const Image& image, BrokerId broker) {
   std::vector<TopicPartition> out = image.partitions_of(broker);
+  INJECTED_BUG("controller: trusts a wiped copy in the trash", return out);
   std::ranges::copy(metadata::trashed_partitions_of(image, broker), std::back_inserter(out));
   return out;
 }

@@ -391,6 +391,12 @@ class Cluster(HistoryTest):
             self.event("final recreated", topic="a", end=end, committed=committed)
         self.expect({"outlived its topic": 2})
 
+    def test_an_undeleted_topic_has_its_record_and_its_offset(self):
+        self.finish()
+        for end, committed in [(1, 1), (0, 1), (1, -1001)]:
+            self.event("final undeleted", topic="a", end=end, committed=committed)
+        self.expect({"incomplete undelete": 2})
+
     def test_a_topic_is_in_its_acknowledged_state_or_in_an_unknown_one(self):
         lost = {"lost metadata change": 1}
         for states, counts in [({"a": 2}, {}), ({"a": 3}, {}), ({"a": 1}, lost), ({}, lost), ({"a": 2, "b": 1}, lost)]:

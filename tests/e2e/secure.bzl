@@ -12,6 +12,7 @@ SECURE_CORE = [
     "recovery_test",
     "share_admin_test",
     "tiered_reads_test",
+    "undelete_test",
 ]
 
 # Paths under tests/, by their beginning.

@@ -77,6 +77,7 @@ std::optional<ProduceResult> LeaderAppender::append_marker(const MarkerArgs& arg
 }
 
 bool LeaderAppender::precedes_undelete(Offset offset) const {
+  INJECTED_BUG("transactions: an undelete leaves transactions open", return false);
   const LeaderEpoch undeleted = core_.state().undeleted_epoch;
   if (core_.leader_epoch() == undeleted) return true;  // the first leader has appended nothing yet
   // An offset below the log's start is no newer than the first record.

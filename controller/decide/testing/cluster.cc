@@ -39,7 +39,8 @@ LogIndex Cluster::commit(const proto::Decision& decision) {
     broken = "I22: the snapshot differs";
   }
   for (const proto::Record& record : decision.records()) {
-    if (record.has_topic() && !topic_ids_.insert(metadata::uuid_of(record.topic().id())).second) {
+    if (record.has_topic() && !record.topic().undeleted() &&
+        !topic_ids_.insert(metadata::uuid_of(record.topic().id())).second) {
       broken = "I30: a topic id was used again";
     }
   }

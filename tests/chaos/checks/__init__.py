@@ -18,6 +18,7 @@ def check(history: History) -> Findings:
     replicas.check_compacted(history, findings)
     cluster.check_metadata(history, findings)
     cluster.check_recreated(history, findings)
+    cluster.check_undeleted(history, findings)
     schemas.check(history, findings)
     mirror.check(history, findings)
     cluster.check_processes(history, findings)

@@ -70,6 +70,14 @@ def check_recreated(history: History, findings: Findings) -> None:
                 f"{max(event['committed'], -1)}"))
 
 
+def check_undeleted(history: History, findings: Findings) -> None:
+    for event in history.events("final undeleted"):
+        if event["end"] != 1 or event["committed"] != 1:
+            findings.add("incomplete undelete", Example(
+                f"{event['topic']} had one record and committed offset 1, but has end offset {event['end']} and "
+                f"committed offset {max(event['committed'], -1)}"))
+
+
 def describe(state: Any) -> str:
     return "absent" if state is None else json.dumps(state)
 

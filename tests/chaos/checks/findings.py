@@ -22,6 +22,7 @@ ANOMALIES = {
     "diverged replicas": "Two replicas differ below the high watermark.",
     "lost metadata change": "A topic or a broker key is not in the state of its last acknowledged change.",
     "outlived its topic": "A recreated topic has a record or a committed offset of the deleted one.",
+    "incomplete undelete": "An undeleted topic lacks its record or its committed offset.",
     "schema id conflict": "One id stands for two schemas, or one schema has two ids.",
     "lost schema": "A broker does not know an acknowledged schema id.",
     "wrong validation": "A validating topic accepted an invalid record, or refused a valid one.",

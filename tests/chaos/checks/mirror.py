@@ -70,7 +70,7 @@ def is_explained(history: History, state: Event, row: dict[str, Any]) -> bool:
     configs = state["configs"][row["topic"]]
     match row["cause"]:
         case "source_recreated":
-            return bool(row["topic"].startswith("recreated-"))
+            return bool(row["topic"].startswith(("recreated-", "undeleted-")))
         case "source_overtook":
             return bool(row["copy"] and row["copy"]["end"] < source_start(history, row))
         case "source_truncated":

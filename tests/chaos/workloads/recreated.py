@@ -5,6 +5,7 @@ later, so its topic is given up.
 """
 
 import itertools
+from collections.abc import Callable
 
 import history
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, Producer, TopicPartition
@@ -29,7 +30,8 @@ def write(context: Context, topic: str) -> None:
         raise KafkaException(errors[0])
 
 
-def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
+def fill_steps(context: Context, admin: AdminClient, topic: str) -> list[Callable[[], object]]:
+    """Create the topic, write a record and commit offset 1."""
     limit = {"request_timeout": REQUEST_SECONDS}
 
     def create() -> None:
@@ -44,8 +46,11 @@ def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
         finally:
             consumer.close()
 
-    for step in (create, lambda: write(context, topic), commit,
-                 lambda: admin.delete_topics([topic], **limit)[topic].result(), create):
+    return [create, lambda: write(context, topic), commit]
+
+
+def run_steps(context: Context, steps: list[Callable[[], object]]) -> bool:
+    for step in steps:
         if context.stopping.wait(PAUSE_SECONDS):
             return False
         try:
@@ -53,6 +58,14 @@ def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
         except KafkaException:
             return False
     return True
+
+
+def recreate(context: Context, admin: AdminClient, topic: str) -> bool:
+    def delete() -> None:
+        admin.delete_topics([topic], request_timeout=REQUEST_SECONDS)[topic].result()
+
+    fill = fill_steps(context, admin, topic)
+    return run_steps(context, [*fill, delete, fill[0]])
 
 
 def recreate_topics(context: Context) -> None:
@@ -64,8 +77,8 @@ def recreate_topics(context: Context) -> None:
             return
 
 
-def read_topics(context: Context) -> None:
-    partitions = [TopicPartition(event["topic"], 0) for event in history.History(context.history).events("recreated")]
+def record_ends(context: Context, kind: str) -> None:
+    partitions = [TopicPartition(event["topic"], 0) for event in history.History(context.history).events(kind)]
     if not partitions:
         return
     admin = AdminClient({**context.config(), "log_level": 0})
@@ -73,8 +86,8 @@ def read_topics(context: Context) -> None:
     committed = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(GROUP, partitions)],
                                                   request_timeout=FINAL_SECONDS)[GROUP].result().topic_partitions
     for partition in committed:
-        history.add_event(context.history, "recreated", "final recreated", topic=partition.topic,
+        history.add_event(context.history, kind, f"final {kind}", topic=partition.topic,
                           end=ends[TopicPartition(partition.topic, 0)].result().offset, committed=partition.offset)
 
 
-WORKLOAD = Workload("recreated", None, [recreate_topics], finish=read_topics)
+WORKLOAD = Workload("recreated", None, [recreate_topics], finish=lambda context: record_ends(context, "recreated"))

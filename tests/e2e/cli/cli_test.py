@@ -281,7 +281,8 @@ class Shape(CliTest):
                 return {k: folded(v, k) for k, v in value.items()}
             if isinstance(value, list):
                 return [folded(v) for v in value]
-            return {"id": "ID", "index": "N", "seconds": 0.0, "timestamp_ms": 0}.get(key, value)
+            return {"id": "ID", "index": "N", "seconds": 0.0, "timestamp_ms": 0,
+                    "kept_until_ms": "N"}.get(key, value)
 
         with open("common/version.h") as header:
             version = re.search(r'kVersion = "(.*)"', header.read())[1]
@@ -296,7 +297,7 @@ class Shape(CliTest):
                  {"topic": "golden", "sent": 2, "acked": 2, "failed": 0, "bytes": 7, "seconds": 0.0}),
                 (("topic", "add-partitions", "golden", "--add", "1"), None,
                  {"topics": [{"name": "golden", "count": 2}], "index": "N"}),
-                (("topic", "delete", "golden"), None, {"topics": [topic], "index": "N"}),
+                (("topic", "delete", "golden"), None, {"topics": [{**topic, "kept_until_ms": "N"}], "index": "N"}),
                 (("version",), None, {"name": "barnabas", "version": version})):
             self.assertEqual(folded(self.asked(*words, stdin=stdin)), expected, words)
             if words[0] == "produce":

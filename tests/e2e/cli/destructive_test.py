@@ -35,6 +35,7 @@ class Destructive(CliTest):
         for words, loss in (
                 ("topic delete __consumer_offsets", "loses every group and its committed offsets"),
                 ("topic delete orders", "with all records"),
+                ("topic purge orders", "cannot be undone"),
                 ("topic trim orders --before end", "records of orders"),
                 ("topic elect orders --unclean", "lack acknowledged records"),
                 ("topic alter orders -c retention.ms=1000", "retention.ms: 604800000 -> 1000"),

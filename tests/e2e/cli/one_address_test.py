@@ -186,7 +186,8 @@ class AnOrdinaryUser(LoginTest):
             ("--op alter-configs --topic t",
              ["topic alter t -c retention.ms=86400000", "config set --topic t --unset retention.ms",
                                               "topic apply -f -"]),
-            ("--op delete --topic t", ["topic trim t --before end", "topic delete t"]),
+            ("--op delete --topic t", ["topic trim t --before end", "topic delete t", "topic list --deleted",
+                                       "topic undelete t", "topic delete t", "topic purge t"]),
         ]
         self.cluster.barnabas("user", "add", "bob", stdin=PASSWORD)
         settings = self.java_settings("bob", "SCRAM-SHA-512", "bob")
@@ -199,7 +200,9 @@ class AnOrdinaryUser(LoginTest):
                     cli(self.cluster, line, "--command-config", settings, stdin=topic_file)
         cli(self.cluster, "node undrain 1 --command-config", settings, exit_code=5)
         with open(os.path.join(self.cluster.directory, "controller-1", "logs", "audit.log"), encoding="utf-8") as audit:
-            self.assertTrue(any("User:bob" in line and "CreateTopics" in line for line in audit))
+            of_bob = "".join(line for line in audit if "User:bob" in line)
+        self.assertIn("CreateTopics", of_bob)
+        self.assertIn("UndeleteTopic", of_bob)
 
     def test_a_wrong_password_is_named(self):
         settings = self.java_settings("wrong", "SCRAM-SHA-512", password="wrong")

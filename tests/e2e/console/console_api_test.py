@@ -206,6 +206,14 @@ class Views(ConsoleTest):
                          [("topic_created", 0), ("partition_created", 11)])
         self.assertIn(rows[0], self.api.call("events")["rows"])
 
+    def test_a_deleted_topic_is_listed_and_can_be_undeleted(self):
+        self.create("regretted")
+        self.api.run("topic delete", {"topics": "regretted"})
+        [row] = self.api.call("deleted-topics", filter="regretted")["rows"]
+        self.assertEqual(self.api.run("topic undelete", {"topic": "regretted", "--id": row["id"]})["id"], row["id"])
+        self.api.run("topic delete", {"topics": "regretted", "--purge": True})
+        self.assertEqual(self.api.call("deleted-topics", filter="regretted")["rows"], [])
+
     def test_a_read_only_console_changes_nothing(self):
         self.create("kept")
         self.commit("kept", "kept", [0])
@@ -214,6 +222,7 @@ class Views(ConsoleTest):
         reset = {"group": "kept", "--to": "end"}
         for command, options in {
                 "topic create": {"names": "new"}, "topic delete": {"topics": "kept"},
+                "topic undelete": {"topic": "kept"}, "topic purge": {"topics": "kept"},
                 "topic add-partitions": {"topic": "kept", "--partitions": 2},
                 "config set": {"--topic": "kept", "changes": "retention.ms=1"},
                 "group seek": {**reset, "--execute": True}, "group delete": {"groups": "kept"},

@@ -21,6 +21,7 @@ class Pages(BrowserTest):
         for path, text in {"": "The cluster is healthy", "brokers": "Broker 3", "brokers/1": "log.dirs",
                            "quorum": "Controller 1", "events": "Broker registered", "moves": "No replicas are moving",
                            "topics": "No topics", "groups": "No consumer groups", "share-groups": "No share groups",
+                           "deleted-topics": "No deleted topics",
                            "transactions": "No transactions", "users": "No users", "acls": "No ACLs",
                            "quotas": "No quotas", "mirrors": "No mirrors", "settings": "min.insync.replicas",
                            "topics/none": "Could not describe topic none", "%": "no such page"}.items():

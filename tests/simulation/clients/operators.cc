@@ -225,6 +225,7 @@ void Operators::create_once() {
 void Operators::delete_once(const std::string& name) {
   AdminRequest request;
   request.mutable_delete_topics()->add_topics()->set_name(name);
+  request.mutable_delete_topics()->set_purge(true);
   calls_.call(std::move(request), [this, name](const AdminAnswer& answer, bool) {
     cluster_.note(absl::StrCat("operator is told: ", answer.ShortDebugString()));
     const int32_t code = answer.delete_topics().topics_size() != 1

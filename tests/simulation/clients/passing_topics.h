@@ -4,6 +4,8 @@
 //   create -> write (by name) -> read (by id, and by the id of the namesake before) -> delete
 //
 // With offsets, a group also fetches its offset before the read, and commits one after it.
+// With undeletes, the first deletion is undone, often under another name. The record and the offset
+// must then be back (S70, S71).
 //
 // Who is asked to write to a name may not have heard yet that it is another topic's now, and what
 // it takes may go with the old one. So a record has to be there only if all brokers knew the topic
@@ -12,7 +14,9 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "tests/simulation/checks/metadata/namesakes.h"
@@ -20,6 +24,7 @@
 #include "tests/simulation/clients/passing_offsets.h"
 #include "tests/simulation/clients/producer.h"
 #include "tests/simulation/clients/topic_admin.h"
+#include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/cluster/cluster.h"
 
 namespace barnabas::simulation {
@@ -30,10 +35,7 @@ class PassingTopics {
   PassingTopics(Cluster& cluster, SimExecutor& loop, std::unique_ptr<Random> random,
                 Findings& findings, TopicsKnown& known, Producer::IsBehind is_behind);
 
-  void start(bool with_offsets) {
-    with_offsets_ = with_offsets;
-    create();
-  }
+  void start(bool with_offsets, bool with_undeletes);
   void slow_down() { pause_ = std::chrono::seconds(10); }
   // The one that is there is the last one.
   void finish() { finishing_ = true; }
@@ -45,6 +47,8 @@ class PassingTopics {
   uint64_t deleted() const { return deleted_; }
   // How many had a namesake before them and gave what was written to them.
   uint64_t told_apart() const { return told_apart_; }
+  // How many gave their record after an undelete.
+  uint64_t undeleted() const { return undeleted_; }
 
  private:
   struct Topic {
@@ -54,8 +58,10 @@ class PassingTopics {
     bool unsure = false;  // a namesake or a commit may come to be at any later time
     bool with_offsets = false;
     int32_t partition = 0;
-    int64_t read = 0;      // the next offset to fetch
-    std::string expected;  // the record that has to be there; empty: none yet
+    int64_t read = 0;              // the next offset to fetch
+    std::string expected;          // the record that has to be there; empty: none yet
+    LogIndex undeleted_at{0};      // 0: it was not undeleted
+    Offset committed = kNoOffset;  // the group's offset before the deletion
   };
 
   std::unique_ptr<Client> new_client(const std::string& name);
@@ -70,6 +76,12 @@ class PassingTopics {
   void commit_offset();
   bool is_read(const kafka::FetchResponse& response);
   void erase();
+  void gone();
+  void call(proto::AdminRequest request, std::function<void(const proto::AdminAnswer&)> then);
+  void delete_by_mistake();
+  void undelete();
+  void check_undeleted();
+  bool may_have_lost_its_copies();
   Duration some_pause();
 
   Cluster& cluster_;
@@ -83,6 +95,7 @@ class PassingTopics {
   TopicAdmin admin_;
   PassingOffsets offsets_{*admin_client_};
   bool with_offsets_ = false;
+  std::optional<AdminCalls> calls_;                  // only with undeletes
   Duration pause_ = std::chrono::milliseconds(400);  // between two, at most
   bool finishing_ = false;
   bool busy_ = false;
@@ -97,6 +110,7 @@ class PassingTopics {
   uint64_t created_ = 0;
   uint64_t deleted_ = 0;
   uint64_t told_apart_ = 0;
+  uint64_t undeleted_ = 0;
 };
 
 }  // namespace barnabas::simulation

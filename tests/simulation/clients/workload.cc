@@ -193,7 +193,7 @@ void Workload::created(int topic, Uuid id) {
     programs_.push_back(new_program(i));
     produce(static_cast<size_t>(i));
   }
-  if (options_.churn) passing_.start(options_.churn_offsets);
+  if (options_.churn) passing_.start(options_.churn_offsets, options_.churn_undeletes);
   std::vector<std::string> topics;
   for (int i = 0; i < options_.topics; ++i) topics.push_back(topic_name(i));
   groups_.start(topics, options_.partitions);

@@ -37,9 +37,10 @@ struct WorkloadOptions {
   int records_per_batch_max = 4;
   size_t unacknowledged_max = 40;  // per producer
   size_t record_bytes = 60;
-  bool churn = true;           // topics come and go
-  bool churn_offsets = false;  // a group commits offsets on them
-  int segment_bytes = 0;       // of the topics that stay; 0: the default
+  bool churn = true;             // topics come and go
+  bool churn_offsets = false;    // a group commits offsets on them
+  bool churn_undeletes = false;  // each is undeleted once
+  int segment_bytes = 0;         // of the topics that stay; 0: the default
   GroupOptions groups;
   OperatorOptions operators;
   MoveOptions moves;

@@ -329,6 +329,7 @@ SwarmOptions draw(uint64_t seed) {
   draw_damage(*seeded_random(seed)->fork("damage"), out);
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
+  work.churn_undeletes = seeded_random(seed)->fork("undeletes")->chance(40);
   draw_tiering(*seeded_random(seed)->fork("tiering"), out);
   draw_directories(*seeded_random(seed)->fork("directories"), out);
   if (seeded_random(seed)->fork("schemas")->chance(25))
@@ -420,8 +421,9 @@ std::string to_string(const SwarmOptions& options) {
       options.cluster.snapshot_after_bytes, " bytes; topics ", options.workload.topics, " x ",
       options.workload.partitions, ", producers ", options.workload.producers, ", min ISR ",
       options.workload.min_in_sync, ", batch every ", in_ms(options.workload.pause_between_batches),
-      " ms, churn ", options.workload.churn, ", risky ", options.workload.risky.partitions,
-      options.workload.risky.unclean ? " unclean" : " clean",
+      " ms, churn ", options.workload.churn,
+      options.workload.churn_undeletes ? " with undeletes" : "", ", risky ",
+      options.workload.risky.partitions, options.workload.risky.unclean ? " unclean" : " clean",
       options.workload.risky.trim_every > Duration(0) ? " trimmed" : "",
       options.workload.risky.compacted ? " compacted" : "",
       options.workload.risky.transactional ? " transactional" : "", ", trims ",

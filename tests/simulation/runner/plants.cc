@@ -56,7 +56,7 @@ constexpr char kControllers[] =
 // Topics that come and go, and whose leaders do.
 constexpr char kNamesakes[] =
     "faults=kill-broker,between_faults_ms=500,fault_length_ms=500,brokers=3,churn=1,groups=0,"
-    "risky=0,trims=0,transactional=0,shares=0,operations=none,calm_ms=0";
+    "risky=0,trims=0,transactional=0,shares=0,operations=none,calm_ms=0,churn_undeletes=0";
 // Transactions, while leaders and coordinators lose their power.
 constexpr char kTransactions[] =
     "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
@@ -106,7 +106,7 @@ constexpr char kUncleanCompaction[] =
 constexpr char kPassingOffsets[] =
     "faults=kill-broker+isolate,between_faults_ms=1500,fault_length_ms=4000,safety_ms=25000,"
     "brokers=3,majority=0,topics=1,partitions=1,producers=0,trims=0," PLAIN
-    ",churn=1,churn_offsets=1";
+    ",churn=1,churn_offsets=1,churn_undeletes=0";
 
 #undef UNCLEAN
 #undef DAMAGE

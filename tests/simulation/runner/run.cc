@@ -52,6 +52,7 @@ void Happenings::operator+=(const Happenings& other) {
   exits += other.exits;
   topics_created += other.topics_created;
   topics_deleted += other.topics_deleted;
+  topics_undeleted += other.topics_undeleted;
   topics_told_apart += other.topics_told_apart;
   records_deleted += other.records_deleted;
   batches_compared += other.batches_compared;
@@ -480,6 +481,7 @@ void Run::count() {
   happened_.exits = cluster_.exits().size();
   happened_.topics_created = workload_.passing().created();
   happened_.topics_deleted = workload_.passing().deleted();
+  happened_.topics_undeleted = workload_.passing().undeleted();
   happened_.topics_told_apart = workload_.passing().told_apart();
   happened_.voter_damages = faults_.voter_damages();
   happened_.records_deleted = workload_.deleted().count();

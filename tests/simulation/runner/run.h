@@ -47,6 +47,7 @@ struct Happenings {
   uint64_t exits = 0;
   uint64_t topics_created = 0;
   uint64_t topics_deleted = 0;
+  uint64_t topics_undeleted = 0;  // and read again
   // Had a namesake before them, and gave what was written to them alone.
   uint64_t topics_told_apart = 0;
   uint64_t batches_compared = 0;  // beyond the atlas

@@ -133,6 +133,8 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.workload.churn = v != 0; })},
       {"churn_offsets", "1: a group commits offsets on those topics",
        number([](int64_t v, SwarmOptions& o) { o.workload.churn_offsets = v != 0; })},
+      {"churn_undeletes", "1: those topics are undeleted once",
+       number([](int64_t v, SwarmOptions& o) { o.workload.churn_undeletes = v != 0; })},
       {"groups", "how many consumer groups",
        number([](int64_t v, SwarmOptions& o) { o.workload.groups.groups = static_cast<int>(v); })},
       {"members", "of each group",

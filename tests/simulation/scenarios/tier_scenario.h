@@ -67,6 +67,7 @@ class TierScenario : public ScenarioTest {
   void delete_topic(const std::string& name) {
     proto::AdminRequest request;
     request.mutable_delete_topics()->add_topics()->set_name(name);
+    request.mutable_delete_topics()->set_purge(true);
     EXPECT_EQ(ask(request).delete_topics().topics().at(0).error().code(), 0);
   }
   bool settles() {

@@ -40,6 +40,7 @@ void TierLedger::committed(const metadata::Image& image) {
   index_ = image.index();
   owner_ = metadata::tier_owner(image);
   std::map<std::string, Partition> before = std::exchange(partitions_, {});
+  before.merge(trashed_);
   for (const auto& [name, topic] : image.topics_by_name()) {
     const auto& states = image.topic(topic)->partitions;
     for (size_t i = 0; i < states.size() && states[i].tier; ++i) {
@@ -49,10 +50,19 @@ void TierLedger::committed(const metadata::Image& image) {
         findings_.report("S43 each enabling has its own folder", name + " uses " + folder);
       }
       partitions_.insert(before.extract(folder));
-      follow(partitions_.try_emplace(folder, Partition{name, id}).first->second, states[i]);
+      Partition& known = partitions_.try_emplace(folder, Partition{name, id}).first->second;
+      known.topic = name;  // an undelete may change it
+      follow(known, states[i]);
     }
   }
-  for (const auto& [folder, known] : before) retired_[folder] = cluster_.simulation().now();
+  for (auto& [folder, known] : before) {
+    const metadata::PartitionImage* const state = image.trashed_partition(known.id);
+    if (state != nullptr && state->tier && state->tier->generation == known.state.generation) {
+      trashed_.emplace(folder, std::move(known));
+    } else {
+      retired_[folder] = cluster_.simulation().now();
+    }
+  }
 }
 
 void TierLedger::follow(Partition& known, const metadata::PartitionImage& state) {
@@ -167,11 +177,13 @@ void TierLedger::removed(const std::string& key) {
   if (!key.starts_with(owner_ + "/")) {
     return findings_.report("S46 a cluster deletes only in its own folder", key + " was deleted");
   }
-  const auto known = partitions_.find(tier::folder_of(key));
-  if (known == partitions_.end() || !known->second.keys.contains(key)) return;
-  if (known->second.keys.at(key) <= known->second.state.start) return;
-  findings_.report("S43 an object that the tier refers to is not deleted",
-                   absl::StrCat(name_of(known->second), ": ", key));
+  for (const auto* tiers : {&partitions_, &trashed_}) {
+    const auto known = tiers->find(tier::folder_of(key));
+    if (known == tiers->end() || !known->second.keys.contains(key)) continue;
+    if (known->second.keys.at(key) <= known->second.state.start) continue;
+    findings_.report("S43 an object that the tier refers to is not deleted",
+                     absl::StrCat(name_of(known->second), ": ", key));
+  }
 }
 
 // No simulated client trims a topic while its tiering is disabled, so the bound always holds.
@@ -229,6 +241,7 @@ void TierLedger::judge() {
 }
 
 std::string TierLedger::garbage() const {
+  if (!trashed_.empty()) return name_of(trashed_.begin()->second) + " is in the trash; ";
   const Duration limit = cluster_.options().broker.tier.late_put_limit * 95 / 100;
   for (const auto& [key, bytes] : cluster_.objects().objects()) {
     if (!key.starts_with(owner_ + "/")) continue;

@@ -73,6 +73,7 @@ class TierLedger {
   LogIndex index_{0};
   std::string owner_;
   std::map<std::string, Partition> partitions_;
+  std::map<std::string, Partition> trashed_;                 // their objects must stay (S70)
   std::map<std::string, Instant> retired_;                   // folders, and since when
   std::map<metadata::TopicPartition, Offset> highest_ends_;  // in any generation
   uint64_t commits_ = 0;

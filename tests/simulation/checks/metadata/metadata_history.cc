@@ -53,6 +53,13 @@ void MetadataHistory::check_topics(const metadata::Image& image) {
       partition(image, name, {id, static_cast<int32_t>(i)}, topic->partitions[i]);
     }
   }
+  // An undelete continues from the state in the trash, which this class does not follow.
+  for (const auto& [id, trashed] : image.trash()) {
+    now.insert(id);
+    for (size_t i = 0; i < trashed.topic.partitions.size(); ++i) {
+      partitions_.erase({id, static_cast<int32_t>(i)});
+    }
+  }
   for (const Uuid& id : alive_) {
     if (now.count(id) == 0) dead_.insert(id);
   }
