@@ -56,6 +56,11 @@ const PartitionImage* Image::partition(const TopicPartition& partition) const {
   return partition_in(topic(partition.topic), partition.index);
 }
 
+bool Image::is_leaderless(const PartitionImage& partition) const {
+  const BrokerImage* const leader = broker(partition.leader);
+  return partition.leader == kNoBroker || (leader != nullptr && leader->fenced);
+}
+
 const TrashedTopic* Image::trashed(const Uuid& id) const { return find_or_null(trash_, id); }
 
 const PartitionImage* Image::trashed_partition(const TopicPartition& partition) const {

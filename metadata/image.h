@@ -210,6 +210,9 @@ class Image {
       BrokerId broker,
       absl::FunctionRef<void(const TopicPartition&, const PartitionImage&)> each) const;
 
+  // Also if the leader is fenced, because its election is still to come.
+  bool is_leaderless(const PartitionImage& partition) const;
+
   // No other accessor shows these topics.
   const std::map<Uuid, TrashedTopic>& trash() const { return trash_; }
   const TrashedTopic* trashed(const Uuid& id) const;

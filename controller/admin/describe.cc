@@ -106,7 +106,7 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
     view->set_replication_factor(
         std::max(view->replication_factor(), static_cast<int32_t>(partition.replication_factor())));
     if (is_under_replicated(partition)) view->set_under_replicated(view->under_replicated() + 1);
-    if (partition.leader == kNoBroker) view->set_leaderless(view->leaderless() + 1);
+    if (image.is_leaderless(partition)) view->set_leaderless(view->leaderless() + 1);
     if (partitions) describe_partition(partition, i, view->add_partitions());
   }
 }
@@ -224,7 +224,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
       answer.set_partitions(answer.partitions() + 1);
       if (partition.has_move()) answer.set_moving(answer.moving() + 1);
       if (partition.is_being_restored()) answer.set_importing(answer.importing() + 1);
-      if (partition.leader == kNoBroker) answer.set_leaderless(answer.leaderless() + 1);
+      if (image.is_leaderless(partition)) answer.set_leaderless(answer.leaderless() + 1);
       if (is_under_replicated(partition)) {
         answer.set_under_replicated(answer.under_replicated() + 1);
       }

@@ -67,7 +67,7 @@ ClusterFacts collect_cluster_facts(const metadata::Image& image) {
   out.metadata_version = image.feature_level(metadata::kMetadataVersion);
   for (const auto& [name, id] : image.topics_by_name()) {
     for (const metadata::PartitionImage& partition : image.topic(id)->partitions) {
-      out.leaderless += partition.leader == kNoBroker;
+      out.leaderless += image.is_leaderless(partition);
       out.waiting_elections += partition.awaits_comparison();
       out.not_preferred +=
           partition.leader != kNoBroker && partition.leader != partition.replicas.front();

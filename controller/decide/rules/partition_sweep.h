@@ -70,7 +70,8 @@ inline auto may_lead_in(const metadata::Image& image) {
 //   idle --begin()--> leaders --all seen--> everything --all seen--> idle
 //
 // One visit to each partition is enough, however many decisions that takes. Any other decision
-// either leaves its partitions correct or is marked unfinished, which restarts the repair.
+// either leaves its partitions correct or is marked unfinished, which restarts the repair. A
+// partition whose change was refused waits for the next repair.
 class Repair {
  public:
   void begin() { at_ = {Pass::kLeaders, {}, 0}; }
