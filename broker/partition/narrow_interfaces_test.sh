@@ -5,7 +5,8 @@ set -euo pipefail
 export LC_ALL=C
 cd "$(dirname "$(realpath "${BASH_SOURCE[0]}")")/../.."
 
-diff - <(grep -rlE --include='*.cc' --include='*.h' '(\.|->)locked\(\)' broker | grep -v '^broker/partition/' | sort) <<'FILES'
+callers=$(grep -rlE --include='*.cc' --include='*.h' '(\.|->)locked\(\)' broker)
+diff - <(grep -v '^broker/partition/' <<<"$callers" | sort) <<'FILES'
 broker/directories/move_source.cc
 broker/mirror/replica/mirror_target.cc
 broker/scrub/repair_target.h
