@@ -123,12 +123,9 @@ TEST_F(StalledRebuild, S48_AnUncleanElectionFindsTheLongerCopyAndTheOtherIsKept)
   cluster().kill(other_brokers()[0]);
   ASSERT_NO_FATAL_FAILURE(mend_and_restart(home_));
   ASSERT_REACHES(leader_of(topic_).empty());
-  proto::AdminRequest request;
-  request.mutable_elect_leaders()->set_type(proto::ElectLeadersRequest::UNCLEAN);
-  proto::TopicPartitions& asked = *request.mutable_elect_leaders()->add_topics();
-  asked.set_name(topic_);
-  asked.add_partitions(0);
-  ASSERT_EQ(ask(request).elect_leaders().partitions().at(0).error().message(), "");
+  const proto::AdminAnswer answer = ask(setting_request(metadata::ResourceType::kTopic, topic_,
+                                                        "unclean.leader.election.enable", "true"));
+  ASSERT_EQ(answer.alter_configs().resources().at(0).error().message(), "");
   ASSERT_REACHES(replica() != nullptr && replica()->view().leading);
   EXPECT_EQ(replica()->view().log_end, Offset{1});
   ASSERT_REACHES(copies("-kept") == 1);

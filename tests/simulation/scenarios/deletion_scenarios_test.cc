@@ -49,7 +49,7 @@ TEST_F(DeletionScenario, ABlankReplicaFollowsALogThatHasLostItsBeginning) {
 TEST_F(DeletionScenario, S65_ACleanElectionUndoesNoAcknowledgedTrim) {
   SwarmOptions thin = options(3);
   thin.workload.min_in_sync = 2;
-  thin.workload.trims.every = seconds(1);
+  thin.workload.trims.every = seconds(10);  // so that none falls into a broker's stop
   thin.workload.trims.everything_percent = 100;
   set_up(thin);
   ASSERT_TRUE(reaches([&] { return all_in_sync(); }, seconds(30))) << run_->report();

@@ -209,6 +209,13 @@ TEST_F(TierScenario, S45_ReadersWaitForTheStore) {
 TEST_F(TierScenario, S45_ADamagedObjectIsReportedAndNotServed) {
   set_up(tiered(11));
   ASSERT_TRUE(offloads(topic_, 100)) << run_->report();
+  // A new leader that still had the records would upload them again.
+  const Offset offloaded = view_at(leader_of(topic_), topic_).local_start;
+  for (const std::string& follower : followers_of(topic_)) {
+    ASSERT_TRUE(
+        reaches([&] { return view_at(follower, topic_).local_start >= offloaded; }, seconds(10)))
+        << run_->report();
+  }
   const auto flip = [&] {
     for (auto& [key, bytes] : store().objects()) {
       if (key.ends_with(".log") && key.find("/1-") != key.npos) bytes[kafka::kBatchHeaderSize] ^= 1;
