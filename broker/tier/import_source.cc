@@ -1,8 +1,10 @@
 #include "broker/tier/import_source.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "broker/tier/objects/names.h"
 #include "common/status.h"
 #include "metadata/tiered_store.h"
 
@@ -17,7 +19,16 @@ ImportSource find_in_folder(Store& store, const std::string& folder, Offset reac
     listing.insert(listing.end(), page.begin(), page.end());
     return absl::OkStatus();
   }));
-  return find_newest_manifest(store, listing, reach);
+  ImportSource found = find_newest_manifest(store, listing, reach);
+  const auto has_records = [](const storage::ObjectEntry& entry) {
+    return entry.key.ends_with(kRecordsSuffix);
+  };
+  // Going on would declare records lost that may be intact.
+  if (found.ok() && !found->has_value() && reach > Offset{0} &&
+      std::ranges::any_of(listing, has_records)) {
+    return absl::FailedPreconditionError(folder + " has records but no manifest; put it back");
+  }
+  return found;
 }
 
 // Searches the owner's last generation of the topic, unless that is older than `least`. Enabling
@@ -54,7 +65,7 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
   const auto reaches = [&](const ImportSource& one) {
     return one.ok() && one->has_value() && end_of((*one)->manifest) >= local_start;
   };
-  // kFailedPrecondition: the store has nothing of that owner.
+  // kFailedPrecondition: the store has nothing of that owner, or no manifest.
   if (!found.ok() && !absl::IsFailedPrecondition(found.status())) return found;
   // Another owner may be a rehearsal with other records, so it counts only if the log needs it.
   if (local_start == Offset{0} || reaches(found)) return found;
@@ -65,7 +76,7 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
   for (const Uuid& owner : owners) {
     if (owner == named_owner) continue;
     ImportSource other = find_at_owner(store, owner, least, partition, local_start);
-    if (absl::IsDataLoss(other.status())) continue;
+    if (absl::IsDataLoss(other.status()) || absl::IsFailedPrecondition(other.status())) continue;
     RETURN_IF_ERROR(other.status());
     if (reaches(other) &&
         (!reaches(found) || (*other)->manifest.written_ms() > (*found)->manifest.written_ms())) {

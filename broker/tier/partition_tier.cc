@@ -35,7 +35,8 @@ const metadata::ConfigMap& own_configs(const metadata::Image& image, const std::
 // Whether a restore from `manifest` would create the topic as it is now.
 bool describes(const Manifest& manifest, const metadata::Image& image,
                const metadata::TopicImage& topic) {
-  return static_cast<size_t>(manifest.partitions()) == topic.partitions.size() &&
+  return manifest.topic() == topic.name &&
+         static_cast<size_t>(manifest.partitions()) == topic.partitions.size() &&
          std::ranges::equal(manifest.configs(), own_configs(image, topic.name),
                             [](const Manifest::Config& stored, const auto& set) {
                               return stored.key() == set.first && stored.value() == set.second;

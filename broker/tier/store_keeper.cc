@@ -30,8 +30,7 @@ bool empties_deleted_tiers(const metadata::Image& image, BrokerId self) {
 std::vector<std::string> draw_witnesses(const metadata::Image& image, Random& random) {
   std::vector<std::string> keys;
   uint64_t seen = 0;
-  for (const auto& [name, id] : image.topics_by_name()) {
-    const auto& partitions = image.topic(id)->partitions;
+  const auto draw_from = [&](const metadata::PartitionList& partitions) {
     for (size_t i = 0; i < partitions.size() && partitions[i].tier; ++i) {
       const std::string& key = partitions[i].tier->manifest;
       if (!key.starts_with(metadata::tier_owner(image))) continue;
@@ -41,7 +40,9 @@ std::vector<std::string> draw_witnesses(const metadata::Image& image, Random& ra
         keys[place] = key;
       }
     }
-  }
+  };
+  for (const auto& [name, id] : image.topics_by_name()) draw_from(image.topic(id)->partitions);
+  for (const auto& [id, trashed] : image.trash()) draw_from(trashed.topic.partitions);
   return keys;
 }
 

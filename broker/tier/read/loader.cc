@@ -226,9 +226,6 @@ std::map<TopicPartition, std::string> Loader::damage() const {
     for (const auto& [key, held] : manifests) {
       const absl::Status& status = held.manifest.status();
       if (absl::IsDataLoss(status)) out[id] = std::string(status.message());
-      if (!status.ok() || (*held.manifest)->lost_end() <= (*held.manifest)->start()) continue;
-      out.try_emplace(id, absl::StrCat("the import found no object for some records below offset ",
-                                       (*held.manifest)->lost_end()));
     }
   }
   return out;

@@ -45,7 +45,9 @@ int tier_claim(const Context& context, tier::Store& store, const TierClaimOption
     return 0;
   };
   if (!owner.has_value()) {
-    return finish(false, "nothing is uploaded yet, so the brokers claim their store themselves");
+    return finish(false,
+                  "nothing is uploaded yet, so the brokers claim their store themselves. If a "
+                  "tiered topic is in the trash, undelete or purge it first");
   }
   const absl::Status checked = store.check(*owner);
   if (checked.ok()) return finish(false, store.url() + " already has the cluster's marker");
