@@ -2,6 +2,7 @@
 
 #include "broker/tier/closing_markers.h"
 #include "broker/tier/import_source.h"
+#include "broker/tier/objects/names.h"
 #include "broker/tier/testing/tiered_nodes.h"
 
 namespace barnabas::tier {
@@ -324,6 +325,17 @@ TEST_F(TierJobs, S46_ARecoveryThatFindsNoObjectsDoesNotTakeThemForTrimmed) {
   ASSERT_TRUE(imported.ok()) << imported.status();
   EXPECT_EQ(imported->manifest->start(), 0);
   EXPECT_EQ(imported->manifest->lost_end(), 10);
+}
+
+TEST_F(TierJobs, S46_AnImportDoesNotGiveUpObjectsWhoseManifestIsLost) {
+  produce_records(10);
+  tier_all(a);
+  const std::string from = folder;
+  std::erase_if(bucket.objects,
+                [](const auto& object) { return object.first.ends_with(kManifestSuffix); });
+  claim(/*same_topic=*/true);
+  const absl::Status status = import(store, from, next_manifest(), Offset{10}).status();
+  EXPECT_NE(status.message().find("has records but no manifest"), std::string::npos) << status;
 }
 
 TEST_F(TierJobs, AnAmbiguousEndpointRefusesOnlyANewOwner) {
