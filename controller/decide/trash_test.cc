@@ -12,6 +12,7 @@
 #include "controller/decide/retire_broker.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/delete_topics.h"
+#include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/trash.h"

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "controller/recovery/testing/recovered.h"
+#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
