@@ -69,7 +69,8 @@ size_t count_lost_partitions(const Image& image, const TopicImage& topic) {
   size_t lost = 0;
   for (const PartitionImage& partition : topic.partitions) {
     const auto has_copy = [&](BrokerId id) {
-      return image.broker(id) != nullptr && has_whole_copy(partition, id);
+      const BrokerImage* const broker = image.broker(id);
+      return broker != nullptr && has_whole_copy(partition, id) && !broker->is_offline(partition);
     };
     if (absl::c_none_of(partition.replicas, has_copy)) ++lost;
   }

@@ -14,7 +14,8 @@ namespace barnabas::partition {
 namespace {
 
 constexpr int kTrashVersion = 0;
-constexpr char kTrashFile[] = "trash-checkpoint";
+// Without "trash" in its name, so that an operator's `rm -r *trash*` leaves it.
+constexpr char kTrashFile[] = "deleted-checkpoint";
 // Leaves room for the rest of a directory's name.
 constexpr size_t kMaxTopicInTrashName = 200;
 

@@ -1,7 +1,7 @@
 // The closed replicas of deleted topics in one log directory (metadata/trash.h). Each is in a
 // directory `<topic>-<partition>.<topic id>-trash`, and has a line in the file
 //
-//   trash-checkpoint   0                                                         version
+//   deleted-checkpoint 0                                                         version
 //                      <number of lines>
 //                      <topic id> <partition> <topic> <high watermark> <lineage> <recovery point>
 //                          <local start> <end> <last epoch> <bytes>

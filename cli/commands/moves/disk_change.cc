@@ -278,7 +278,8 @@ void define_disk_drain(Command& command) {
     if (!moving.cancel && !moving.no_wait) {
       context.output.note(choice.name() + " is cordoned and holds no replica");
       context.output.note(
-          "a drain does not move __cluster_metadata or *-kept folders: look for them before you "
+          "a drain does not move __cluster_metadata, *-kept or *-trash folders: look for them "
+          "before you "
           "remove the disk");
     }
     return report_disk_moves(context.output, moves.value(), moving);

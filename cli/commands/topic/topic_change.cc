@@ -5,6 +5,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,7 @@
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/record_layout.h"
 #include "cli/output/tally.h"
+#include "client/operations/trash.h"
 #include "client/text/message_json.h"
 #include "kafka/errors.h"
 #include "metadata/internal_topics.h"
@@ -65,6 +67,16 @@ int topic_create(AdminClient& client, const Output& output, const TopicCreateOpt
   return tally.exit();
 }
 
+// An earlier deletion may have left the records that --purge is meant to remove.
+std::optional<Problem> purge_if_trashed(AdminClient& client, const std::string& name) {
+  const auto answer = client::purge_topics(client, {{name}, ""});
+  if (!answer.ok()) return answer.problem();
+  for (const proto::DeletedTopic& topic : answer.value().topics()) {
+    if (topic.error().code() != kUnknownTopic) return client::purge_problem(topic);
+  }
+  return std::nullopt;
+}
+
 int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options) {
   const auto answer = client::delete_topics(client, options.names, options.purge);
   if (!answer.ok()) return output.fail(answer.problem());
@@ -75,7 +87,8 @@ int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOpt
     const std::string warning = metadata::deletion_warning(topic.name());
     if (topic.error().code() == 0 && !warning.empty()) output.err << "warning: " << warning << '\n';
     if (topic.error().code() == kUnknownTopic && options.if_exists) {
-      tally.done();
+      if (!tally.add(options.purge ? purge_if_trashed(client, topic.name()) : std::nullopt))
+        continue;
       if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
     } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
       output.out << "deleted topic " << topic.name() << '\n';

@@ -39,6 +39,12 @@ bool is_named(const TrashedTopic& trashed, const std::string& name, const std::s
 
 Failure check_undeleted_name(const Image& image, const std::string& old, const std::string& name) {
   if (Failure failure = check_topic_name(name); failure.failed()) return failure;
+  if (image.topic_by_name(name) != nullptr && is_internal_topic(name)) {
+    return {ErrorCode::kTopicAlreadyExists,
+            absl::StrCat("A client has created '", name,
+                         "' again. Stop all clients, delete the new topic with --purge, and repeat "
+                         "the undelete.")};
+  }
   if (image.topic_by_name(name) != nullptr) {
     return {ErrorCode::kTopicAlreadyExists,
             absl::StrCat("Topic '", name, "' already exists. Undelete under another name.")};
