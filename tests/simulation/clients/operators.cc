@@ -16,12 +16,36 @@ using proto::AdminRequest;
 constexpr int32_t kTopicResource = 2;
 constexpr Duration kAtTheEnd = std::chrono::milliseconds(100);
 
+AdminRequest topic_setting_request(const std::string& topic, const std::string& key,
+                                   const std::string& value) {
+  AdminRequest request;
+  auto* const resource = request.mutable_alter_configs()->add_resources();
+  resource->set_type(kTopicResource);
+  resource->set_name(topic);
+  auto* const change = resource->add_changes();
+  change->set_key(key);
+  change->set_value(value);
+  return request;
+}
+
+AdminRequest purge_request(const std::string& topic) {
+  AdminRequest request;
+  request.mutable_delete_topics()->add_topics()->set_name(topic);
+  request.mutable_delete_topics()->set_purge(true);
+  return request;
+}
+
+int32_t deletion_error(const AdminAnswer& answer) {
+  const auto& topics = answer.delete_topics().topics();
+  return topics.size() == 1 ? topics[0].error().code() : answer.error().code();
+}
+
 }  // namespace
 
 const char* to_string(Operation operation) {
-  constexpr const char* kNames[kOperationCount] = {"drain",          "elect",    "min-in-sync",
-                                                   "add-partitions", "transfer", "create-once",
-                                                   "change-voters"};
+  constexpr const char* kNames[kOperationCount] = {
+      "drain",    "elect",       "min-in-sync",   "add-partitions",
+      "transfer", "create-once", "change-voters", "delete-protected"};
   return kNames[static_cast<int>(operation)];
 }
 
@@ -114,15 +138,10 @@ void Operators::act(Operation operation) {
     case Operation::kElectPreferred:
       request.mutable_elect_leaders()->set_all(true);
       break;
-    case Operation::kMinInSync: {
-      auto* const resource = request.mutable_alter_configs()->add_resources();
-      resource->set_type(kTopicResource);
-      resource->set_name(topics_[topic]);
-      auto* const change = resource->add_changes();
-      change->set_key("min.insync.replicas");
-      change->set_value(std::to_string(1 + random_->below(2)));
+    case Operation::kMinInSync:
+      request = topic_setting_request(topics_[topic], "min.insync.replicas",
+                                      std::to_string(1 + random_->below(2)));
       break;
-    }
     case Operation::kAddPartitions: {
       if (partitions_[topic] >= options_.partitions_most) return act_later();
       auto* const more = request.mutable_create_partitions()->add_topics();
@@ -142,6 +161,8 @@ void Operators::act(Operation operation) {
       return create_once();
     case Operation::kChangeVoters:
       return change_voters();
+    case Operation::kDeleteProtected:
+      return protect_and_delete(topics_[topic]);
   }
   call(operation, std::move(request));
 }
@@ -223,16 +244,27 @@ void Operators::create_once() {
 }
 
 void Operators::delete_once(const std::string& name) {
-  AdminRequest request;
-  request.mutable_delete_topics()->add_topics()->set_name(name);
-  request.mutable_delete_topics()->set_purge(true);
-  calls_.call(std::move(request), [this, name](const AdminAnswer& answer, bool) {
+  calls_.call(purge_request(name), [this, name](const AdminAnswer& answer, bool) {
     cluster_.note(absl::StrCat("operator is told: ", answer.ShortDebugString()));
-    const int32_t code = answer.delete_topics().topics_size() != 1
-                             ? answer.error().code()
-                             : answer.delete_topics().topics(0).error().code();
-    certain_.deleted(name, code, answer.ShortDebugString());
+    certain_.deleted(name, deletion_error(answer), answer.ShortDebugString());
     ended(Operation::kCreateOnce, true);
+  });
+}
+
+// The workload's ledgers show that the topic keeps its records.
+void Operators::protect_and_delete(const std::string& name) {
+  idle_ = false;
+  cluster_.note(absl::StrCat("operator: protect and delete ", name));
+  const AdminRequest protect = topic_setting_request(name, "deletion.protection.enable", "true");
+  calls_.call(protect, [this, name](const AdminAnswer& altered, bool) {
+    const auto& resources = altered.alter_configs().resources();
+    if (resources.empty() || resources[0].error().code() != 0) {  // as below the setting's level
+      return ended(Operation::kDeleteProtected, false);
+    }
+    calls_.call(purge_request(name), [this, name](const AdminAnswer& answer, bool) {
+      certain_.deleted_protected(name, deletion_error(answer), answer.ShortDebugString());
+      ended(Operation::kDeleteProtected, true);
+    });
   });
 }
 

@@ -1,6 +1,7 @@
 // What operators do to a cluster while programs use it and faults come: they drain brokers and take
 // that back, have preferred leaders elected, change settings of topics, add partitions, move the
 // controllers' leadership, and create and delete topics by commands that must take effect once.
+// They also protect a topic that is in use, and then try to delete it.
 //
 // One command at a time, each until it is answered. At the end what stands in the way of a whole
 // cluster is taken back.
@@ -27,8 +28,10 @@ enum class Operation {
   kTransfer,
   kCreateOnce,
   kChangeVoters,  // F53
+  kDeleteProtected,
 };
-inline constexpr int kOperationCount = 7;
+inline constexpr int kOperationCount = 8;
+inline constexpr int kFirstOperationCount = 7;  // later ones are drawn from their own streams
 const char* to_string(Operation operation);
 
 struct OperatorOptions {
@@ -67,6 +70,7 @@ class Operators {
   void change_voters();
   void create_once();
   void delete_once(const std::string& name);
+  void protect_and_delete(const std::string& name);
   void call(Operation operation, proto::AdminRequest request);
   void ended(Operation operation, bool done);
 

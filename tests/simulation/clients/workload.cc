@@ -9,6 +9,7 @@ namespace barnabas::simulation {
 namespace {
 
 constexpr char kWorkloadNode[] = "programs";
+constexpr Duration kResumedPause = std::chrono::milliseconds(250);
 
 LeaderEpoch epoch_in(const metadata::Image& image, const std::string& name, int32_t partition) {
   const metadata::TopicImage* const topic = image.topic_by_name(name);
@@ -214,6 +215,14 @@ Offset Workload::settled(const std::string& topic, int32_t partition) const {
     }
   }
   return Offset(0);
+}
+
+void Workload::resume_producers() {
+  if (programs_.empty()) return;
+  finishing_ = false;
+  options_.pause_between_batches = kResumedPause;
+  programs_.push_back(new_program(static_cast<int>(programs_.size())));
+  for (size_t i = 0; i < programs_.size(); ++i) produce(i);
 }
 
 void Workload::produce(size_t number) {

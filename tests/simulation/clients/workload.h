@@ -80,6 +80,9 @@ class Workload {
     risky_.finish();
     if (trimmer_ != nullptr) trimmer_->finish();
   }
+  // After finish(): the producers write again at a slow pace, with a new one that needs an id.
+  void resume_producers();
+  void stop_producers() { finishing_ = true; }
   // After finish(): everything is acknowledged and read, no topic is half created or deleted.
   bool finished() const;
   // Why not.

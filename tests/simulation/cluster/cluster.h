@@ -38,9 +38,11 @@ struct TierOptions {
   Duration between_outages{0};  // about; 0: none
   Duration outage_max = std::chrono::seconds(3);
   uint32_t full_percent = 0;  // of the outages, in which the store is only full
-  // Of the uploads. After its commit, an object is deleted or damaged, or the marker is deleted.
+  // Of the uploads. After its commit, an object is deleted or damaged, or the marker or the
+  // manifest is deleted.
   uint32_t lost_objects_percent = 0;
   uint32_t lost_markers_percent = 0;
+  uint32_t lost_manifests_percent = 0;
   Duration switch_every{0};  // about, of one topic's tiering; 0: there is no such topic
 
   // The settings of a topic that is tiered if it can be. Its own settings take precedence.

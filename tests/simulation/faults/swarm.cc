@@ -42,7 +42,7 @@ void draw_groups(Random& random, SwarmOptions& out) {
 void draw_operators(Random& random, SwarmOptions& out) {
   OperatorOptions& operators = out.workload.operators;
   const bool any = random.chance(60);
-  for (int operation = 0; operation < kOperationCount; ++operation) {
+  for (int operation = 0; operation < kFirstOperationCount; ++operation) {
     if (random.chance(50) && any) {
       operators.operations.push_back(static_cast<Operation>(operation));
       if (operation == static_cast<int>(Operation::kChangeVoters)) {
@@ -217,6 +217,10 @@ void draw_tiering(Random& random, SwarmOptions& out) {
   if (random.chance(50)) tiering.full_percent = 50;
   if (random.chance(50)) tiering.lost_objects_percent = static_cast<uint32_t>(random.below(30));
   if (random.chance(30)) tiering.lost_markers_percent = static_cast<uint32_t>(random.below(5));
+  // A marker that is lost together with all manifests needs an operator.
+  if (tiering.lost_markers_percent == 0 && random.chance(40)) {
+    tiering.lost_manifests_percent = static_cast<uint32_t>(random.below(20));
+  }
 }
 
 // Everything but the count is drawn for every seed, so that `--set directories=2` brings it along.
@@ -244,7 +248,7 @@ std::string describe_tiering(const ClusterOptions& cluster) {
       " ms, an outage every ", in_ms(tiering.between_outages), " ms, switched every ",
       in_ms(tiering.switch_every), " ms, full in ", tiering.full_percent,
       " % of outages, objects lost ", tiering.lost_objects_percent, " %, markers lost ",
-      tiering.lost_markers_percent, " %");
+      tiering.lost_markers_percent, " %, manifests lost ", tiering.lost_manifests_percent, " %");
 }
 
 }  // namespace
@@ -330,6 +334,9 @@ SwarmOptions draw(uint64_t seed) {
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
   work.churn_undeletes = seeded_random(seed)->fork("undeletes")->chance(40);
+  if (!work.operators.operations.empty() && seeded_random(seed)->fork("protection")->chance(40)) {
+    work.operators.operations.push_back(Operation::kDeleteProtected);
+  }
   draw_tiering(*seeded_random(seed)->fork("tiering"), out);
   draw_directories(*seeded_random(seed)->fork("directories"), out);
   if (seeded_random(seed)->fork("schemas")->chance(25))

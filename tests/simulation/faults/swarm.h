@@ -72,7 +72,7 @@ inline constexpr int kSecondFaultCount = 26;  // drawn second, as long as there 
 inline constexpr int kFirstFaultCount = 18;   // drawn first, as long as there were no others
 const char* to_string(Fault fault);
 
-// The copy to which all controllers are put back for a while, once the work is done.
+// The copy to which all controllers are put back for a while, once the operators have finished.
 enum class Rollback {
   kNone,
   kToStart,       // it has the brokers, but no topics

@@ -53,6 +53,7 @@ void Happenings::operator+=(const Happenings& other) {
   topics_created += other.topics_created;
   topics_deleted += other.topics_deleted;
   topics_undeleted += other.topics_undeleted;
+  deletions_refused += other.deletions_refused;
   topics_told_apart += other.topics_told_apart;
   records_deleted += other.records_deleted;
   batches_compared += other.batches_compared;
@@ -482,6 +483,7 @@ void Run::count() {
   happened_.topics_created = workload_.passing().created();
   happened_.topics_deleted = workload_.passing().deleted();
   happened_.topics_undeleted = workload_.passing().undeleted();
+  happened_.deletions_refused = workload_.operators().done(Operation::kDeleteProtected);
   happened_.topics_told_apart = workload_.passing().told_apart();
   happened_.voter_damages = faults_.voter_damages();
   happened_.records_deleted = workload_.deleted().count();

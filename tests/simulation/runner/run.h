@@ -4,7 +4,7 @@
 //   forming -> safety phase (faults; nothing wrong may be seen)
 //     -> in some runs a majority is healed: it works without the others (bounded)
 //     -> all are healed: liveness (bounded)
-//     -> in some runs the controllers are rolled back for a while
+//     -> in some runs the controllers are rolled back for a while, and producers write again
 //     -> everything is read again and judged
 
 #pragma once
@@ -47,7 +47,8 @@ struct Happenings {
   uint64_t exits = 0;
   uint64_t topics_created = 0;
   uint64_t topics_deleted = 0;
-  uint64_t topics_undeleted = 0;  // and read again
+  uint64_t topics_undeleted = 0;   // and read again
+  uint64_t deletions_refused = 0;  // of protected topics
   // Had a namesake before them, and gave what was written to them alone.
   uint64_t topics_told_apart = 0;
   uint64_t batches_compared = 0;  // beyond the atlas

@@ -1,5 +1,6 @@
 // The last fault of some runs: all controllers are put back to an old copy of their disks, and
-// later get the newest ones again (S63). The rest of the run shows that nothing was deleted.
+// later get the newest ones again (S63). Producers write meanwhile. The rest of the run shows that
+// nothing was deleted, and that every acknowledged record was stored.
 //
 // A rollback is noticed only by a broker that has seen lost metadata, and the old quorum would
 // acknowledge admin requests that are then lost. So it comes once the operators have finished, and
@@ -106,14 +107,16 @@ bool Run::roll_back_and_return() {
   if (!begin_new_tenure()) return false;
   cluster_.note("roll the controllers back");
   is_rolled_back_ = true;
+  workload_.resume_producers();
   const ControllerCopies newest = replace_controllers(old_controllers_);
   if (!run_old_controllers()) return false;
   cluster_.note("bring the controllers' newest disks back");
   replace_controllers(newest);
   is_rolled_back_ = false;
   ++happened_.rollbacks;
-  return until([this] { return whole(); }, options_.liveness_limit,
-               "the brokers return to the newest metadata");
+  workload_.stop_producers();
+  return until([this] { return workload_.finished() && whole(); }, options_.liveness_limit,
+               "the brokers return to the newest metadata, and the producers finish");
 }
 
 }  // namespace barnabas::simulation

@@ -117,6 +117,9 @@ const std::vector<Setting>& settings() {
       {"store_lost_markers", "per hundred uploads", number([](int64_t v, SwarmOptions& o) {
          o.cluster.tier.lost_markers_percent = static_cast<uint32_t>(v);
        })},
+      {"store_lost_manifests", "per hundred uploads", number([](int64_t v, SwarmOptions& o) {
+         o.cluster.tier.lost_manifests_percent = static_cast<uint32_t>(v);
+       })},
       {"store_delay_ms", "of a job that uses the store, at most",
        number([](int64_t v, SwarmOptions& o) {
          o.cluster.tier.faults.job_delay_max = milliseconds(v);

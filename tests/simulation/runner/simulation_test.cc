@@ -58,6 +58,7 @@ TEST(SimulationTest, EverySeedKeepsItsPromisesUnderFaultsAndRecovers) {
   EXPECT_GE(simulated / 3600, kSimulatedHoursMin);
   EXPECT_GT(total.topics_deleted, total.runs);
   EXPECT_GT(total.topics_undeleted, total.runs / 4);
+  EXPECT_GT(total.deletions_refused, total.runs / 4);
   EXPECT_GT(total.topics_told_apart, total.runs);
   EXPECT_GT(total.transactions, 10 * total.runs);
   EXPECT_GT(total.tier_commits, 5 * total.runs);

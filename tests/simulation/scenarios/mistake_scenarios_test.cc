@@ -107,8 +107,10 @@ TEST_F(MistakeScenario, S63_TheRollbacksOfSeedsAreRefusedAndDeleteNothing) {
     options.rollback = rollback;
     ASSERT_NO_FATAL_FAILURE(set_up(options));
     pass(seconds(3));
+    const uint64_t sent_before = run_->workload().sent();
     ASSERT_NO_FATAL_FAILURE(finish());
     EXPECT_EQ(run_->happened().rollbacks, 1U);
+    EXPECT_GT(run_->workload().sent(), sent_before) << "no writes during the rollback";
   }
 }
 

@@ -66,6 +66,14 @@ TEST_F(OperatorScenario, S3_RelayedCommandsTakeEffectOnceAcrossFailOvers) {
   }
 }
 
+TEST_F(OperatorScenario, AProtectedTopicIsNotDeletedAcrossFailOvers) {
+  SwarmOptions options = with_operators(56, {Operation::kDeleteProtected});
+  options.cluster.relay = options.cluster.secure = true;
+  simulation::Run run(std::move(options));
+  work_through_fail_overs(run, 8);
+  EXPECT_GT(run.workload().operators().done(Operation::kDeleteProtected), 0U);
+}
+
 TEST_F(OperatorScenario, DrainsAndElectionsAndSettingsThroughFailOvers) {
   simulation::Run run(with_operators(52, {Operation::kDrain, Operation::kElectPreferred,
                                           Operation::kMinInSync, Operation::kAddPartitions}));

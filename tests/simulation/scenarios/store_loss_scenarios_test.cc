@@ -41,6 +41,22 @@ TEST_F(StoreLossScenario, S75_LostObjectsAreUploadedAgainBeforeTheirSegmentsAreD
   EXPECT_EQ(reached_branches().count("tier: a lost object was uploaded again"), 1U);
 }
 
+TEST_F(StoreLossScenario, ALostManifestIsWrittenAgainByItsLeaderOrTheNext) {
+  SwarmOptions options = audited(47);
+  options.cluster.tier.lost_manifests_percent = 50;
+  set_up(options);
+  ASSERT_TRUE(offloads(topic_, 200)) << run_->report();
+  const auto is_lost = [&] {
+    return !tier_of(topic_).is_empty() && !store().objects().contains(tier_of(topic_).manifest);
+  };
+  ASSERT_TRUE(reaches(is_lost, seconds(20))) << run_->report();
+  const std::string first = leader_of(topic_);
+  cluster().kill(first);
+  ASSERT_TRUE(reaches([&] { return !is_lost(); }, seconds(30))) << run_->report();
+  cluster().start(first);
+  finish();
+}
+
 TEST_F(StoreLossScenario, AnExpiredMarkerIsWrittenAgain) {
   set_up(audited(42));
   ASSERT_TRUE(offloads(topic_, 100)) << run_->report();

@@ -50,7 +50,8 @@ void Tiering::start() {
     switcher_ = std::make_unique<TierSwitcher>(cluster_, *loop_, options.switch_every, findings_);
   }
   if (between_outages_ > Duration(0)) plan_outage();
-  if (options.lost_objects_percent + options.lost_markers_percent > 0) {
+  if (options.lost_objects_percent + options.lost_markers_percent + options.lost_manifests_percent >
+      0) {
     ledger_.on_upload = std::bind_front(&Tiering::draw_loss, this);
   }
 }
@@ -65,6 +66,13 @@ std::optional<TierLedger::Loss> Tiering::draw_loss(const TierLedger::Partition& 
   if (random_->chance(options.lost_markers_percent)) {
     cluster_.note("the store loses its marker");
     objects.erase("owners/" + metadata::owner_of_tier_key(manifest.key())->text() + ".id");
+  }
+  if (options.lost_manifests_percent > 0 && random_->chance(options.lost_manifests_percent)) {
+    cluster_.note("the store loses " + manifest.key());
+    objects.erase(manifest.key());
+    expect_damage();  // a new leader cannot read the tier until it has rebuilt the manifest
+    return TierLedger::Loss{manifest.key(), Offset{manifest.objects(first_new).first()},
+                            known.state.end};
   }
   if (!random_->chance(options.lost_objects_percent)) return std::nullopt;
   const auto choices = static_cast<uint64_t>(manifest.objects_size() - first_new);

@@ -28,7 +28,7 @@ class Tiering {
   void finish();
   // Empty once uploads have caught up, and the store has neither garbage nor lost objects.
   std::string unfinished();
-  // A scenario has damaged an object, so readers may get CORRUPT_MESSAGE.
+  // An object is damaged or a manifest is lost, so readers may get CORRUPT_MESSAGE.
   void expect_damage() { store_is_damaged_ = true; }
 
   TierLedger& ledger() { return ledger_; }

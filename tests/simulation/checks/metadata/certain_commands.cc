@@ -30,4 +30,11 @@ void CertainCommands::deleted(const std::string& topic, int32_t error, const std
                                                ", which was there, was answered ", answer));
 }
 
+void CertainCommands::deleted_protected(const std::string& topic, int32_t error,
+                                        const std::string& answer) {
+  if (error == static_cast<int32_t>(kafka::ErrorCode::kPolicyViolation)) return;
+  findings_.report("the deletion of a protected topic is refused",
+                   absl::StrCat(topic, ": ", answer));
+}
+
 }  // namespace barnabas::simulation

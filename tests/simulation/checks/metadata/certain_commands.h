@@ -20,6 +20,8 @@ class CertainCommands {
   // Too few brokers may be there; the topic is not.
   void created(const std::string& topic, int32_t error, const std::string& answer);
   void deleted(const std::string& topic, int32_t error, const std::string& answer);
+  // This command must be refused.
+  void deleted_protected(const std::string& topic, int32_t error, const std::string& answer);
 
  private:
   Findings& findings_;

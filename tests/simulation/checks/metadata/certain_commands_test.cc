@@ -37,5 +37,14 @@ TEST(CertainCommands, ATopicThatIsDeletedTwiceIsReported) {
   EXPECT_NE(findings.text().find("S3"), std::string::npos);
 }
 
+TEST(CertainCommands, AProtectedTopicThatIsDeletedIsReported) {
+  Findings findings;
+  CertainCommands check(findings);
+  check.deleted_protected("t", code(kafka::ErrorCode::kPolicyViolation), "protected");
+  EXPECT_FALSE(findings.any()) << findings.text();
+  check.deleted_protected("t", 0, "");
+  EXPECT_NE(findings.text().find("protected"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace barnabas::simulation
