@@ -14,7 +14,12 @@ if [[ ! -d $bin ]]; then
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
   cd "$source"
-  "$bazel" build --config=opt //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
+  options=(--copt=-g0 --disk_cache=)
+  case $commit in
+    # Only upgrade tests run these. Benchmarks compare with the latest release, so that one is optimized.
+    349bd24 | 31ae2deb) options+=(--copt=-O0 '--per_file_copt=.*@-O0' --copt=-U_FORTIFY_SOURCE --cxxopt=-w) ;;
+  esac
+  "$bazel" build --config=opt "${options[@]}" //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
   mkdir -p "$bin.new"
   cp -f bazel-bin/broker/barnabas-broker bazel-bin/controller/barnabas-controller bazel-bin/cli/barnabas "$bin.new"
   "$bazel" clean --expunge >&2
