@@ -1,6 +1,7 @@
-"""A node's data directory as an ext4 file system on a loop device, mounted in the suite's namespace."""
+"""A data directory or the object store as an ext4 file system on a loop device, mounted in the suite's namespace."""
 
 import contextlib
+import errno
 import fcntl
 import os
 import struct
@@ -9,10 +10,14 @@ from pathlib import Path
 from host import CannotRun, Namespaces, run, unmount
 
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
+BLOCK_BYTES = 4096
+FILLER = "chaos-filler"
 
 
 class Disk:
     def __init__(self, _: Namespaces, path: Path, size: int, cleanup: contextlib.ExitStack) -> None:
+        if not os.access("/dev/loop-control", os.W_OK):  # as for the mapped root of a user namespace
+            raise CannotRun("needs root and loop devices: /dev/loop-control is not writable")
         self.path, self.image = path, path.with_suffix(".ext4")
         path.mkdir(exist_ok=True)
         with open(self.image, "wb") as file:
@@ -46,6 +51,27 @@ class Disk:
             fcntl.ioctl(descriptor, EXT4_IOC_SHUTDOWN, struct.pack("I", NO_LOG_FLUSH))
         finally:
             os.close(descriptor)
+
+    def fill(self) -> int:
+        """Takes all free blocks, and returns write_error()."""
+        os.close(self.open())  # fails unless the loop device is mounted
+        with open(self.path / FILLER, "wb") as file:
+            size, step = 0, 1 << 30
+            while step >= BLOCK_BYTES:
+                try:
+                    os.posix_fallocate(file.fileno(), size, step)  # takes no space in the sparse image
+                    size += step
+                except OSError as error:
+                    if error.errno != errno.ENOSPC:
+                        raise
+                    step //= 2
+        return self.write_error()
+
+    def remove_filler(self) -> None:
+        (self.path / FILLER).unlink()
+        directory = self.open()
+        os.fsync(directory)  # or a power cut would bring the file back
+        os.close(directory)
 
     def write_error(self) -> int:
         """The errno of writing and syncing a small file, or 0."""

@@ -134,6 +134,11 @@ class Tiered(SuiteTest):
                              "^CLEAN: .* 0 unconfirmed")
         self.assertIn("the records were uploaded again", output)
 
+    def test_uploads_catch_up_after_a_full_store(self):
+        output = self.expect("--seed 1 --minutes 0.1 --faults store-full --workloads tiered", 0,
+                             "^CLEAN: .* 0 unconfirmed")
+        self.assertIn("status named the failing uploads", output)
+
 
 class Secured(SuiteTest):
     def test_logins_acls_and_quotas_survive_kills(self):

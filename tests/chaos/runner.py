@@ -56,7 +56,7 @@ class Runner:
         if any(workload.guarantee and workload.guarantee.tiered for workload in plan.workloads):
             self.bed.prepare_store()
         else:
-            self.bed.unavailable["store"] = "no chosen workload has a tiered topic"
+            self.bed.unavailable |= dict.fromkeys(["store", "store-disk"], "no chosen workload has a tiered topic")
         if any(workload.registry for workload in plan.workloads):
             self.bed.registry_port = harness.free_ports(2 * NODES_PER_ROLE)  # with the spares
         self.clients = Clients(self.bed)

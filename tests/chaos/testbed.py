@@ -97,7 +97,8 @@ class Testbed(harness.Barnabas):
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
         self.network: Network | None = None
         self.logins: NodeLogins | None = None
-        self.unavailable: dict[str, str] = {}  # why "network", "disk", "clock" or "store" faults cannot be injected
+        self.unavailable: dict[str, str] = {}  # by Fault.needs: why such faults cannot be injected
+        self.store_disk: Disk | None = None  # holds `objects`, if a fault needs it
         self.topics: dict[str, history.Guarantee] = {}
         self.leaders: dict[tuple[str, int], int] = {}
         self.roles: dict[str, list[Server]] = {}
@@ -118,9 +119,10 @@ class Testbed(harness.Barnabas):
         try:
             namespaces = Namespaces()
         except PermissionError as error:
-            self.unavailable = {"network": str(error), "disk": str(error)}
+            self.unavailable = dict.fromkeys(["network", "disk", "store-disk"], str(error))
         steps = {"network": lambda: self.prepare_network(namespaces), "clock": self.prepare_clocks,
-                 "disk": lambda: self.prepare_disks(namespaces, disk_bytes)}
+                 "disk": lambda: self.prepare_disks(namespaces, disk_bytes),
+                 "store-disk": lambda: self.prepare_store_disk(namespaces, disk_bytes)}
         for need in sorted(needs & steps.keys() - self.unavailable.keys()):
             try:
                 steps[need]()
@@ -130,7 +132,7 @@ class Testbed(harness.Barnabas):
 
     def prepare_store(self) -> None:
         """The brokers reach the object store through a link, which a fault can point elsewhere in one step."""
-        self.objects.mkdir(parents=True)
+        self.objects.mkdir(parents=True, exist_ok=True)
         self.point_store_at(self.objects)
         self.settings |= {"remote.log.storage.system.enable": "true", "log.retention.check.interval.ms": 500,
                           "remote.storage.url": f"file://{self.path}/store/link"}
@@ -148,10 +150,12 @@ class Testbed(harness.Barnabas):
             node.address, node.prefix = link
 
     def prepare_disks(self, namespaces: Namespaces, size: int) -> None:
-        if not os.access("/dev/loop-control", os.W_OK):  # as for the mapped root of a user namespace
-            raise CannotRun("needs root and loop devices: /dev/loop-control is not writable")
         for node in self.machines:
             node.disks = [Disk(namespaces, path, size, self.cleanup) for path in self.directories_of(node)]
+
+    def prepare_store_disk(self, namespaces: Namespaces, size: int) -> None:
+        self.objects.parent.mkdir()
+        self.store_disk = Disk(namespaces, self.objects, size, self.cleanup)
 
     def prepare_clocks(self) -> None:
         library = self.path / "clock_shift.so"

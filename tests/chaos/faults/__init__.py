@@ -27,7 +27,7 @@ Steps = Iterator[str | Effect]
 class Fault:
     name: str
     run: Callable[[Testbed, random.Random], Steps]
-    needs: str = ""  # "network", "disk", "clock" or "store"
+    needs: str = ""  # "network", "disk", "clock", "store" or "store-disk"
     probe: Callable[[Testbed], None] | None = None  # raises CannotRun if the machine lacks something else
     # It removes a copy of the data or a vote. It starts on a healthy cluster, and overlaps neither another
     # of its kind nor a disk fault: Barnabas promises to survive the loss of only one copy.
