@@ -33,6 +33,13 @@ void CheckedClock::confirm(WallTime majority) {
   is_confirmed_ = true;
 }
 
+std::optional<WallTime> CheckedClock::majority_time() const {
+  const WallTime wall = own_.wall();
+  const std::chrono::milliseconds own = clock_offset(wall, own_.now());
+  if (!is_confirmed_ || !clocks_agree(own, own_offset_)) return std::nullopt;
+  return wall + (majority_offset_.load() - own);
+}
+
 std::optional<std::chrono::milliseconds> CheckedClock::skew() const {
   const std::chrono::milliseconds own = clock_offset(own_.wall(), own_.now());
   if (!is_confirmed_ || !clocks_agree(own, own_offset_)) return std::nullopt;

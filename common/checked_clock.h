@@ -52,6 +52,10 @@ class CheckedClock final : public Clock {
   void set_compared(bool compared) { is_compared_ = compared; }
   // `majority` is the time now, by a majority of the clocks.
   void confirm(WallTime majority);
+  // Returns to the state before the first confirm().
+  void forget() { is_confirmed_ = false; }
+  // The time now by the last confirm(), unless the own clock was set since.
+  std::optional<WallTime> majority_time() const;
   // How far the own clock is ahead, if the last confirm() found it wrong and it was not set since.
   std::optional<std::chrono::milliseconds> skew() const;
 

@@ -50,6 +50,20 @@ TEST_F(CheckedClockTest, AWrongClockShowsTheMajoritysTimeUntilItIsSet) {
   EXPECT_EQ(clock_.expiry_time(), true_time());
 }
 
+TEST_F(CheckedClockTest, TheMajoritysTimeIsKnownUntilAStepOrForget) {
+  error_ = hours(-2);
+  clock_.confirm(true_time());
+  elapsed_ += hours(1);
+  EXPECT_EQ(clock_.majority_time(), true_time());
+  error_ = hours(5);
+  EXPECT_EQ(clock_.majority_time(), std::nullopt);
+  clock_.confirm(true_time());
+  clock_.forget();
+  EXPECT_EQ(clock_.majority_time(), std::nullopt);
+  EXPECT_EQ(clock_.skew(), std::nullopt);
+  EXPECT_EQ(clock_.wall(), wall());
+}
+
 TEST_F(CheckedClockTest, AfterASleepTheNewTimeCountsAndExpiryResumesOnConfirmation) {
   clock_.confirm(wall());
   error_ = hours(8);

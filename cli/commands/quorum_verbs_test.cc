@@ -3,6 +3,7 @@
 #include "cli/commands/quorum/quorum_verbs.h"
 
 #include "cli/commands/testing/verb_test.h"
+#include "client/health/conditions.h"
 #include "client/health/health.h"
 
 namespace barnabas::cli {
@@ -169,6 +170,25 @@ TEST_F(QuorumVerbs, StatusIsTheLeadersAndShowsWhatTroublesTheFollowerThatWasAske
   EXPECT_NE(out.str().find("\ncontroller 3: a damaged vote slot\n"), std::string::npos)
       << out.str();
   EXPECT_EQ(err.str(), "");  // no word of one that does not know how far the others are
+}
+
+TEST_F(QuorumVerbs, AStandbysClockIsComparedWithTheMajoritysTimeAtItsResponse) {
+  constexpr int64_t kHourMs = 3'600'000;
+  quorum().set_majority_clock_ms(10 * kHourMs);
+  const proto::DescribeQuorumAnswer an_hour_ago = quorum();
+  // Controller 1 is right, and controller 3 is two hours ahead. The leader is asked after each.
+  const std::vector<int32_t> order = {1, 2, 3, 2};
+  script = [&](const Request& /*request*/) {
+    const int32_t id = order.at(static_cast<size_t>(asked[Request::kDescribeQuorum] - 1));
+    quorum().set_answered_by(id);
+    quorum().set_majority_clock_ms(11 * kHourMs);
+    quorum().set_clock_ms((id == 3 ? 13 : 11) * kHourMs);
+  };
+  const auto found = client::advise_conditions({}, client::ask_each_voter(client, an_hour_ago));
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].advice.met,
+            "controller 3: clock_wrong: its clock is 2h ahead of the majority");
+  EXPECT_TRUE(found[0].degrades);
 }
 
 TEST_F(QuorumVerbs, AddLetsAnObserverVote) {

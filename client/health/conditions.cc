@@ -4,11 +4,52 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <optional>
 #include <set>
+#include <string>
+#include <utility>
 
+#include "common/checked_clock.h"
 #include "common/metrics/conditions.h"
 
 namespace barnabas::client {
+namespace {
+
+std::optional<proto::DescribeQuorumAnswer> ask_voter(AdminClient& client,
+                                                     const proto::VoterView& voter) {
+  proto::AdminRequest request;
+  request.mutable_describe_quorum();
+  const auto answer = client.call_any(request, "read its conditions", voter.endpoint());
+  if (!answer.ok() || answer.value().describe_quorum().answered_by() != voter.id()) {
+    return std::nullopt;
+  }
+  return answer.value().describe_quorum();
+}
+
+// A standby gets no heartbeats, so it cannot raise `clock_wrong` itself.
+void check_standby_clock(AdminClient& client, const proto::DescribeQuorumAnswer& active,
+                         proto::DescribeQuorumAnswer& standby) {
+  if (!active.has_majority_clock_ms() || !standby.has_clock_ms()) return;
+  const auto skew_from = [&](const proto::DescribeQuorumAnswer& response) {
+    return std::chrono::milliseconds(standby.clock_ms() - response.majority_clock_ms());
+  };
+  std::chrono::milliseconds skew = skew_from(active);
+  if (skew > kMaxClockSkew) {
+    // `active` is older than `standby`, possibly by several timeouts.
+    const auto leader =
+        std::ranges::find(active.voters(), active.answered_by(), &proto::VoterView::id);
+    const auto newer = leader == active.voters().end() ? std::nullopt : ask_voter(client, *leader);
+    if (newer.has_value() && newer->has_majority_clock_ms()) skew = skew_from(*newer);
+  }
+  if (std::chrono::abs(skew) <= kMaxClockSkew) return;
+  proto::NodeCondition& condition = *standby.add_conditions();
+  condition.set_name(std::string(type_of(Condition::kClockWrong).name));
+  condition.set_detail("its clock is " + describe_skew(skew));
+}
+
+}  // namespace
 
 bool is_heard(const proto::VoterView& voter) {
   constexpr int64_t kSilentMs = 3000;
@@ -18,14 +59,12 @@ bool is_heard(const proto::VoterView& voter) {
 std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
                                                         const proto::DescribeQuorumAnswer& quorum) {
   std::vector<proto::DescribeQuorumAnswer> out = {quorum};
-  proto::AdminRequest request;
-  request.mutable_describe_quorum();
   for (const proto::VoterView& voter : quorum.voters()) {
     if (voter.id() == quorum.answered_by() || !is_heard(voter)) continue;
-    const auto answer = client.call_any(request, "read its conditions", voter.endpoint());
-    if (answer.ok() && answer.value().describe_quorum().answered_by() == voter.id()) {
-      out.push_back(answer.value().describe_quorum());
-    }
+    std::optional<proto::DescribeQuorumAnswer> standby = ask_voter(client, voter);
+    if (!standby.has_value()) continue;
+    check_standby_clock(client, quorum, *standby);
+    out.push_back(*std::move(standby));
   }
   return out;
 }

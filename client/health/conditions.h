@@ -16,7 +16,8 @@ struct ConditionAdvice {
   bool has_own_check = false;  // in `doctor`, which then need not repeat it
 };
 
-// `quorum`, and what the other voters that its leader hears from say of themselves.
+// `quorum`, and what the other voters that its leader hears from say of themselves. Adds
+// `clock_wrong` to the conditions of a voter whose clock is far from the majority's.
 std::vector<proto::DescribeQuorumAnswer> ask_each_voter(AdminClient& client,
                                                         const proto::DescribeQuorumAnswer& quorum);
 // Set if `client` goes through a broker, and ask_each_voter() did not reach every running voter.

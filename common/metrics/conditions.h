@@ -233,8 +233,8 @@ inline constexpr ConditionType kConditionTypes[] = {
      "set the machine's clock, and keep it synchronized; no restart is needed"},
     {"clock_unconfirmed", Severity::kDegraded,
      "no majority of the clocks agrees, so a broker whose clock was set or that has restarted "
-     "expires nothing by time",
-     "synchronize the clocks of all nodes, and make sure that the quorum runs"},
+     "expires nothing by time, and may refuse writes for their timestamps",
+     "synchronize the clocks of all nodes, and make sure that the quorum and most brokers run"},
     {"invariant_broken", Severity::kDegraded,
      "this node has found a bug in itself, and has fenced a replica, failed a log directory or "
      "refused a metadata change",

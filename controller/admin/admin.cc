@@ -164,6 +164,7 @@ void Admin::execute(const AdminRequest& request, Answered answered) {
     if (state_.conditions != nullptr) {
       state_.conditions->add_to(*answer.mutable_describe_quorum()->mutable_conditions());
     }
+    if (state_.clock != nullptr) describe_clock(*state_.clock, *answer.mutable_describe_quorum());
     return answered(std::move(answer));
   }
   if (!ledger_.is_active()) return answered(failure_response(CommitResult::kNotActive));

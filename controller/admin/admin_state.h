@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "common/checked_clock.h"
 #include "common/executor.h"
 #include "common/metrics/conditions.h"
 #include "controller/events/event_log.h"
@@ -19,7 +20,7 @@ struct AdminState {
   BackupPages backups;
   Inventories inventories;                       // while a disaster recovery is pending
   std::shared_ptr<const Conditions> conditions;  // of this controller; may be null
-  const Clock* clock = nullptr;                  // checked against the majority (S64)
+  const CheckedClock* clock = nullptr;           // checked against the majority (S64)
 };
 
 }  // namespace barnabas::controller

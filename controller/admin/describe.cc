@@ -275,6 +275,14 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
   return answer;
 }
 
+void describe_clock(const CheckedClock& clock, proto::DescribeQuorumAnswer& answer) {
+  if (const std::optional<WallTime> majority = clock.majority_time()) {
+    answer.set_majority_clock_ms(majority->time_since_epoch().count());
+  } else {
+    answer.set_clock_ms(clock.wall().time_since_epoch().count());
+  }
+}
+
 proto::DescribeQuorumAnswer describe_quorum(
     const raft::Status& status, ControllerId self,
     absl::FunctionRef<std::string(ControllerId)> endpoint_of) {

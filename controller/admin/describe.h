@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/checked_clock.h"
 #include "common/transport.h"
 #include "controller/brokers/brokers.h"
 #include "metadata/image.h"
@@ -33,6 +34,8 @@ proto::DescribeClusterAnswer describe_cluster(const metadata::Image& image,
 proto::DescribeQuorumAnswer describe_quorum(
     const raft::Status& status, ControllerId self,
     absl::FunctionRef<std::string(ControllerId)> endpoint_of);
+// Adds the time by which a client compares the controllers' clocks.
+void describe_clock(const CheckedClock& clock, proto::DescribeQuorumAnswer& answer);
 
 // Whether describe_topics() can have issued `token`, or it is empty.
 bool is_topics_page_token(const metadata::Image& image, const std::string& token,

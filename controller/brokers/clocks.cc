@@ -34,24 +34,27 @@ Clocks::Clocks(Ledger& ledger, Executor& loop, const Limits& limits, Conditions&
 
 void Clocks::passive() {
   majority_ = {};
+  own_->forget();
   disagrees_since_.reset();
-  alone_since_.reset();
+  few_since_.reset();
   conditions_.set(Condition::kClockUnconfirmed, "", "");
 }
 
-std::set<BrokerId> Clocks::voters(BrokerId reporting) {
-  std::set<BrokerId> out = {reporting};
-  for (const auto& [id, broker] : ledger_.working().brokers()) {
-    if (!broker.fenced || broker.returning) out.insert(id);
+ClockMajority::Brokers Clocks::voting_brokers(BrokerId reporting) {
+  const auto& registered = ledger_.working().brokers();
+  ClockMajority::Brokers out{.registered = registered.size(), .voters = {reporting}, .wrong = {}};
+  for (const auto& [id, broker] : registered) {
+    if (!broker.fenced || broker.returning) out.voters.insert(id);
+    if (broker.wrong_clock) out.wrong.insert(id);
   }
-  if (out.size() > 1) {
-    alone_since_.reset();
+  if (2 * out.voters.size() > out.registered) {
+    few_since_.reset();
     return out;
   }
-  // The others may be about to start, and this one's machine may be the controller's.
-  if (!alone_since_.has_value()) alone_since_ = loop_.now();
-  if (loop_.now() - *alone_since_ >= kAloneAfter) return out;
-  for (const auto& [id, broker] : ledger_.working().brokers()) out.insert(id);
+  // The others may be about to start, and the controller may share a wrong clock with these.
+  if (!few_since_.has_value()) few_since_ = loop_.now();
+  if (loop_.now() - *few_since_ >= kWaitForMost) return out;
+  for (const auto& [id, broker] : registered) out.voters.insert(id);
   return out;
 }
 
@@ -63,12 +66,12 @@ void Clocks::heartbeat(BrokerId broker, const proto::Heartbeat& heartbeat,
       std::chrono::milliseconds(std::clamp<int64_t>(heartbeat.clock_ms(), 0, kLatestClockMs))};
   const ClockMajority::Offset offset = clock_offset(reported, now);
   majority_.report(broker, offset, clock_offset(loop_.clock().wall(), now));
-  const std::set<BrokerId> voting = voters(broker);
-  const std::optional<ClockMajority::Offset> agreed = majority_.majority(voting);
-  if (!agreed.has_value()) return check_own_clock(std::nullopt, voting);
+  const ClockMajority::Brokers voting = voting_brokers(broker);
+  const std::optional<ClockMajority::Offset> agreed = majority_.decide(voting);
+  if (!agreed.has_value()) return check_own_clock(std::nullopt, voting.voters);
   const WallTime majority = reported + (*agreed - offset);
   response.set_majority_clock_ms(majority.time_since_epoch().count());
-  check_own_clock(majority, voting);
+  check_own_clock(majority, voting.voters);
 
   const metadata::BrokerImage* known = ledger_.working().broker(broker);
   if (known == nullptr) return;

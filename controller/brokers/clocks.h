@@ -25,8 +25,8 @@ class Clocks {
   // Heartbeats that waited out a pause of this process look like stepped clocks. So this controller
   // acts on a disagreement only once it has lasted this long.
   static constexpr Duration kPatience = std::chrono::seconds(3);
-  // Named limit: how long the first broker to start waits for another one's clock.
-  static constexpr Duration kAloneAfter = std::chrono::minutes(10);
+  // Named limit: how long stopped brokers keep their votes if at most half of the brokers run.
+  static constexpr Duration kWaitForMost = std::chrono::minutes(10);
   // Named limit: the other controllers' clocks may be wrong too.
   static constexpr Duration kHandOverEvery = std::chrono::minutes(10);
 
@@ -36,12 +36,12 @@ class Clocks {
 
   void heartbeat(BrokerId broker, const proto::Heartbeat& heartbeat,
                  proto::HeartbeatAnswer& response);
-  // This controller's clock, as the majority has checked it.
-  const Clock& checked() const { return *own_; }
+  // This controller's clock, as the majority has checked it in this tenure.
+  const CheckedClock& checked() const { return *own_; }
   void passive();
 
  private:
-  std::set<BrokerId> voters(BrokerId reporting);
+  ClockMajority::Brokers voting_brokers(BrokerId reporting);
   void check_own_clock(std::optional<WallTime> majority, const std::set<BrokerId>& voters);
 
   Ledger& ledger_;
@@ -49,10 +49,10 @@ class Clocks {
   const Limits& limits_;
   Conditions& conditions_;
   const std::function<void()> hand_over_;
-  const std::shared_ptr<CheckedClock> own_;  // shared with `conditions_`, to outlast the tenure
+  const std::shared_ptr<CheckedClock> own_;  // shared with `conditions_`, which outlives this
   ClockMajority majority_;
   std::optional<Instant> disagrees_since_;
-  std::optional<Instant> alone_since_;
+  std::optional<Instant> few_since_;
   std::optional<Instant> handed_over_at_;
 };
 

@@ -62,6 +62,23 @@ class OneOfThree(ShiftedClocks):
             self.assertEqual(self.read(topic), ["1", "2", "2"])
 
 
+class Controllers(ShiftedClocks):
+    controllers = 3
+    brokers = 1
+
+    def test_status_names_a_standby_until_its_clock_is_set(self):
+        standby = self.cluster.node("controller", 1)
+        shift = self.restart_shiftable([standby])
+        if self.cluster.active_controller() is standby:
+            self.run_cli("quorum", "transfer", "--to", "2")
+        shift(365 * DAY)
+        text = "controller 1: clock_wrong: its clock is 8760h ahead of the majority"
+        wait_until("status names the standby", lambda: text in self.cluster.barnabas("status", check=False).stdout,
+                   every=0.1)
+        shift(0)
+        self.assertNotIn("clock", self.cluster.barnabas("status", check=False).stdout)
+
+
 class Laptop(ShiftedClocks):
     brokers = 1
 

@@ -50,6 +50,7 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
       storage::DataDirectory::open(disk, "/controller", settings.id.value(), *process->random_));
 
   controller::Options options;
+  process->conditions_ = options.conditions;
   options.self = settings.id;
   options.endpoints = settings.quorum;
   options.brokers = settings.brokers;

@@ -55,6 +55,7 @@ class ControllerProcess {
 
   controller::Controller& controller() { return *controller_; }
   const raft::Node& node() const { return *node_; }
+  const Conditions& conditions() const { return *conditions_; }
   const acl::Authorizer* authorizer() const { return authorizer_.get(); }
   const Uuid& directory_id() const { return directory_->identity().directory_id; }
 
@@ -70,6 +71,7 @@ class ControllerProcess {
   std::unique_ptr<acl::Authorizer> authorizer_;
   std::unique_ptr<sasl::Authenticator> authenticator_;
   std::unique_ptr<Transport> login_transport_;
+  std::shared_ptr<Conditions> conditions_;
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<raft::Node> node_;
   std::unique_ptr<AdminService> admin_;

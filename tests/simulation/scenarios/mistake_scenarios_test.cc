@@ -1,5 +1,5 @@
 // Mistakes that must destroy nothing: controllers put back to a snapshot (S63), a wrong clock
-// (S64).
+// (S64, S92).
 
 #include <gtest/gtest.h>
 
@@ -74,8 +74,9 @@ class MistakeScenario : public TierScenario {
     return broker.partitions().find({topic, PartitionIndex{0}})->view();
   }
 
-  void start_with_retention() {
+  void start_with_retention(int brokers = 3) {
     SwarmOptions options;
+    options.cluster.brokers = brokers;
     options.seed = 32;
     options.cluster.broker.retention_check = std::chrono::milliseconds(100);
     options.workload.churn = false;
@@ -129,6 +130,34 @@ TEST_F(MistakeScenario, S64_ALeaderAYearAheadDeletesNothingAndLeadsAgainOnceCorr
   finish();
 }
 
+TEST_F(MistakeScenario, S92_TwoWrongClocksOfFiveStayWrongWhenTwoOtherBrokersStop) {
+  start_with_retention(5);
+  const std::string leader = leader_of(Trimmer::kTopic);
+  std::vector<std::string> others = cluster().broker_names();
+  std::erase(others, leader);
+  step(leader, 365);
+  step(others[0], 365);
+  pass(seconds(5));
+  cluster().stop(others[1]);
+  cluster().stop(others[2]);
+  pass(seconds(10));
+  EXPECT_TRUE(reports(leader, Condition::kClockWrong));
+  EXPECT_FALSE(reports(others[3], Condition::kClockWrong));
+  EXPECT_EQ(start_at(leader), Offset{0});
+}
+
+TEST_F(MistakeScenario, S64_ALeaderThatFallsBehindGivesWayWhileAThirdBrokerIsDown) {
+  start_with_retention();
+  const std::string wrong = leader_of(Trimmer::kTopic);
+  cluster().stop(wrong == "b3" ? "b2" : "b3");
+  pass(seconds(5));
+  // Under an hour, or the leader would refuse writes until the controller has found it wrong.
+  cluster().simulation().node(wrong)->step_wall(-std::chrono::minutes(30));
+  pass(seconds(5));
+  EXPECT_TRUE(reports(wrong, Condition::kClockWrong));
+  EXPECT_NE(leader_of(Trimmer::kTopic), wrong);
+}
+
 TEST_F(MistakeScenario, S64_WithoutAQuorumAClockThatStepsExpiresNothing) {
   start_with_retention();
   const std::string wrong = leader_of(Trimmer::kTopic);
@@ -150,6 +179,23 @@ TEST_F(MistakeScenario, S64_AnActiveControllerWithAWrongClockHandsOver) {
   pass(seconds(10));
   EXPECT_NE(cluster().active_controller_name(), wrong);
   for (const auto& [id, broker] : image()->brokers()) EXPECT_FALSE(broker.wrong_clock);
+}
+
+TEST_F(MistakeScenario, S64_NoControllerReportsItsClockOnceTheBrokersClocksAreCorrected) {
+  start_with_retention();
+  const std::string first = cluster().active_controller_name();
+  for (const std::string& name : cluster().broker_names()) {
+    cluster().simulation().node(name)->step_wall(std::chrono::minutes(30));
+  }
+  ASSERT_TRUE(reaches([&] { return cluster().active_controller_name() != first; }, seconds(10)));
+  for (const std::string& name : cluster().broker_names()) {
+    cluster().simulation().node(name)->step_wall(-std::chrono::minutes(30));
+  }
+  pass(seconds(5));
+  for (const std::string& name : cluster().controller_names()) {
+    EXPECT_FALSE(cluster().controller(name)->conditions().list().contains(Condition::kClockWrong))
+        << name;
+  }
 }
 
 TEST_F(MistakeScenario, S64_RetentionGoesOnWhenAllClocksStepTogether) {
