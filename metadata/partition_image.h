@@ -43,8 +43,8 @@ struct PartitionImage {
   LeaderEpoch uncompared_epoch{0};
   Tier tier = {};      // set in every partition of a tiered topic, and in no other
   Mirror mirror = {};  // stays after a promotion
-  // The first leader epoch after the last undelete; 0: none. The transactions that were open before
-  // it may have missed their markers, so the leader aborts them (S72).
+  // The first leader epoch after the last undelete; 0: there was none. Transactions from before it
+  // may still await their markers (S85).
   LeaderEpoch undeleted_epoch{0};
 
   bool is_mirrored() const { return mirror && !mirror->is_promoted(); }

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/executor.h"
 #include "common/ids.h"
+#include "common/uuid.h"
 #include "kafka/errors.h"
 #include "kafka/records/marker.h"
 
@@ -22,6 +23,7 @@ class TransactionVerifier {
   struct Partition {
     std::string topic;
     int32_t index = 0;
+    Uuid topic_id{};
   };
   struct Query {
     std::string transactional_id;

@@ -46,19 +46,19 @@ TEST_F(PartitionTransactions, TheLastStableOffsetWaitsUntilTheMarkerIsCommitted)
   EXPECT_EQ(consume(b, Offset{0}).values(), "ab");
 }
 
-TEST_F(PartitionTransactions, S72_AnUndeleteAbortsOnlyTheTransactionsThatWereOpenBeforeIt) {
+TEST_F(PartitionTransactions, S85_ATransactionFromBeforeAnUndeleteTakesOnlyVerifiedBatches) {
   lead_alone();
   ASSERT_EQ(write(a, {7, 0, 0}), ErrorCode::kNone);
   image.undeleted_epoch = image.leader_epoch.next();
   lead(kSelf);
   run();
-  EXPECT_EQ(a.partition->view().open_transactions, 0U);
-  EXPECT_EQ(a.partition->view().log_end, Offset{2});
+  EXPECT_EQ(a.partition->view().open_transactions, 1U) << "only its coordinator ends it";
+  EXPECT_TRUE(guard_of(a, 7, 0).needs_verification);
+  EXPECT_EQ(write(a, {7, 0, 1}), ErrorCode::kNone);
+  EXPECT_TRUE(guard_of(a, 7, 0).needs_verification);
 
   ASSERT_EQ(write(a, {8, 0, 0}), ErrorCode::kNone);
-  lead(kSelf);
-  run();
-  EXPECT_EQ(a.partition->view().open_transactions, 1U);
+  EXPECT_FALSE(guard_of(a, 8, 0).needs_verification);
 }
 
 TEST_F(PartitionTransactions, AMarkerDuringVerificationKeepsTheBatchOut) {

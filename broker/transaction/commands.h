@@ -74,7 +74,15 @@ struct MarkerWrite {
 struct MarkerReport {
   std::string id;
   kafka::TransactionStamp stamp;
-  PartitionSet failed;  // all others have the marker, or no longer exist
+  PartitionSet failed;
+  PartitionSet trashed{};  // their topics can be undeleted
+
+  // All other partitions have the marker, or are gone for good.
+  PartitionSet unmarked() const {
+    PartitionSet all = failed;
+    all.insert(trashed.begin(), trashed.end());
+    return all;
+  }
 };
 
 using Command =

@@ -95,6 +95,7 @@ bool Machine::make_room(const InitCommand& command, Now now, Effects& effects) {
 
 void Machine::loading(LeaderEpoch epoch) {
   leader_epoch_ = epoch;
+  kept_.clear();
   idle_.clear();
   entries_.clear();
   timers_.clear();
@@ -104,6 +105,10 @@ absl::Status Machine::replay(std::string_view key, std::optional<std::string_vie
   absl::StatusOr<std::optional<Record>> decoded = decode_record(key, value);
   if (!decoded.ok() || !decoded->has_value()) return decoded.status();
   Record& record = **decoded;
+  if (!record.kept_for.is_none()) {
+    kept_.replay(std::move(record));
+    return absl::OkStatus();
+  }
   Entry* entry = find(record.id);
   if (record.metadata.has_value()) {
     if (entry == nullptr) entry = &create(std::move(record.id), /*user=*/"");
@@ -204,6 +209,7 @@ void Machine::drop(ErrorCode error, Effects& effects) {
     }
   }
   preparing_.clear();
+  kept_.clear();
   idle_.clear();
   entries_.clear();
   timers_.clear();
@@ -240,16 +246,27 @@ void Machine::send_markers(Entry& entry, Effects& effects) {
 
 void Machine::run(Token token, MarkerReport& report, Now now, Effects& effects) {
   effects.answers.push_back({token, {}});
+  if (auto tombstone = kept_.reported(report, now.steady)) {
+    append(*std::move(tombstone), now, effects);
+    return;
+  }
   Entry* entry = find(report.id);
   if (entry == nullptr || entry->completion == nullptr) return;
   Completion& completion = *entry->completion;
   // A report from before a load has an older stamp.
   if (!completion.in_flight || completion.stamp != report.stamp) return;
   completion.in_flight = false;
-  if (report.failed.empty()) return complete(*entry, now, effects);
+  INJECTED_BUG("txn: forgets the markers of a topic in the trash", report.trashed.clear());
+  if (report.failed.empty()) {
+    // These records precede the Complete record, so the log always has the outcome.
+    for (coordinator::LogRecord& record : kept_.keep(report.id, entry->metadata, report.trashed)) {
+      append(std::move(record), now, effects);
+    }
+    return complete(*entry, now, effects);
+  }
   INJECTED_BUG("txn: does not retry a marker", return complete(*entry, now, effects));
   ++counted_.marker_retries;
-  completion.remaining = std::move(report.failed);
+  completion.remaining = report.unmarked();
   completion.retry_at = now.steady + completion.backoff.next();
   schedule_completion(*entry);
 }
@@ -280,7 +297,8 @@ void Machine::schedule_completion(Entry& entry) {
 
 std::optional<Instant> Machine::next_deadline() const {
   if (closed_ != ErrorCode::kNone) return std::nullopt;
-  return std::min(next_expiry_, timers_.earliest().value_or(Instant::max()));
+  return std::min({next_expiry_, timers_.earliest().value_or(Instant::max()),
+                   kept_.next_deadline().value_or(Instant::max())});
 }
 
 void Machine::tick(Now now, Effects& effects) {
@@ -288,6 +306,7 @@ void Machine::tick(Now now, Effects& effects) {
   while (const std::optional<Entry*> entry = timers_.take_due(now.steady)) {
     timer_fired(**entry, now, effects);
   }
+  kept_.tick(now.steady, [this] { return next_stamp(); }, effects);
   if (now.steady < next_expiry_) return;
   next_expiry_ = now.steady + options_.id_expiration_check;
   if (now.may_expire) expire_ids(now, effects);

@@ -9,7 +9,7 @@
 // Invariants:
 //   - A response waits until the id's newest record is committed (S26).
 //   - Markers are sent only after the Prepare record is committed, and again until every partition
-//     has one. A load resumes them.
+//     has one. A load resumes them. Those for a topic in the trash are kept (kept_markers.h).
 //   - No transaction starts before all markers of the previous one are written. Requests that
 //     arrive meanwhile are parked, and run in order when the Complete record is appended.
 //   - A refused request changes nothing.
@@ -38,6 +38,7 @@
 #include "broker/coordinator/uncommitted.h"
 #include "broker/transaction/commands.h"
 #include "broker/transaction/idle_ids.h"
+#include "broker/transaction/kept_markers.h"
 #include "common/backoff.h"
 #include "common/random.h"
 #include "common/topic_names.h"
@@ -104,6 +105,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   std::optional<Instant> next_deadline() const override;
   void tick(Now now, Effects& effects) override;
   void limit_appends(size_t bytes) override { max_append_bytes_ = bytes; }
+  void reconcile_topics(Now now, Effects& /*effects*/) override { kept_.send_by(now.steady); }
   void perform(const Effects& effects) override;
   void add_facts(Facts& facts) const override;
 
@@ -137,7 +139,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   void run(Token token, EndCommand& command, Now now, Effects& effects);
   void run(Token token, DescribeCommand& command, Now now, Effects& effects);
   void run(Token token, ListCommand& command, Now now, Effects& effects);
-  void verify(Token token, const Entry& entry, const AddCommand& command, Effects& effects);
+  void verify(Token token, Entry& entry, const AddCommand& command, Now now, Effects& effects);
   // False: a limit is exceeded, and nothing has changed.
   bool add_partitions(Entry& entry, const AddCommand& command, Now now, Effects& effects);
   // Aborts the ongoing transaction and bumps the epoch. `may_continue`: see Metadata::previous.
@@ -170,6 +172,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   kafka::ErrorCode closed_ = kafka::ErrorCode::kCoordinatorLoadInProgress;  // kNone: active
   std::map<std::string, Entry, std::less<>> entries_;
   IdleIds idle_{options_.memory};
+  KeptMarkers kept_;
   coordinator::Deadlines<Entry*> timers_;
   Instant next_expiry_{};
   coordinator::Uncommitted<Effects> uncommitted_;

@@ -25,6 +25,13 @@ ErrorCode check_producer(const Metadata& metadata, Producer producer) {
   return known ? ErrorCode::kProducerFenced : ErrorCode::kInvalidProducerIdMapping;
 }
 
+// True if the set has this partition of any topic with the name.
+bool has_name(const PartitionSet& partitions, const NamedPartition& partition) {
+  const auto found = partitions.lower_bound({partition.topic, partition.index});
+  return found != partitions.end() && found->topic == partition.topic &&
+         found->index == partition.index;
+}
+
 // The result of a version 2 EndTxn that carries the epoch from before the last bump.
 Result repeated_end(const Metadata& metadata, bool commit) {
   if (metadata.state == State::kEmpty || metadata.current().epoch == kFinalEpoch) {
@@ -127,7 +134,11 @@ void Machine::run(Token token, AddCommand& command, Now now, Effects& effects) {
   }
   const ErrorCode error = check_producer(entry->metadata, command.producer);
   if (error != ErrorCode::kNone) return refuse(error);
-  if (command.mode == AddCommand::Mode::kVerify) return verify(token, *entry, command, effects);
+  if (kept_.blocks(command.id, command.partitions)) {
+    return refuse(ErrorCode::kConcurrentTransactions);
+  }
+  if (command.mode == AddCommand::Mode::kVerify)
+    return verify(token, *entry, command, now, effects);
   if (entry->metadata.prepared()) return park(*entry, token, std::move(command), now, effects);
   if (add_partitions(*entry, command, now, effects)) {
     return reply(entry, token, {.stamp = next_stamp()}, effects);
@@ -137,14 +148,23 @@ void Machine::run(Token token, AddCommand& command, Now now, Effects& effects) {
 }
 
 // Never parked: a write that arrives after EndTxn would then join the next transaction.
-void Machine::verify(Token token, const Entry& entry, const AddCommand& command, Effects& effects) {
+void Machine::verify(Token token, Entry& entry, const AddCommand& command, Now now,
+                     Effects& effects) {
   Result result{.stamp = next_stamp()};
   INJECTED_BUG("txn: verifies any partition", return reply(&entry, token, result, effects));
   if (entry.metadata.prepared()) {
     result.error = ErrorCode::kConcurrentTransactions;
   } else {
+    // The client has added a name. If that now belongs to another topic, both need the marker.
+    AddCommand namesakes;
     for (const NamedPartition& partition : command.partitions) {
-      if (!entry.metadata.partitions.contains(partition)) result.missing.insert(partition);
+      if (entry.metadata.partitions.contains(partition)) continue;
+      const bool is_added = has_name(entry.metadata.partitions, partition);
+      (is_added ? namesakes.partitions : result.missing).insert(partition);
+    }
+    if (!namesakes.partitions.empty() && !add_partitions(entry, namesakes, now, effects)) {
+      ++counted_.over_limit;
+      result.error = ErrorCode::kPolicyViolation;
     }
   }
   reply(&entry, token, std::move(result), effects);
@@ -169,7 +189,7 @@ bool Machine::add_partitions(Entry& entry, const AddCommand& command, Now now, E
     next.forced_abort = false;
     next.version = command.mode == AddCommand::Mode::kFromLeader ? int8_t{2} : int8_t{0};
   }
-  // The Prepare record must fit too, and has a few more tagged fields.
+  // The Prepare record and that of a kept marker must fit too, and have a few more fields.
   constexpr size_t kPrepareReserve = 64;
   coordinator::LogRecord record = encode_record(entry.id, &next);
   if (size_in_batch(record) + kPrepareReserve > max_append_bytes_) return false;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -127,6 +128,95 @@ TEST_F(TxnMachine, FailedMarkersAreRetriedWithTheSameStampAndParkingIsBounded) {
   for (Token token : parked) EXPECT_EQ(results.at(token).error, ErrorCode::kConcurrentTransactions);
   EXPECT_EQ(markers.at(0).partitions, (PartitionSet{{"topic", 1}}));
   EXPECT_EQ(markers.at(0).stamp, stamp);
+}
+
+class TxnMachineWithTrash : public TxnMachine {
+ protected:
+  // Commits a transaction while one of its two topics is in the trash.
+  void commit_in_trash() {
+    producer = call(init()).producer;
+    ASSERT_EQ(add_to({deleted, {"other", 0}}), ErrorCode::kNone);
+    ASSERT_EQ(call(end(producer, true)).error, ErrorCode::kNone);
+    report({}, {deleted});
+  }
+  ErrorCode add_to(PartitionSet partitions, AddCommand::Mode mode = AddCommand::Mode::kFromClient) {
+    return call(AddCommand{"t", producer, mode, std::move(partitions)}).error;
+  }
+  void report(const PartitionSet& failed, const PartitionSet& trashed) {
+    ASSERT_EQ(markers.size(), 1u);
+    const MarkerWrite write = std::exchange(markers, {}).front();
+    send(MarkerReport{write.id, write.stamp, failed, trashed});
+  }
+
+  const NamedPartition deleted{"topic", 0, Uuid(std::array<uint8_t, 16>{1})};
+  const NamedPartition namesake{"topic", 0, Uuid(std::array<uint8_t, 16>{2})};
+  Producer producer;
+};
+
+TEST_F(TxnMachineWithTrash, S72_AMarkerIsKeptUntilItsTopicHasIt) {
+  commit_in_trash();
+  EXPECT_EQ(state().state, State::kCompleteCommit);
+  // Neither another outcome, the id's expiry nor a new coordinator changes the marker.
+  ASSERT_EQ(add_to({namesake}), ErrorCode::kNone);
+  call(end(producer, false));
+  report({}, {});
+  pass(options.id_expiration + options.id_expiration_check);
+  ASSERT_EQ(call(DescribeCommand{"t"}).error, ErrorCode::kTransactionalIdNotFound);
+  fail_over();
+  pass(milliseconds(0));
+  report({}, {deleted});
+  pass(milliseconds(1));
+  EXPECT_TRUE(markers.empty());
+
+  step([&](Effects& effects) { machine->reconcile_topics(now, effects); });  // the undelete
+  pass(milliseconds(0));
+  report({deleted}, {});
+  pass(milliseconds(100));
+  ASSERT_EQ(markers.size(), 1u);
+  EXPECT_TRUE(markers[0].commit);
+  EXPECT_EQ(markers[0].producer, producer);
+  EXPECT_EQ(markers[0].partitions, PartitionSet{deleted});
+  report({}, {});
+  fail_over();
+  pass(milliseconds(5000));
+  EXPECT_TRUE(markers.empty());
+}
+
+TEST_F(TxnMachineWithTrash, AnUndeletedTopicJoinsNoTransactionBeforeItHasTheKeptMarker) {
+  commit_in_trash();
+  using enum AddCommand::Mode;
+  for (const AddCommand::Mode mode : {kFromClient, kVerify, kFromLeader}) {
+    EXPECT_EQ(add_to({deleted}, mode), ErrorCode::kConcurrentTransactions);
+  }
+  pass(milliseconds(0));
+  const kafka::TransactionStamp sent = markers.at(0).stamp;
+  report({}, {});
+  const Result added = call(AddCommand{"t", producer, kFromClient, {deleted}});
+  EXPECT_EQ(added.error, ErrorCode::kNone);
+  EXPECT_GT(added.stamp, sent);
+}
+
+TEST_F(TxnMachineWithTrash, ALostCompleteRecordLosesNoKeptMarker) {
+  commit_in_trash();
+  log.pop_back();
+  fail_over();
+  ASSERT_EQ(state().state, State::kPrepareCommit);
+  report({{"other", 0}}, {deleted});
+  pass(milliseconds(250));
+  ASSERT_EQ(markers.size(), 2u);
+  EXPECT_TRUE(markers[0].partitions.contains(deleted));
+  EXPECT_EQ(markers[1].partitions, PartitionSet{deleted});
+}
+
+TEST_F(TxnMachineWithTrash, AVerificationAddsTheTopicThatHasTakenAnAddedName) {
+  producer = call(init()).producer;
+  ASSERT_EQ(add_to({deleted}), ErrorCode::kNone);
+  const NamedPartition other{"topic", 1, namesake.topic_id};
+  EXPECT_EQ(call(AddCommand{"t", producer, AddCommand::Mode::kVerify, {namesake, other}}).missing,
+            PartitionSet{other});
+  fail_over();
+  call(end(producer, true));
+  EXPECT_EQ(markers.at(0).partitions, (PartitionSet{deleted, namesake}));
 }
 
 TEST_F(TxnMachine, AnUnknownIdIsRefusedOnlyAfterAWriteThatADeposedCoordinatorCannotCommit) {

@@ -8,6 +8,7 @@
 
 #include "common/bytes.h"
 #include "common/status.h"
+#include "kafka/extensions/transaction_order.h"
 #include "kafka/messages/records_transaction.h"
 #include "kafka/wire/message_writer.h"
 #include "kafka/wire/record_framing.h"
@@ -23,6 +24,8 @@ constexpr int16_t kValueVersion = 1;
 // abort was forced (int8). With it, a retry that reaches a new coordinator is not fenced.
 constexpr uint32_t kRetryTag = 15'000;
 constexpr size_t kRetryTagBytes = 3;
+// A key type of our own, which Kafka's tools skip: the transactional id, then a topic id.
+constexpr int16_t kKeptRecordId = 15'000;
 
 template <class Message>
 std::string body_of(const Message& message, int16_t version) {
@@ -63,8 +66,9 @@ absl::StatusOr<Metadata> decode_value(std::string_view bytes) {
   }
   if (value.transaction_partitions.has_value()) {
     for (const auto& topic : *value.transaction_partitions) {
+      const Uuid topic_id = kafka::read_topic_id(topic.unknown_tags);
       for (const int32_t index : topic.partition_ids) {
-        out.partitions.insert({std::string(topic.topic), index});
+        out.partitions.insert({std::string(topic.topic), index, topic_id});
       }
     }
   }
@@ -108,9 +112,13 @@ coordinator::LogRecord encode_record(std::string_view id, const Metadata* metada
   value.transaction_start_timestamp_ms = metadata->started_ms;
   value.client_transaction_version = int16_t{metadata->version};
   auto& topics = value.transaction_partitions.emplace();
+  Uuid topic_id;
   for (const NamedPartition& partition : metadata->partitions) {
-    if (topics.empty() || topics.back().topic != partition.topic) {
+    if (topics.empty() || topics.back().topic != partition.topic ||
+        topic_id != partition.topic_id) {
       topics.emplace_back().topic = partition.topic;
+      kafka::add_topic_id(topics.back().unknown_tags, partition.topic_id);
+      topic_id = partition.topic_id;
     }
     topics.back().partition_ids.push_back(partition.index);
   }
@@ -125,17 +133,30 @@ coordinator::LogRecord encode_record(std::string_view id, const Metadata* metada
   return record;
 }
 
+coordinator::LogRecord encode_kept_record(std::string_view id, const Uuid& topic,
+                                          const Metadata* outcome) {
+  TransactionLogKey key;
+  key.transactional_id = id;
+  return {kafka::frame_coordinator_key(kKeptRecordId, body_of(key, 0) + topic.bytes()),
+          encode_record(id, outcome).value};
+}
+
 absl::StatusOr<std::optional<Record>> decode_record(std::string_view key,
                                                     std::optional<std::string_view> value) {
+  Uuid kept_for;
+  if (key.size() > sizeof(Uuid) && ByteReader(key).read_int16() == kKeptRecordId) {
+    kept_for = Uuid::from_bytes(key.substr(key.size() - sizeof(Uuid))).value_or(Uuid());
+    key.remove_suffix(sizeof(Uuid));
+  }
   ByteReader in(key);
   const int16_t type = in.read_int16();
   if (!in.ok()) return damaged_record("the key is too short");
-  if (type != TransactionLogKey::kRecordId) return std::optional<Record>();
+  if (type != TransactionLogKey::kRecordId && kept_for.is_none()) return std::optional<Record>();
   TransactionLogKey name;
   if (const absl::Status status = name.read(in, 0); !status.ok()) {
     return damaged_record(status.message());
   }
-  Record record{std::string(name.transactional_id), std::nullopt};
+  Record record{std::string(name.transactional_id), std::nullopt, kept_for};
   if (value.has_value()) {
     ASSIGN_OR_RETURN(record.metadata, decode_value(*value));
   }

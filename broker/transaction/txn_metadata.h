@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "broker/coordinator/effects.h"
+#include "common/uuid.h"
 
 namespace barnabas::transaction {
 
@@ -45,6 +46,8 @@ struct Producer {
 struct NamedPartition {
   std::string topic;
   int32_t index = 0;
+  // From level 10. The marker goes to this topic, whichever name it has by then.
+  Uuid topic_id{};
   friend auto operator<=>(const NamedPartition&, const NamedPartition&) = default;
 };
 using PartitionSet = std::set<NamedPartition>;
@@ -75,10 +78,14 @@ struct Metadata {
 
 // Key version 0 and value version 1. Null `metadata`: a tombstone.
 coordinator::LogRecord encode_record(std::string_view id, const Metadata* metadata);
+// The outcome that is kept for a topic in the trash (kept_markers.h), under a key type of its own.
+coordinator::LogRecord encode_kept_record(std::string_view id, const Uuid& topic,
+                                          const Metadata* outcome);
 
 struct Record {
   std::string id;
   std::optional<Metadata> metadata;  // nullopt: a tombstone
+  Uuid kept_for{};                   // none: the record holds the id's state
 };
 // nullopt: a key type that this version does not know. DATA_LOSS: the record is damaged.
 absl::StatusOr<std::optional<Record>> decode_record(std::string_view key,

@@ -5,9 +5,9 @@
 namespace barnabas::kafka {
 namespace {
 
-std::string_view order_field(const UnknownTags& tags) {
+std::string_view transaction_field(const UnknownTags& tags, uint32_t number) {
   for (const UnknownTag& tag : tags.all()) {
-    if (tag.tag == kTransactionOrderTag) return tag.bytes;
+    if (tag.tag == number) return tag.bytes;
   }
   return {};
 }
@@ -23,7 +23,7 @@ void add_stamp(UnknownTags& tags, TransactionStamp stamp, std::deque<std::string
 }
 
 TransactionStamp read_stamp(const UnknownTags& tags) {
-  ByteReader in(order_field(tags));
+  ByteReader in(transaction_field(tags, kTransactionOrderTag));
   const TransactionStamp stamp{in.read_int32(), in.read_int64()};
   return in.ok() ? stamp : TransactionStamp{};
 }
@@ -36,9 +36,17 @@ void add_leader_epochs(UnknownTags& topic, const std::vector<LeaderEpoch>& epoch
 }
 
 LeaderEpoch read_leader_epoch(const UnknownTags& topic, size_t position) {
-  const std::string_view bytes = order_field(topic);
+  const std::string_view bytes = transaction_field(topic, kTransactionOrderTag);
   if (position >= bytes.size() / sizeof(int32_t)) return kNoLeaderEpoch;
   return LeaderEpoch{load_big_endian<int32_t>(bytes.data() + position * sizeof(int32_t))};
+}
+
+void add_topic_id(UnknownTags& topic, const Uuid& id) {
+  if (!id.is_none()) topic.add({kTransactionTopicIdTag, id.view()});
+}
+
+Uuid read_topic_id(const UnknownTags& topic) {
+  return Uuid::from_bytes(transaction_field(topic, kTransactionTopicIdTag)).value_or(Uuid());
 }
 
 }  // namespace barnabas::kafka

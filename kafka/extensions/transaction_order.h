@@ -5,8 +5,9 @@
 //   WriteTxnMarkers request, per marker            the shard's stamp when it decided the outcome;
 //                                                  every retry carries the same one
 //   WriteTxnMarkers request, per topic             the leader epoch of each partition, as the
-//   sender
-//                                                  knew it when it chose the receiver
+//                                                  sender knew it when it chose the receiver
+//
+// Both requests name their topics. Another field adds the id, which tells namesakes apart (S72).
 //
 // Tags borrow their bytes: `storage` must outlive the message.
 
@@ -18,12 +19,14 @@
 #include <vector>
 
 #include "common/ids.h"
+#include "common/uuid.h"
 #include "kafka/records/marker.h"
 #include "kafka/wire/unknown_tags.h"
 
 namespace barnabas::kafka {
 
 inline constexpr uint32_t kTransactionOrderTag = 15023;
+inline constexpr uint32_t kTransactionTopicIdTag = 15024;
 
 void add_stamp(UnknownTags& tags, TransactionStamp stamp, std::deque<std::string>& storage);
 // Not known() if the field is absent.
@@ -34,5 +37,10 @@ void add_leader_epochs(UnknownTags& topic, const std::vector<LeaderEpoch>& epoch
                        std::deque<std::string>& storage);
 // kNoLeaderEpoch if the field is absent.
 LeaderEpoch read_leader_epoch(const UnknownTags& topic, size_t position);
+
+// Borrows `id`. Adds nothing if it is none.
+void add_topic_id(UnknownTags& topic, const Uuid& id);
+// None if the field is absent or malformed.
+Uuid read_topic_id(const UnknownTags& topic);
 
 }  // namespace barnabas::kafka

@@ -109,7 +109,8 @@ void HeldBatches::add(std::string_view topic, std::shared_ptr<partition::Partiti
     INJECTED_BUG("transactions: a batch is appended unverified",
                  if (!query_.add) batch.in_query = false);
     if (batch.in_query) {
-      query_.partitions.push_back({std::string(topic), batch.replica->id().index.value()});
+      const metadata::TopicPartition& id = batch.replica->id();
+      query_.partitions.push_back({std::string(topic), id.index.value(), id.topic});
     }
   }
   batches_.push_back(std::move(batch));
@@ -150,7 +151,8 @@ bool HeldBatches::renew_stale_guards() {
     if (!batch.in_query) continue;
     batch.guard = batch.replica->guard_transaction(query_.producer, query_.epoch);
     batch.guard->version_2 = true;
-    query_.partitions.push_back({batch.replica->topic(), batch.replica->id().index.value()});
+    const metadata::TopicPartition& id = batch.replica->id();
+    query_.partitions.push_back({batch.replica->topic(), id.index.value(), id.topic});
   }
   return !query_.partitions.empty();
 }

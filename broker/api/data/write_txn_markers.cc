@@ -81,6 +81,8 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
     marker_result.topics.reserve(marker.topics.size());
     for (const auto& topic : marker.topics) {
       const metadata::TopicImage* known = image.topic_by_name(topic.name);
+      const Uuid id = kafka::read_topic_id(topic.unknown_tags);
+      if (known != nullptr && !id.is_none() && known->id != id) known = nullptr;  // a namesake
       auto& topic_result = marker_result.topics.emplace_back();
       topic_result.name = topic.name;
       topic_result.partitions.resize(topic.partition_indexes.size());

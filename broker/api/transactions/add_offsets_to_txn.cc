@@ -32,14 +32,18 @@ class AddOffsetsCall : public AsyncCall<AddOffsetsCall> {
   void add() {
     const coordinator::Place at = services_.groups.locate(message_.group_id);
     if (!at.topic_exists) return respond(kafka::ErrorCode::kCoordinatorLoadInProgress);
-    transaction::ask(
+    transaction::add_partitions(
         services_,
-        transaction::AddCommand{std::string(message_.transactional_id),
-                                {message_.producer_id, message_.producer_epoch},
-                                transaction::AddCommand::Mode::kFromClient,
-                                {{std::string(kOffsetsTopic), at.partition.index.value()}}},
-        *request_.connection->loop, [self = shared_from_this()](const transaction::Result& result) {
-          self->respond(result.error);
+        {std::string(message_.transactional_id),
+         {message_.producer_id, message_.producer_epoch},
+         transaction::AddCommand::Mode::kFromClient,
+         {}},
+        {{kOffsetsTopic, at.partition.index.value(), at.partition.topic}},
+        *request_.connection->loop,
+        [self = shared_from_this()](const TransactionVerifier::Result& result) {
+          const kafka::ErrorCode error = result.errors.at(0);
+          const bool was_deleted = error == kafka::ErrorCode::kUnknownTopicOrPartition;
+          self->respond(was_deleted ? kafka::ErrorCode::kCoordinatorLoadInProgress : error);
         });
   }
 

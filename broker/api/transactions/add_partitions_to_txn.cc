@@ -80,9 +80,11 @@ void AddPartitionsCall::add(transaction::AddCommand command, const Topics& topic
     internal |= refused;
     auto& out = results.emplace_back();
     out.name = topic.name;
+    const Uuid id =
+        command.mode == Mode::kFromClient ? Uuid() : kafka::read_topic_id(topic.unknown_tags);
     for (const int32_t index : topic.partitions) {
       out.results_by_partition.emplace_back().partition_index = index;
-      partitions.push_back({topic.name, index});
+      partitions.push_back({topic.name, index, id});
       if_internal.push_back(refused ? ErrorCode::kTopicAuthorizationFailed
                                     : ErrorCode::kOperationNotAttempted);
     }

@@ -30,7 +30,9 @@ kafka::DescribeTransactionsResponse::TransactionState describe_transaction(
     if (out.topics.empty() || out.topics.back().topic != partition.topic) {
       out.topics.emplace_back().topic = partition.topic;
     }
-    out.topics.back().partitions.push_back(partition.index);
+    // A transaction can include the same partition of two topics that had one name.
+    auto& indexes = out.topics.back().partitions;
+    if (indexes.empty() || indexes.back() != partition.index) indexes.push_back(partition.index);
   }
   return out;
 }

@@ -93,7 +93,8 @@ void TxnCommitCall::take_guard() {
        .producer = guard.producer,
        .epoch = guard.epoch,
        .add = guard.version_2,
-       .partitions = {{std::string(kOffsetsTopic), place.partition.index.value()}},
+       .partitions = {{std::string(kOffsetsTopic), place.partition.index.value(),
+                       place.partition.topic}},
        .deadline = loop.now() + kVerificationTimeout},
       loop, [self = shared_from_this(), guard](const TransactionVerifier::Result& result) {
         self->verified(guard, result);

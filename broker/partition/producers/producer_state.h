@@ -102,6 +102,8 @@ class ProducerState {
   // ---- Transactions (transaction_checks.cc) ----
   // The caller must add the guard's leader epoch and log end.
   TransactionGuard guard(ProducerId id, ProducerEpoch epoch) const;
+  // kNoOffset: the producer has no open transaction.
+  Offset transaction_start(ProducerId id) const;
   // May a transactional batch be appended under this guard, or this marker, now?
   SequenceCheck check(const TransactionGuard& guard) const;
   SequenceCheck check(const MarkerArgs& args) const;

@@ -42,6 +42,11 @@ TransactionGuard ProducerState::guard(ProducerId id, ProducerEpoch epoch) const 
   return out;
 }
 
+Offset ProducerState::transaction_start(ProducerId id) const {
+  const Producer* const producer = find(id);
+  return producer == nullptr ? kNoOffset : producer->transaction_start;
+}
+
 SequenceCheck ProducerState::check(const TransactionGuard& guard) const {
   static const Producer kUnknown{};
   const Producer* const known = find(guard.producer);

@@ -75,15 +75,12 @@ class LeaderAppender {
   ProduceResult write(std::string_view batches, Offset& end, Outcome& outcome);
   bool has_takeover() const { return takeover_ != nullptr; }
   void set_takeover(std::unique_ptr<Takeover> takeover) { takeover_ = std::move(takeover); }
-  bool must_take_over() const { return is_takeover_pending() || must_abort_interrupted(); }
+  bool must_take_over() const { return takeover_ != nullptr && takeover_->is_pending(); }
   // A mirrored log holds the producer ids and open transactions of the source cluster. After the
   // promotion, they must be taken over before a producer of this cluster is checked against them.
-  // So must the transactions that a deletion of the topic has interrupted. As Takeover::complete().
+  // As Takeover::complete().
   std::optional<ProduceResult> take_over(bool for_write, Outcome& outcome) {
-    if (is_takeover_pending()) {
-      if (auto error = takeover_->complete(for_write, outcome)) return error;
-    }
-    return must_abort_interrupted() ? abort_interrupted(outcome) : std::nullopt;
+    return must_take_over() ? takeover_->complete(for_write, outcome) : std::nullopt;
   }
 
   // ---- Parked requests ----
@@ -100,14 +97,7 @@ class LeaderAppender {
   storage::Log& log() const { return replica_.log(); }
   ProduceResult failed_produce(kafka::ErrorCode error, std::string message) const;
   std::optional<ProduceResult> reject_transactions(metadata::Writer writer) const;
-  bool is_takeover_pending() const { return takeover_ != nullptr && takeover_->is_pending(); }
-  // A mirror goes on copying its source's markers.
-  bool must_abort_interrupted() const {
-    return core_.state().undeleted_epoch > LeaderEpoch{0} && core_.leading() &&
-           !core_.state().is_mirrored() && interrupted_aborted_in_ != core_.leader_epoch();
-  }
   bool precedes_undelete(Offset offset) const;
-  std::optional<ProduceResult> abort_interrupted(Outcome& outcome);
   // `duplicate` is set if the batch is in the log already.
   std::optional<ProduceResult> reject_batch(const kafka::BatchView& batch,
                                             const TransactionGuard* guard,
@@ -135,7 +125,6 @@ class LeaderAppender {
   LeaderEpoch led_epoch_ = kNoLeaderEpoch;
   Instant led_since_{};
   std::unique_ptr<Takeover> takeover_;  // nullptr: the log never had another writer
-  LeaderEpoch interrupted_aborted_in_ = kNoLeaderEpoch;
   // The earliest end of the wait for a repair, and the leader epoch in which it began.
   Instant repair_awaited_until_{};
   LeaderEpoch repair_awaited_in_ = kNoLeaderEpoch;

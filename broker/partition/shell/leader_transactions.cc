@@ -1,6 +1,5 @@
 // The part of LeaderAppender that guards transactional batches and appends markers.
 
-#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -29,6 +28,11 @@ TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch)
   if (guard.error != ErrorCode::kNone) return guard;
   guard.leader_epoch = core_.leader_epoch();
   guard.log_end = log().end();
+  // S85. The open transaction may have ended while the topic was in the trash. Its marker is then
+  // still on its way, and the batch belongs to a later transaction.
+  if (!guard.needs_verification) {
+    guard.needs_verification = precedes_undelete(producers_.state().transaction_start(producer));
+  }
   return guard;
 }
 
@@ -76,40 +80,12 @@ std::optional<ProduceResult> LeaderAppender::append_marker(const MarkerArgs& arg
   return acknowledge(std::move(answer), end, /*acks=*/-1, deadline, loop, done, outcome);
 }
 
+// An offset below the local log counts as old, because its leader epoch may be unknown.
 bool LeaderAppender::precedes_undelete(Offset offset) const {
-  INJECTED_BUG("transactions: an undelete leaves transactions open", return false);
+  INJECTED_BUG("transactions: a batch joins a transaction from before an undelete", return false);
   const LeaderEpoch undeleted = core_.state().undeleted_epoch;
-  if (core_.leader_epoch() == undeleted) return true;  // the first leader has appended nothing yet
-  // An offset below the log's start is no newer than the first record.
-  const LeaderEpoch epoch = log().epoch_before(std::max(offset, log().local_start()).next());
-  return epoch != kNoLeaderEpoch && epoch < undeleted;
-}
-
-// S72. Coordinators write no marker to a deleted topic, so these transactions would hold back
-// read_committed consumers forever. Each leader checks, because the markers may be truncated.
-std::optional<ProduceResult> LeaderAppender::abort_interrupted(Outcome& outcome) {
-  if (replica_.is_out_of_service() || producers_.lacks_batches_below() != kNoOffset) {
-    return std::nullopt;
-  }
-  if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
-    return failed_produce(ErrorCode::kKafkaStorageError, std::string(known.message()));
-  }
-  const int64_t now_ms = replica_.clock().wall().time_since_epoch().count();
-  std::string markers;
-  for (const ActiveProducer& producer : producers_.state().describe()) {
-    if (producer.transaction_start == kNoOffset || !precedes_undelete(producer.transaction_start)) {
-      continue;
-    }
-    markers += kafka::marker_batch(
-        {producer.id, producer.epoch, /*commit=*/false, producer.coordinator_epoch}, now_ms);
-  }
-  if (!markers.empty()) {
-    Offset end;
-    ProduceResult answer = write(markers, end, outcome);
-    if (answer.error != ErrorCode::kNone) return answer;
-  }
-  interrupted_aborted_in_ = core_.leader_epoch();
-  return std::nullopt;
+  if (undeleted == LeaderEpoch{0}) return false;
+  return offset < log().local_start() || log().epoch_before(offset.next()) < undeleted;
 }
 
 }  // namespace barnabas::partition

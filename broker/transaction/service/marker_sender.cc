@@ -47,6 +47,10 @@ class MarkerAttempt {
     }
     count_down();
   }
+  void keep(const NamedPartition& partition) {
+    report_.trashed.insert(partition);
+    count_down();
+  }
   void count_down() {
     if (--pending_ == 0) done_(std::move(report_));
   }
@@ -62,6 +66,7 @@ class MarkerAttempt {
 
 struct MarkerTarget {
   NamedPartition partition;
+  std::string name;  // of the topic now; an undelete may have changed it
   api::ReplicaLookup at;
 };
 
@@ -90,13 +95,16 @@ class MarkerCall {
     kafka::add_stamp(marker.unknown_tags, args.stamp, *tag_bytes_);
     for (auto next = targets_.begin(); next != targets_.end();) {
       auto& topic = marker.topics.emplace_back();
-      topic.name = next->partition.topic;
+      topic.name = next->name;
+      const Uuid& id = next->partition.topic_id;
       std::vector<LeaderEpoch> epochs;
-      for (; next != targets_.end() && next->partition.topic == topic.name; ++next) {
+      for (; next != targets_.end() && next->name == topic.name && next->partition.topic_id == id;
+           ++next) {
         topic.partition_indexes.push_back(next->partition.index);
         epochs.push_back(next->at.leader.epoch);
       }
       kafka::add_leader_epochs(topic.unknown_tags, epochs, *tag_bytes_);
+      kafka::add_topic_id(topic.unknown_tags, id);
     }
   }
 
@@ -138,7 +146,7 @@ void write_local_marker(api::Services& services, Executor& loop,
   if (target.at.error != ErrorCode::kNone) return written(target.at.error);
   partition::MarkerArgs args = attempt->args;
   args.leader_epoch = target.at.leader.epoch;
-  if (target.partition.topic == kOffsetsTopic) {
+  if (target.name == kOffsetsTopic) {
     return services.groups.write_marker(target.partition.index, args, loop, written);
   }
   const std::optional<partition::ProduceResult> answer = target.at.replica->append_marker(
@@ -163,9 +171,16 @@ void MarkerSender::send(const MarkerWrite& write, Done done) {
   std::map<BrokerId, std::vector<MarkerTarget>> by_leader;
   services_.session.with_image([&](const metadata::Image& image) {
     for (const NamedPartition& partition : write.partitions) {
-      api::ReplicaLookup at = api::seek(image.topic_by_name(partition.topic), partition.index);
+      const Uuid& id = partition.topic_id;
+      if (image.trashed(id) != nullptr) {
+        attempt->keep(partition);  // never the last to count down
+        continue;
+      }
+      const metadata::TopicImage* const topic =
+          id.is_none() ? image.topic_by_name(partition.topic) : image.topic(id);
+      api::ReplicaLookup at = api::seek(topic, partition.index);
       const BrokerId leader = at.leader.leader;
-      by_leader[leader].push_back({partition, std::move(at)});
+      by_leader[leader].push_back({partition, topic == nullptr ? "" : topic->name, std::move(at)});
     }
   });
   for (auto& [leader, targets] : by_leader) {
@@ -174,7 +189,7 @@ void MarkerSender::send(const MarkerWrite& write, Done done) {
     } else if (leader != kNoBroker) {
       channel_->send(leader, MarkerCall(attempt, std::move(targets)));
     } else {
-      // An unknown partition was deleted: it existed when a coordinator added it, and this image is
+      // An unknown partition is gone: it existed when a coordinator added it, and this image is
       // at least as new as this coordinator's election.
       for (const MarkerTarget& target : targets) {
         const bool deleted = target.at.error == ErrorCode::kUnknownTopicOrPartition;

@@ -26,9 +26,13 @@ class VerifyCall {
     transaction.producer_id = query_.producer.value();
     transaction.producer_epoch = query_.epoch.value();
     transaction.verify_only = !query_.add;
+    Uuid topic_id;
     for (const auto& partition : query_.partitions) {
-      if (transaction.topics.empty() || transaction.topics.back().name != partition.topic) {
+      if (transaction.topics.empty() || transaction.topics.back().name != partition.topic ||
+          topic_id != partition.topic_id) {
         transaction.topics.emplace_back().name = partition.topic;
+        kafka::add_topic_id(transaction.topics.back().unknown_tags, partition.topic_id);
+        topic_id = partition.topic_id;
       }
       transaction.topics.back().partitions.push_back(partition.index);
     }

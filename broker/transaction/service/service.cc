@@ -13,6 +13,7 @@
 #include "broker/transaction/service/remote_verifier.h"
 #include "common/timer.h"
 #include "common/topic_names.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::transaction {
 namespace {
@@ -130,11 +131,17 @@ void Service::verify(Query query, Executor& loop, Done done) {
   if (place.error != ErrorCode::kNone) return refuse(place.error);
   Done bounded = with_deadline(query, loop, std::move(done));
   if (place.leader != services_.options.self) {
+    services_.session.with_image([&](const metadata::Image& image) {
+      if (metadata::is_finalized(image, metadata::Level::kUndelete)) return;
+      for (Partition& one : query.partitions) one.topic_id = Uuid();
+    });
     return parts_here(loops_).verifier.verify(place.leader, std::move(query), std::move(bounded));
   }
   std::vector<PartitionRef> partitions;
   partitions.reserve(query.partitions.size());
-  for (const Partition& one : query.partitions) partitions.push_back({one.topic, one.index});
+  for (const Partition& one : query.partitions) {
+    partitions.push_back({one.topic, one.index, one.topic_id});
+  }
   add_partitions(services_,
                  {std::move(query.transactional_id),
                   {query.producer.value(), query.epoch.value()},
@@ -174,13 +181,18 @@ void add_partitions(api::Services& services, AddCommand command,
     return done({std::vector(partitions.size(), ErrorCode::kPolicyViolation)});
   }
   std::vector<ErrorCode> errors(partitions.size(), ErrorCode::kOperationNotAttempted);
+  std::vector<Uuid> ids(partitions.size());
   bool valid = true;
   services.session.with_image([&](const metadata::Image& image) {
+    const bool with_ids = metadata::is_finalized(image, metadata::Level::kUndelete);
     for (size_t i = 0; i < partitions.size(); ++i) {
-      const auto& [topic, index] = partitions[i];
-      const ErrorCode error = topic == kTransactionStateTopic
-                                  ? ErrorCode::kTopicAuthorizationFailed
-                                  : api::seek(image.topic_by_name(topic), index).error;
+      const auto& [topic, index, leaders_id] = partitions[i];
+      const metadata::TopicImage* known = image.topic_by_name(topic);
+      // One of the two brokers has missed a deletion. The producer retries.
+      if (known != nullptr && !leaders_id.is_none() && known->id != leaders_id) known = nullptr;
+      if (known != nullptr && with_ids) ids[i] = known->id;
+      const ErrorCode error = topic == kTransactionStateTopic ? ErrorCode::kTopicAuthorizationFailed
+                                                              : api::seek(known, index).error;
       if (error == ErrorCode::kNone) continue;
       errors[i] = error;
       valid = false;
@@ -190,7 +202,9 @@ void add_partitions(api::Services& services, AddCommand command,
 
   std::vector<NamedPartition> names;
   names.reserve(partitions.size());
-  for (const auto& [topic, index] : partitions) names.push_back({std::string(topic), index});
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    names.push_back({std::string(partitions[i].topic), partitions[i].index, ids[i]});
+  }
   command.partitions.insert(names.begin(), names.end());
   ask(services, std::move(command), loop,
       [names = std::move(names), errors = std::move(errors),

@@ -14,6 +14,7 @@
 #include "broker/api/transaction_verifier.h"
 #include "broker/peer/dialer.h"
 #include "broker/transaction/coordinator.h"
+#include "common/uuid.h"
 #include "metadata/broker_settings.h"
 
 namespace barnabas::transaction {
@@ -53,6 +54,7 @@ void ask(api::Services& services, Command command, Executor& loop,
 struct PartitionRef {
   std::string_view topic;
   int32_t index = 0;
+  Uuid topic_id{};  // as the partition's leader knows it; none: whichever topic has the name
 };
 // Adds or verifies all partitions or none; `command.partitions` is empty. The result has an error
 // for each of `partitions`, which are not used after the return.
