@@ -32,6 +32,8 @@ inline constexpr std::string_view kTrashPrefix = "trash:";
 inline std::string trash_name(const Uuid& topic) {
   return std::string(kTrashPrefix) + topic.text();
 }
+// In memory, for the offset of an open transaction whose key a namesake's record has taken.
+inline std::string displaced_name(const Uuid& topic) { return trash_name(topic) + ":displaced"; }
 constexpr bool is_trash_name(std::string_view name) { return name.starts_with(kTrashPrefix); }
 
 inline constexpr size_t kMaxTopicNameLength = 249;

@@ -152,7 +152,6 @@ void Shard::handle(Token token, Command command, Now now, Effects& effects) {
       active() ? coordination_->memory.admit(command, now.steady) : coordination_->closed;
   if (error != ErrorCode::kNone) return effects.answers.push_back({token, refused(command, error)});
   if (dispatch(coordination_->offsets, token, command, now, effects) ||
-      dispatch(coordination_->transactional, token, command, now, effects) ||
       dispatch(coordination_->groups, token, command, now, effects)) {
     return;
   }

@@ -42,9 +42,11 @@ class OffsetTopicIds : public ::testing::Test {
     store(effects);
   }
   void store(Effects& effects) {
-    for (Append& append : std::exchange(effects.appends, {})) {
-      log.push_back(std::move(append));
-      machine->committed(log.back().id, now, effects);
+    while (!effects.appends.empty()) {
+      for (Append& append : std::exchange(effects.appends, {})) {
+        log.push_back(std::move(append));
+        machine->committed(log.back().id, now, effects);
+      }
     }
   }
   Result run(Command command) {
@@ -75,6 +77,21 @@ class OffsetTopicIds : public ::testing::Test {
                   .topics.empty(),
               offset == -1);
     return offset;
+  }
+  FetchedOffset fetch_stable(const std::string& topic) {
+    const FetchOffsetsCommand command{"g", std::vector<TopicPartitions>{{topic, {0}}}, true};
+    return std::get<FetchOffsetsAnswer>(run(command)).topics.at(0).partitions.at(0);
+  }
+  // Deletes the topic with the committed offset 2 and the pending offset 10. Returns its id.
+  Uuid delete_during_transaction() {
+    commit(2);
+    commit(10, /*transactional=*/true);
+    catalog->move_to_trash("t");
+    Effects effects;
+    machine->topic_deleted("t", now, effects);
+    store(effects);
+    reconcile();
+    return topic_id;
   }
   Uuid recreate() {
     catalog->delete_topic("t");
@@ -150,6 +167,63 @@ TEST_F(OffsetTopicIds, S71_OffsetsWaitInTheTrashWhileANamesakeCommits) {
   EXPECT_EQ(fetch_old(), 100);
   EXPECT_EQ(fetch(), 7);
   EXPECT_EQ(machine->statistics().offsets, 2U);
+}
+
+TEST_F(OffsetTopicIds, ATransactionCommitsItsOffsetIntoTheTrash) {
+  const Uuid old = delete_during_transaction();
+  reload();
+  commit_transaction();
+  EXPECT_EQ(fetch(), -1);
+  EXPECT_EQ(machine->statistics().offsets, 1U);
+  catalog->undelete(old, "t");
+  reload();
+  EXPECT_EQ(fetch(), 10);
+}
+
+TEST_F(OffsetTopicIds, AnAbortLeavesTheEarlierOffsetInTheTrash) {
+  const Uuid old = delete_during_transaction();
+  run(MarkerCommand{{.marker = {ProducerId{4}, ProducerEpoch{0}, false, 0}}});
+  EXPECT_EQ(machine->statistics().offsets, 1U);
+  catalog->undelete(old, "t");
+  reconcile();
+  EXPECT_EQ(fetch(), 2);
+}
+
+TEST_F(OffsetTopicIds, APendingOffsetFollowsItsTopicToANewName) {
+  catalog->undelete(delete_during_transaction(), "u");
+  reconcile();
+  EXPECT_EQ(fetch_stable("u").error, kafka::ErrorCode::kUnstableOffsetCommit);
+  commit_transaction();
+  EXPECT_EQ(fetch_stable("u").offset, 10);
+  reload();
+  EXPECT_EQ(fetch_stable("u").offset, 10);
+  EXPECT_EQ(machine->statistics().offsets, 1U);
+}
+
+TEST_F(OffsetTopicIds, S86_APendingOffsetSurvivesTheCommitsOfANamesake) {
+  for (const bool transactional : {false, true}) {
+    log.clear();
+    reload();
+    const Uuid old = delete_during_transaction();
+    topic_id = catalog->set_topic("t", 1);
+    EXPECT_EQ(fetch_stable("t").error, kafka::ErrorCode::kNone);
+    commit(7, transactional);
+    reload();
+    commit_transaction();
+    const std::string name = transactional ? "u" : "v";
+    catalog->undelete(old, name);
+    reload();
+    EXPECT_EQ(fetch_stable(name).offset, 10);
+    EXPECT_EQ(fetch_stable("t").offset, 7);
+    EXPECT_EQ(machine->statistics().offsets, 2U);
+  }
+}
+
+TEST_F(OffsetTopicIds, APurgeDeletesAPendingOffset) {
+  catalog->purge(delete_during_transaction());
+  reconcile();
+  commit_transaction();
+  EXPECT_EQ(machine->statistics().offsets, 0U);
 }
 
 TEST_F(OffsetTopicIds, APurgeDeletesTheOffsetsInTheTrash) {

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <set>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "broker/group/state/refusals.h"
@@ -40,6 +42,14 @@ class CurrentTopics {
     if (added) entry->second = catalog_->stored_name(id);
     return entry->second;
   }
+  // The name under which the offset belongs. Empty: its topic is gone for good.
+  const std::string& place_of(const std::string& topic, const StoredOffset& offset) {
+    return catalog_ == nullptr || offset.topic_id.is_none() ? topic : stored_name(offset.topic_id);
+  }
+  bool is_live_or_trashed(const StoredOffset& offset) {
+    return catalog_ != nullptr && !offset.topic_id.is_none() &&
+           !stored_name(offset.topic_id).empty();
+  }
   // True if the offset has an id, and its topic is gone or is stored under another name.
   bool is_misplaced(const std::string& topic, const StoredOffset& offset) {
     if (catalog_ == nullptr || offset.topic_id.is_none()) return false;
@@ -55,6 +65,14 @@ class CurrentTopics {
 
 namespace {
 
+using OffsetPlace = std::pair<std::string, int32_t>;  // topic name and partition
+
+// Orders two offsets of one partition that are stored under different names. A copy keeps the time.
+bool is_later_commit(const StoredOffset& one, const StoredOffset& other) {
+  return std::tie(one.commit_timestamp_ms, one.offset) >
+         std::tie(other.commit_timestamp_ms, other.offset);
+}
+
 // True if the group has committed offsets under this name for another topic than `id`.
 bool has_offsets_of_namesake(const Group& group, const std::string& topic, const Uuid& id) {
   const auto found = group.offsets.committed().find(topic);
@@ -68,18 +86,25 @@ class OffsetsByTopicId {
     if (id.is_none()) return nullptr;
     if (names_.empty()) {
       for (const auto& [name, partitions] : group.offsets.committed()) {
-        names_.emplace(partitions.begin()->second.topic_id, name);
+        for (const auto& [index, offset] : partitions) {
+          auto& names = names_[offset.topic_id];
+          if (names.empty() || names.back() != name) names.emplace_back(name);
+        }
       }
     }
-    for (auto [next, end] = names_.equal_range(id); next != end; ++next) {
-      const StoredOffset* stored = group.offsets.find_committed(next->second, partition);
-      if (stored != nullptr && stored->topic_id == id) return stored;
+    const auto names = names_.find(id);
+    if (names == names_.end()) return nullptr;
+    const StoredOffset* latest = nullptr;
+    for (const std::string_view name : names->second) {
+      const StoredOffset* stored = group.offsets.find_committed(name, partition);
+      if (stored == nullptr || stored->topic_id != id) continue;
+      if (latest == nullptr || is_later_commit(*stored, *latest)) latest = stored;
     }
-    return nullptr;
+    return latest;
   }
 
  private:
-  std::multimap<Uuid, std::string_view> names_;  // filled at the first call
+  std::map<Uuid, std::vector<std::string_view>> names_;  // filled at the first call
 };
 
 FetchedOffset fetched(const Group* group, const std::string& topic, int32_t partition,
@@ -238,7 +263,7 @@ void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now
       if (topic.partitions.empty()) answer.topics.pop_back();
     }
   }
-  if (command.require_stable) transactional_.hide_unstable(command.group, answer);
+  if (command.require_stable) hide_unstable(command.group, current, answer);
   INJECTED_BUG("group: reads what is not committed", {
     if (group != nullptr) {
       group->offsets.each_working(
@@ -253,6 +278,36 @@ void OffsetCommands::handle(Token token, const FetchOffsetsCommand& command, Now
     }
   });
   effects.answers.push_back({token, std::move(answer)});
+}
+
+void OffsetCommands::hide_unstable(const std::string& group, CurrentTopics& current,
+                                   FetchOffsetsAnswer& answer) const {
+  INJECTED_BUG("group: ignores require_stable", return);
+  std::set<OffsetPlace> unstable;
+  table_.pending_offsets.each_of(group, [&](const std::string&, const std::string& topic,
+                                            int32_t partition, const StoredOffset& offset) {
+    unstable.emplace(current.place_of(topic, offset), partition);
+  });
+  if (unstable.empty()) return;
+  for (FetchedTopic& topic : answer.topics) {
+    for (FetchedOffset& offset : topic.partitions) {
+      if (!unstable.contains({topic.topic, offset.partition})) continue;
+      offset = {offset.partition, -1, -1, "", ErrorCode::kUnstableOffsetCommit};
+    }
+  }
+}
+
+void OffsetCommands::handle(Token token, const MarkerCommand& command, Now now, Effects& effects) {
+  const auto apply = [this, marker = command.args.marker](Now at, Effects& consequences) {
+    CurrentTopics current(table_);
+    const bool was_interrupted = table_.pending_offsets.any_of(
+        marker.producer, [&](const std::string& topic, const StoredOffset& offset) {
+          return current.is_misplaced(topic, offset);
+        });
+    transactional_.apply_marker(marker.producer, marker.commit);
+    if (was_interrupted) reconcile(at, consequences);
+  };
+  transactional_.append_marker(token, command, apply, now, effects);
 }
 
 void OffsetCommands::handle(Token token, const DeleteOffsetsCommand& command, Now now,
@@ -329,28 +384,44 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
 }
 
 // Writes each offset that is under an outdated name again, under its topic's present one. False: a
-// copy has to wait, because it would supersede the offset of an open transaction.
+// copy has to wait, because it would supersede or hide the offset of an open transaction.
 bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now now,
                                     Effects& effects) {
-  std::vector<OffsetChange> copies;
+  std::map<OffsetPlace, const StoredOffset*> latest;
+  const auto consider = [&](const std::string& topic, int32_t partition,
+                            const StoredOffset& offset) {
+    if (!current.is_misplaced(topic, offset)) return;
+    const std::string& name = current.stored_name(offset.topic_id);
+    INJECTED_BUG("group: drops the offsets of a topic in the trash", return);
+    if (name.empty()) return;
+    // That may be a copy, or a commit since the undelete.
+    const StoredOffset* const there = group.offsets.find_working(name, partition);
+    if (there != nullptr && there->topic_id == offset.topic_id &&
+        !is_later_commit(offset, *there)) {
+      return;
+    }
+    const StoredOffset*& copy = latest[{name, partition}];
+    if (copy == nullptr || is_later_commit(offset, *copy)) copy = &offset;
+  };
+  group.offsets.each_working(consider);
+  // A marker may have just committed an offset that a namesake's append is about to overwrite.
+  for (const auto& [topic, partitions] : group.offsets.committed()) {
+    for (const auto& [partition, offset] : partitions) {
+      if (!current.is_misplaced(topic, offset)) continue;
+      const StoredOffset* const next = group.offsets.find_working(topic, partition);
+      if (next != nullptr && next->topic_id != offset.topic_id) consider(topic, partition, offset);
+    }
+  }
+  if (latest.empty()) return true;
   bool is_complete = true;
-  group.offsets.each_working(
-      [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
-        if (!current.is_misplaced(topic, offset)) return;
-        const std::string& name = current.stored_name(offset.topic_id);
-        INJECTED_BUG("group: drops the offsets of a topic in the trash", return);
-        if (name.empty()) return;
-        const StoredOffset* const there = group.offsets.find_working(name, partition);
-        if (is_trash_name(name)) {
-          if (there == nullptr || *there != offset) copies.push_back({name, partition, offset});
-        } else if (there != nullptr && there->topic_id == offset.topic_id) {
-          return;  // a copy, or a commit since the undelete
-        } else if (transactional_.involves(group.id(), name, partition)) {
-          is_complete = false;
-        } else {
-          copies.push_back({name, partition, offset});
-        }
-      });
+  transactional_.each_open(group.id(), [&](const std::string&, const std::string& topic,
+                                           int32_t partition, const StoredOffset& offset) {
+    const std::string& name = current.place_of(topic, offset);
+    if (!is_trash_name(name) && latest.erase({name, partition}) > 0) is_complete = false;
+  });
+  std::vector<OffsetChange> copies;
+  copies.reserve(latest.size());
+  for (const auto& [place, offset] : latest) copies.push_back({place.first, place.second, *offset});
   // A namesake's offset must be in the trash before a copy overwrites it.
   std::ranges::stable_partition(copies, is_trash_name, &OffsetChange::topic);
   table_.append_changes(group, std::move(copies), false, now, effects);
@@ -358,15 +429,14 @@ bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now no
 }
 
 // A tombstone deletes a partition's committed and pending offsets alike. So it is written only if
-// all of them are obsolete.
+// all of them are obsolete. A pending offset has no copy, so it is obsolete only with its topic.
 void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now,
                                    Effects& effects) {
-  using Place = std::pair<std::string, int32_t>;
-  std::map<std::string, std::map<Place, bool>> verdicts;  // by group
+  std::map<std::string, std::map<OffsetPlace, bool>> verdicts;  // by group
   transactional_.each_open([&](const std::string& group, const std::string& topic,
                                int32_t partition, const StoredOffset& offset) {
     bool& obsolete = verdicts[group].try_emplace({topic, partition}, true).first->second;
-    obsolete = obsolete && is_obsolete(topic, offset);
+    obsolete = obsolete && is_obsolete(topic, offset) && !current.is_live_or_trashed(offset);
   });
   for (const auto& [name, group] : table_.groups()) {
     const std::string& id = name;

@@ -9,6 +9,7 @@
 //
 // Records are keyed by topic name. So the offsets of a topic in the trash are stored under its
 // trash_name(), where a namesake cannot overwrite them, and move back after an undelete (S71).
+// The offset of an open transaction stays where it is, and moves once it is committed (S86).
 
 #pragma once
 
@@ -35,6 +36,7 @@ class OffsetCommands {
   void handle(Token token, CommitOffsetsCommand command, Now now, Effects& effects);
   void handle(Token token, const FetchOffsetsCommand& command, Now now, Effects& effects);
   void handle(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
+  void handle(Token token, const MarkerCommand& command, Now now, Effects& effects);
   void topic_deleted(const std::string& deleted, Now now, Effects& effects);
   // Catches up on deletions, undeletes and purges, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);
@@ -43,6 +45,9 @@ class OffsetCommands {
 
  private:
   kafka::ErrorCode check_commit(const CommitOffsetsCommand& command, Group* group) const;
+  // For require_stable: gives each partition with a pending offset UNSTABLE_OFFSET_COMMIT.
+  void hide_unstable(const std::string& group, CurrentTopics& current,
+                     FetchOffsetsAnswer& answer) const;
   using IsObsolete = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
   // `current` is the view of the topics that `is_obsolete` uses.
   void drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now, Effects& effects);

@@ -26,12 +26,10 @@ void TransactionalOffsets::commit(Answer answer, const partition::TransactionGua
   table_.uncommitted.answer_after(id, std::move(answer), effects);
 }
 
-void TransactionalOffsets::handle(Token token, const MarkerCommand& command, Now now,
-                                  Effects& effects) {
-  const auto apply = [this, marker = command.args.marker](Now, Effects&) {
-    apply_marker(marker.producer, marker.commit);
-  };
-  const AppendId id = table_.uncommitted.append({}, now.wall, apply, effects);
+void TransactionalOffsets::append_marker(Token token, const MarkerCommand& command,
+                                         coordinator::Uncommitted<Effects>::Apply apply, Now now,
+                                         Effects& effects) {
+  const AppendId id = table_.uncommitted.append({}, now.wall, std::move(apply), effects);
   effects.appends.back().transaction = command.args;
   table_.uncommitted.answer_after(id, {token, MarkerAnswer{}}, effects);
 }
@@ -51,32 +49,19 @@ void TransactionalOffsets::refused(AppendId id, kafka::ErrorCode error, Effects&
   }
 }
 
-void TransactionalOffsets::hide_unstable(const std::string& group,
-                                         FetchOffsetsAnswer& answer) const {
-  if (!table_.pending_offsets.contains(group)) return;
-  INJECTED_BUG("group: ignores require_stable", return);
-  for (FetchedTopic& topic : answer.topics) {
-    for (FetchedOffset& offset : topic.partitions) {
-      if (!table_.pending_offsets.contains(group, topic.topic, offset.partition)) continue;
-      offset = {offset.partition, -1, -1, "", kafka::ErrorCode::kUnstableOffsetCommit};
-    }
-  }
-}
-
 bool TransactionalOffsets::involves(const std::string& group) const {
   return table_.pending_offsets.contains(group) ||
          std::ranges::find(in_flight_, group, &InFlight::group) != in_flight_.end();
 }
 
-bool TransactionalOffsets::involves(const std::string& group, const std::string& topic,
-                                    int32_t partition) const {
-  const auto is_place = [&](const OffsetChange& change) {
-    return change.partition == partition && change.topic == topic;
-  };
-  return table_.pending_offsets.contains(group, topic, partition) ||
-         std::ranges::any_of(in_flight_, [&](const InFlight& commit) {
-           return commit.group == group && std::ranges::any_of(commit.changes, is_place);
-         });
+void TransactionalOffsets::each_open(const std::string& group, PendingOffsets::Visit visit) const {
+  table_.pending_offsets.each_of(group, visit);
+  for (const InFlight& commit : in_flight_) {
+    if (commit.group != group) continue;
+    for (const OffsetChange& change : commit.changes) {
+      visit(group, change.topic, change.partition, *change.value);
+    }
+  }
 }
 
 void TransactionalOffsets::each_open(PendingOffsets::Visit visit) const {

@@ -25,18 +25,18 @@ class TransactionalOffsets {
   void commit(Answer answer, const partition::TransactionGuard& guard, std::string group,
               std::vector<OffsetChange> changes, std::vector<LogRecord> records, Now now,
               Effects& effects);
-  void handle(Token token, const MarkerCommand& command, Now now, Effects& effects);
+  // `apply` runs when the marker is committed, and must call apply_marker().
+  void append_marker(Token token, const MarkerCommand& command,
+                     coordinator::Uncommitted<Effects>::Apply apply, Now now, Effects& effects);
   // The marker is committed or replayed.
   void apply_marker(ProducerId producer, bool commit);
   void refused(AppendId id, kafka::ErrorCode error, Effects& effects);
 
-  // For require_stable: gives each partition with a pending offset UNSTABLE_OFFSET_COMMIT.
-  void hide_unstable(const std::string& group, FetchOffsetsAnswer& answer) const;
   // True if the group has an offset that is pending, or on its way to the log.
   bool involves(const std::string& group) const;
-  bool involves(const std::string& group, const std::string& topic, int32_t partition) const;
   // Visits all such offsets.
   void each_open(PendingOffsets::Visit visit) const;
+  void each_open(const std::string& group, PendingOffsets::Visit visit) const;
   void clear() { in_flight_.clear(); }
 
  private:

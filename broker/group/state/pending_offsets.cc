@@ -3,18 +3,43 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
+#include "common/topic_names.h"
+
 namespace barnabas::group {
 
 void PendingOffsets::add(ProducerId producer, const std::string& group, OffsetChange change) {
   Key key{group, std::move(change.topic), change.partition};
-  std::vector<Pending>& offsets = by_key_[key];
-  std::erase_if(offsets, [&](const Pending& one) { return one.producer == producer; });
-  offsets.push_back({producer, std::move(change.value)});
-  by_producer_[producer].insert(std::move(key));
+  displace_other_topics(key, change.value);
+  insert(std::move(key), {producer, std::move(change.value)});
 }
 
 void PendingOffsets::supersede(const std::string& group, const OffsetChange& change) {
-  if (!by_key_.empty()) by_key_.erase({group, change.topic, change.partition});
+  if (by_key_.empty()) return;
+  const Key key{group, change.topic, change.partition};
+  displace_other_topics(key, change.value);
+  by_key_.erase(key);
+}
+
+void PendingOffsets::insert(Key key, Pending pending) {
+  std::vector<Pending>& offsets = by_key_[key];
+  std::erase_if(offsets, [&](const Pending& one) { return one.producer == pending.producer; });
+  by_producer_[pending.producer].insert(std::move(key));
+  offsets.push_back(std::move(pending));
+}
+
+void PendingOffsets::displace_other_topics(const Key& key,
+                                           const std::optional<StoredOffset>& value) {
+  INJECTED_BUG("group: a namesake supersedes a pending offset", return);
+  if (!value.has_value() || value->topic_id.is_none()) return;
+  auto taken = by_key_.extract(key);
+  if (taken.empty()) return;
+  for (Pending& one : taken.mapped()) {
+    const Uuid id = one.value.has_value() ? one.value->topic_id : Uuid();
+    Key place = key;
+    if (!id.is_none() && id != value->topic_id) std::get<1>(place) = displaced_name(id);
+    insert(std::move(place), std::move(one));
+  }
 }
 
 std::vector<OffsetRecord> PendingOffsets::end(ProducerId producer, bool commit) {
@@ -35,6 +60,18 @@ std::vector<OffsetRecord> PendingOffsets::end(ProducerId producer, bool commit) 
     if (offsets.empty()) by_key_.erase(found);
   }
   return effective;
+}
+
+bool PendingOffsets::any_of(ProducerId producer, Matches matches) const {
+  const auto written = by_producer_.find(producer);
+  if (written == by_producer_.end()) return false;
+  return std::ranges::any_of(written->second, [&](const Key& key) {
+    const auto found = by_key_.find(key);
+    if (found == by_key_.end()) return false;
+    const auto own = std::ranges::find(found->second, producer, &Pending::producer);
+    return own != found->second.end() && own->value.has_value() &&
+           matches(std::get<1>(key), *own->value);
+  });
 }
 
 bool PendingOffsets::contains(const std::string& group) const {
@@ -58,6 +95,14 @@ void PendingOffsets::each_of_all(Visit visit) const {
     for (const Pending& one : offsets)
       visit(group, topic, partition, one.value.value_or(StoredOffset()));
   }
+}
+
+void PendingOffsets::each_of(const std::string& group, Visit visit) const {
+  each(group, [&](const std::string& topic, int32_t partition) {
+    for (const Pending& one : by_key_.at({group, topic, partition})) {
+      visit(group, topic, partition, one.value.value_or(StoredOffset()));
+    }
+  });
 }
 
 void PendingOffsets::clear() {

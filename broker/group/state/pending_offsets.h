@@ -2,6 +2,9 @@
 //
 // Of two records for one partition the later one in the log wins, whichever transaction commits
 // first. Compaction keeps the same record, so it cannot change the result of a replay.
+//
+// The exception is a record for another topic with the same name. The earlier topic may be
+// undeleted, so its pending offset moves to its displaced_name() and stays pending (S86).
 
 #pragma once
 
@@ -28,6 +31,8 @@ class PendingOffsets {
   // The producer's marker. Returns the offsets that take effect.
   std::vector<OffsetRecord> end(ProducerId producer, bool commit);
 
+  using Matches = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
+  bool any_of(ProducerId producer, Matches matches) const;
   bool contains(const std::string& group) const;
   bool contains(const std::string& group, const std::string& topic, int32_t partition) const {
     return by_key_.contains({group, topic, partition});
@@ -37,6 +42,7 @@ class PendingOffsets {
   using Visit = absl::FunctionRef<void(const std::string& group, const std::string& topic,
                                        int32_t partition, const StoredOffset& offset)>;
   void each_of_all(Visit visit) const;
+  void each_of(const std::string& group, Visit visit) const;
   void clear();
 
  private:
@@ -45,6 +51,10 @@ class PendingOffsets {
     ProducerId producer;
     std::optional<StoredOffset> value;
   };
+
+  void insert(Key key, Pending pending);
+  // Before a record with this value takes the key.
+  void displace_other_topics(const Key& key, const std::optional<StoredOffset>& value);
 
   std::map<Key, std::vector<Pending>> by_key_;       // in log order, one per producer; never empty
   std::map<ProducerId, std::set<Key>> by_producer_;  // includes superseded keys
