@@ -29,8 +29,12 @@ inline ConfigMap internal_topic_configs(std::string_view topic) {
 
 // What is lost with the topic, besides its records. Empty for an ordinary topic.
 inline std::string deletion_warning(std::string_view topic) {
-  const auto loses = [&](const char* what) {
-    return "Deleting " + std::string(topic) + " loses " + what;
+  const auto loses = [&](const char* what) -> std::string {
+    const std::string name(topic);
+    std::string loss = "Deleting " + name + " loses " + what;
+    if (!is_internal_topic(topic)) return loss;
+    return loss + ". Clients create an empty one within seconds. While the old one is in the " +
+           "trash, barnabas topic undelete " + name + " --replace brings it back";
   };
   if (topic == kOffsetsTopic) {
     return loses(

@@ -41,6 +41,9 @@ int64_t count_mutations(const metadata::Image& image, const proto::AdminRequest&
       most = std::max(most, partitions_in(&trashed.topic));
     }
     count += most;
+    if (message.undelete_topic().replace()) {
+      count += partitions_in(image.topic_by_name(message.undelete_topic().name()));
+    }
   }
   return count;
 }

@@ -361,6 +361,7 @@ TEST_F(VerbsTest, TopicDeleteSaysWhatAnInternalTopicHeld) {
         R"(delete_topics { topics { name: "__consumer_offsets" } })");
   EXPECT_EQ(run({"topic", "delete", "__consumer_offsets", "--yes"}), 0);
   EXPECT_NE(err.str().find("every group and its committed offsets"), std::string::npos);
+  EXPECT_NE(err.str().find("topic undelete __consumer_offsets --replace"), std::string::npos);
 }
 
 TEST_F(VerbsTest, BrokersThatRunAreFoundThroughTheControllers) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/operations/topics.h"
+#include "common/topic_names.h"
 #include "common/uuid.h"
 
 namespace barnabas::client {
@@ -26,7 +27,8 @@ Problem with_trash_advice(Problem problem, const std::string& name) {
     problem.missing_topic.clear();
   } else if (problem.exit == ExitCode::kExists) {
     problem.cause = "another topic has the name";
-    problem.next = absl::StrCat("barnabas topic undelete ", name, " --as NEW_NAME");
+    problem.next = absl::StrCat("barnabas topic undelete ", name,
+                                is_internal_topic(name) ? " --replace" : " --as NEW_NAME");
   }
   return problem;
 }
@@ -50,6 +52,7 @@ Result<proto::UndeleteTopicAnswer> undelete_topic(AdminClient& client,
   undelete.set_name(options.name);
   undelete.set_new_name(options.new_name);
   undelete.set_id(id.value());
+  undelete.set_replace(options.replace);
   const auto answer = client.call(std::move(request), "undelete topic " + options.name);
   if (!answer.ok()) return with_trash_advice(answer.problem(), options.name);
   return answer.value().undelete_topic();
@@ -67,6 +70,15 @@ Result<proto::DeleteTopicsAnswer> purge_topics(AdminClient& client, const PurgeO
   const auto answer = client.call(std::move(request), with_topics("purge", options.names));
   if (!answer.ok()) return answer.problem();
   return answer.value().purge_topics();
+}
+
+std::string replacement_loss(const std::string& name) {
+  return absl::StrCat("deletes the present ", name,
+                      " with all that it has stored since the deletion",
+                      name == kTransactionStateTopic
+                          ? ". Its producers must restart, and their open transactions hang: see "
+                            "barnabas txn find-hanging"
+                          : "");
 }
 
 std::string undelete_warning(const proto::UndeleteTopicAnswer& topic) {

@@ -14,6 +14,7 @@ struct UndeleteOptions {
   std::string name;
   std::string new_name;  // empty: `name`
   std::string id;        // as text; empty: the topic of this name that was deleted last
+  bool replace = false;  // an internal topic's namesake goes to the trash
 };
 
 struct PurgeOptions {
@@ -26,6 +27,8 @@ Result<proto::UndeleteTopicAnswer> undelete_topic(AdminClient& client,
                                                   const UndeleteOptions& options);
 Result<proto::DeleteTopicsAnswer> purge_topics(AdminClient& client, const PurgeOptions& options);
 
+// What the replacement of this internal topic loses, completing "this ...".
+std::string replacement_loss(const std::string& name);
 // Empty if every partition is back.
 std::string undelete_warning(const proto::UndeleteTopicAnswer& topic);
 std::optional<Problem> purge_problem(const proto::DeletedTopic& topic);

@@ -161,6 +161,7 @@ CommandResponse topic_undelete(Call& call, CommandOptions& given) {
   options.name = given.required_text("topic");
   options.new_name = given.text("--as").value_or("");
   options.id = given.text("--id").value_or("");
+  options.replace = given.flag("--replace");
   if (auto problem = given.begin(/*changes=*/true)) return *problem;
   const auto topic = client::undelete_topic(call.controllers, options);
   if (!topic.ok()) return topic.problem();

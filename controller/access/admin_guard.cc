@@ -193,7 +193,8 @@ void EntryGuard::filter_deleted_topics() {
 }
 
 // Without Read, a new name would show the records to a caller that could never read them. The
-// cluster can stand in for a topic, as in CreateTopics and DeleteTopics.
+// cluster can stand in for a topic, as in CreateTopics and DeleteTopics. A replaced topic has the
+// old name, so the same Delete covers it.
 void EntryGuard::undelete_if_allowed() {
   const proto::UndeleteTopicRequest& asked = request_.undelete_topic();
   const auto check_topic_or_cluster = [this](Operation operation, const std::string& name) {

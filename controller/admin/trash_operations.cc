@@ -1,5 +1,6 @@
 // ListDeletedTopics, UndeleteTopic and PurgeTopics.
 
+#include "controller/admin/admin_state.h"
 #include "controller/admin/operations.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/trash.h"
@@ -26,7 +27,8 @@ void handle_list_deleted_topics(const QueryContext& context, const proto::AdminR
 proto::Decision handle_undelete_topic(const ChangeContext& context,
                                       const proto::AdminRequest& request,
                                       proto::AdminAnswer& answer) {
-  return context.finish(decide_undelete_topic(context.image, request.undelete_topic()),
+  return context.finish(decide_undelete_topic(context.image, request.undelete_topic(),
+                                              context.limits, context.state.clock),
                         answer.mutable_undelete_topic(), answer);
 }
 

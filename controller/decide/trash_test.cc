@@ -4,9 +4,11 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <map>
 #include <string>
 #include <vector>
 
+#include "common/topic_names.h"
 #include "controller/decide/dropped_copies.h"
 #include "controller/decide/features.h"
 #include "controller/decide/retire_broker.h"
@@ -51,9 +53,27 @@ class Trash : public ::testing::Test {
     proto::UndeleteTopicRequest request;
     request.set_name("t");
     request.set_new_name(new_name);
-    auto decided = decide_undelete_topic(cluster_.image(), request);
+    auto decided = decide_undelete_topic(cluster_.image(), request, cluster_.limits, &clock_);
     cluster_.commit(decided.decision);
     return decided;
+  }
+  DecidedOrRefused<proto::UndeleteTopicAnswer> replace(const std::string& name,
+                                                       const std::string& id = "") {
+    proto::UndeleteTopicRequest request;
+    request.set_name(name);
+    request.set_id(id);
+    request.set_replace(true);
+    auto decided = decide_undelete_topic(cluster_.image(), request, cluster_.limits, &clock_);
+    cluster_.commit(decided.decision);
+    return decided;
+  }
+  // Deletes the offsets topic and creates it again. Returns the id of the deleted one.
+  Uuid recreate_offsets(const std::map<std::string, std::string>& configs = {}) {
+    cluster_.create(kOffsetsTopic, {{1, 2}}, {{"segment.ms", "5000"}});
+    const Uuid old = cluster_.id(kOffsetsTopic).topic;
+    delete_topic(kOffsetsTopic);
+    cluster_.create(kOffsetsTopic, {{3}}, configs);
+    return old;
   }
   void drop_copy(int32_t broker) {
     proto::Heartbeat heartbeat;
@@ -84,6 +104,34 @@ TEST_F(Trash, AnUndeleteRestoresTheIdAndTheSettingsInANewLeaderEpoch) {
   EXPECT_GT(state.leader_epoch, epoch);
   EXPECT_EQ(state.undeleted_epoch, state.leader_epoch);
   EXPECT_EQ(undelete("v").failure.code, ErrorCode::kUnknownTopicOrPartition);
+}
+
+TEST_F(Trash, AnInternalTopicTradesPlacesWithItsNamesakeOnce) {
+  begin();
+  const Uuid old = recreate_offsets();
+  const Uuid namesake = cluster_.id(kOffsetsTopic).topic;
+  const auto decided = replace(kOffsetsTopic);
+  ASSERT_EQ(decided.failure.message, "");
+  EXPECT_EQ(decided.answer.replaced().id(), namesake.bytes());
+  EXPECT_EQ(cluster_.id(kOffsetsTopic).topic, old);
+  EXPECT_EQ(metadata::topic_settings(cluster_.image(), kOffsetsTopic).segment_ms, 5000);
+  EXPECT_NE(cluster_.image().trashed(namesake), nullptr);
+
+  EXPECT_EQ(replace(kOffsetsTopic).failure.code, ErrorCode::kInvalidRequest);
+  EXPECT_EQ(replace(kOffsetsTopic, namesake.bytes()).failure.message, "");
+  EXPECT_EQ(cluster_.id(kOffsetsTopic).topic, namesake);
+}
+
+TEST_F(Trash, AReplacementObeysTheGuardsOfADeletion) {
+  begin();
+  delete_topic("t");
+  cluster_.create("t", {{3}});
+  EXPECT_EQ(replace("t").failure.code, ErrorCode::kInvalidRequest);
+  recreate_offsets({{"deletion.protection.enable", "true"}});
+  EXPECT_EQ(replace(kOffsetsTopic).failure.code, ErrorCode::kPolicyViolation);
+  cluster_.limits.may_delete_topics = false;
+  EXPECT_EQ(replace(kOffsetsTopic).failure.code, ErrorCode::kTopicDeletionDisabled);
+  EXPECT_EQ(cluster_.image().trash().size(), 2U);
 }
 
 TEST_F(Trash, AnExplicitDelaySetsTheGracePeriod) {

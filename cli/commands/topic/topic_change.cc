@@ -16,6 +16,7 @@
 #include "cli/output/tally.h"
 #include "client/operations/trash.h"
 #include "client/text/message_json.h"
+#include "common/topic_names.h"
 #include "kafka/errors.h"
 #include "metadata/internal_topics.h"
 
@@ -94,7 +95,8 @@ int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOpt
       output.out << "deleted topic " << topic.name() << '\n';
       if (topic.kept_until_ms() == 0) continue;
       output.note(absl::StrCat("to undo this before ", date_text(topic.kept_until_ms()),
-                               ": barnabas topic undelete ", topic.name()));
+                               ": barnabas topic undelete ", topic.name(),
+                               is_internal_topic(topic.name()) ? " --replace" : ""));
     }
   }
   return tally.exit();

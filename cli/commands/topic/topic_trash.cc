@@ -25,6 +25,10 @@ int topic_undelete(AdminClient& client, const Output& output,
   if (output.data()) {
     output.print_data(client::message_json(topic));
   } else if (!output.quiet) {
+    if (topic.has_replaced()) {
+      output.out << "deleted topic " << topic.name() << "  id " << id_text(topic.replaced().id())
+                 << '\n';
+    }
     output.out << "undeleted topic " << topic.name() << "  "
                << counted(topic.partitions(), "partition", "partitions") << '\n';
   }
@@ -85,6 +89,11 @@ void define_topic_undelete(Command& command) {
   command.option("topic", options.name, "Name of the deleted topic").required();
   command.option("--as", options.new_name, "New name, if another topic has taken the old one");
   command.option("--id", options.id, kDeletedIdHelp);
+  command.option("--replace", options.replace,
+                 "For an internal topic: delete the one that clients have created since");
+  command.destroys([&](const Context&) {
+    return options.replace ? client::replacement_loss(options.name) : std::string();
+  });
   command.run = [&](const Context& context) {
     return topic_undelete(context.client, context.output, options);
   };

@@ -16,6 +16,21 @@ import { badge, emptyState, pageHeader, rowButton } from "../lib/widgets.js";
  */
 
 /** @param {DeletedTopic} topic */
+function replaceDialog({ name, id }) {
+  confirmDialog({
+    title: `Undelete ${name}`,
+    text: "If clients have created this internal topic again, that one is deleted.",
+    typed: name,
+    submit: "Undelete",
+    async run() {
+      const options = { topic: name, "--id": id, "--replace": true };
+      await change("topic undelete", options, `Undeleted topic ${name}`);
+      location.hash = href(["topics", name]);
+    },
+  });
+}
+
+/** @param {DeletedTopic} topic */
 function undeleteDialog({ name, id }) {
   const newName = input({ required: true, value: name });
   formDialog({
@@ -46,7 +61,9 @@ export function deletedTopicsPage(view) {
     });
   /** @param {DeletedTopic} topic */
   const actions = (topic) => [
-    rowButton("Undelete", topic.name, () => undeleteDialog(topic)),
+    rowButton("Undelete", topic.name, () =>
+      view.internalTopics.includes(topic.name) ? replaceDialog(topic) : undeleteDialog(topic),
+    ),
     rowButton("Purge", topic.name, () => purge(topic)),
   ];
   /** @param {DeletedTopic} topic */

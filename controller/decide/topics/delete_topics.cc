@@ -34,6 +34,8 @@ Failure find(const Image& image, const proto::TopicName& asked, const TopicImage
   return {ErrorCode::kUnknownTopicId, "No topic has this id."};
 }
 
+}  // namespace
+
 Failure check_unprotected(const Image& image, const TopicImage& topic) {
   const std::string key(metadata::TopicSettings::deletion_protection_row.name);
   const metadata::ConfigMap& own =
@@ -52,8 +54,6 @@ Failure check_unprotected(const Image& image, const TopicImage& topic) {
   }
   return {};
 }
-
-}  // namespace
 
 Failure check_deletion_enabled(const Image& image, const Limits& limits) {
   const auto disabled_by = [](const std::string& node) -> Failure {

@@ -11,6 +11,9 @@ namespace barnabas::controller {
 // Fails if the file of this controller or of any registered broker has delete.topic.enable=false.
 Failure check_deletion_enabled(const metadata::Image& image, const Limits& limits);
 
+// Fails if a setting of the topic forbids its deletion.
+Failure check_unprotected(const metadata::Image& image, const metadata::TopicImage& topic);
+
 // `clock` dates the grace periods (trash.h). Without it, the topics get none.
 Decided<proto::DeleteTopicsAnswer> decide_delete_topics(const metadata::Image& image,
                                                         const proto::DeleteTopicsRequest& command,

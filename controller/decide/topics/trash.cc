@@ -10,6 +10,7 @@
 #include "common/topic_names.h"
 #include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
+#include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/config_keys.h"
@@ -28,8 +29,9 @@ namespace {
 
 Failure not_in_trash(const std::string& name) {
   return {ErrorCode::kUnknownTopicOrPartition,
-          absl::StrCat("No deleted topic '", name.substr(0, kMaxTopicNameLength),
-                       "' is kept. It was purged, its grace period is over, or a disk ran low.")};
+          absl::StrCat(
+              "No deleted topic '", name.substr(0, kMaxTopicNameLength),
+              "' is kept. It was purged, its grace period is over, or its last copy is gone.")};
 }
 
 // An empty `id` matches every topic with the name.
@@ -39,11 +41,9 @@ bool is_named(const TrashedTopic& trashed, const std::string& name, const std::s
 
 Failure check_undeleted_name(const Image& image, const std::string& old, const std::string& name) {
   if (Failure failure = check_topic_name(name); failure.failed()) return failure;
-  if (image.topic_by_name(name) != nullptr && is_internal_topic(name)) {
+  if (image.topic_by_name(name) != nullptr && name == old && is_internal_topic(name)) {
     return {ErrorCode::kTopicAlreadyExists,
-            absl::StrCat("A client has created '", name,
-                         "' again. Stop all clients, delete the new topic with --purge, and repeat "
-                         "the undelete.")};
+            absl::StrCat("A client has created '", name, "' again. Undelete with --replace.")};
   }
   if (image.topic_by_name(name) != nullptr) {
     return {ErrorCode::kTopicAlreadyExists,
@@ -61,6 +61,25 @@ Failure check_undeleted_name(const Image& image, const std::string& old, const s
                          " ('.' and '_' count as one).")};
   }
   return {};
+}
+
+// `namesake` may be null. Other topics need no replacement: they are usable under a new name.
+Failure check_replacement(const Image& image, const proto::UndeleteTopicRequest& command,
+                          const metadata::TopicImage* namesake, const Limits& limits) {
+  const bool is_renamed = !command.new_name().empty() && command.new_name() != command.name();
+  if (!is_internal_topic(command.name()) || is_renamed) {
+    return {ErrorCode::kInvalidRequest,
+            "Only an internal topic can replace another, and only under its own name."};
+  }
+  if (namesake == nullptr) return {};
+  // A repeated command would bring back the topic that the first one has replaced.
+  if (command.id().empty() && namesake->partitions[0].undeleted_epoch > LeaderEpoch{0}) {
+    return {ErrorCode::kInvalidRequest,
+            absl::StrCat("Topic '", namesake->name,
+                         "' is undeleted already. To replace it, name a deleted topic by its id.")};
+  }
+  const Failure disabled = check_deletion_enabled(image, limits);
+  return disabled.failed() ? disabled : check_unprotected(image, *namesake);
 }
 
 // Replaces the replicas whose brokers have left the cluster since the deletion with empty ones
@@ -139,11 +158,13 @@ void add_undeleted_partitions(const Image& image, const TrashedTopic& trashed, b
 
 }  // namespace
 
-TrashIntake::TrashIntake(const Image& image, const Clock* clock, const Limits& limits)
+TrashIntake::TrashIntake(const Image& image, const Clock* clock, const Limits& limits,
+                         const TrashedTopic* leaving)
     : image_(image),
       clock_(metadata::is_finalized(image, metadata::Level::kUndelete) ? clock : nullptr),
       limits_(limits),
       earlier_(metadata::trashed_topics(image)) {
+  std::erase(earlier_, leaving);
   std::ranges::reverse(earlier_);
   for (const TrashedTopic* trashed : earlier_) {
     earlier_partitions_ += trashed->topic.partitions.size();
@@ -217,7 +238,8 @@ Decided<proto::DeleteTopicsAnswer> decide_purge_topics(const Image& image,
 }
 
 DecidedOrRefused<proto::UndeleteTopicAnswer> decide_undelete_topic(
-    const Image& image, const proto::UndeleteTopicRequest& command) {
+    const Image& image, const proto::UndeleteTopicRequest& command, const Limits& limits,
+    const Clock* clock) {
   DecidedOrRefused<proto::UndeleteTopicAnswer> out;
   if (!metadata::is_finalized(image, metadata::Level::kUndelete)) {
     out.failure = {ErrorCode::kUnsupportedVersion,
@@ -229,10 +251,25 @@ DecidedOrRefused<proto::UndeleteTopicAnswer> decide_undelete_topic(
     if (is_named(*trashed, command.name(), command.id())) newest = trashed;
   }
   const std::string& name = command.new_name().empty() ? command.name() : command.new_name();
-  out.failure = newest == nullptr ? not_in_trash(command.name())
-                                  : check_undeleted_name(image, command.name(), name);
-  if (newest == nullptr || out.failure.failed()) return out;
+  if (newest == nullptr) {
+    out.failure = not_in_trash(command.name());
+    return out;
+  }
+  const metadata::TopicImage* const namesake = image.topic_by_name(name);
+  if (command.replace()) out.failure = check_replacement(image, command, namesake, limits);
+  const bool replaces = command.replace() && namesake != nullptr;
+  if (!out.failure.failed() && !replaces) {
+    out.failure = check_undeleted_name(image, command.name(), name);
+  }
+  if (out.failure.failed()) return out;
 
+  if (replaces) {
+    proto::DeletedTopic& replaced = *out.answer.mutable_replaced();
+    replaced.set_name(name);
+    replaced.set_id(namesake->id.bytes());
+    replaced.set_kept_until_ms(
+        TrashIntake(image, clock, limits, newest).add_deletion(*namesake, out.decision));
+  }
   reached("controller: a topic is undeleted");
   proto::Topic& topic = *out.decision.add_records()->mutable_topic();
   topic.set_name(name);

@@ -13,8 +13,9 @@ namespace barnabas::controller {
 // Decides which of one decision's deleted topics go to the trash.
 class TrashIntake {
  public:
-  // Without a `clock`, none does.
-  TrashIntake(const metadata::Image& image, const Clock* clock, const Limits& limits);
+  // Without a `clock`, none does. The same decision undeletes `leaving`.
+  TrashIntake(const metadata::Image& image, const Clock* clock, const Limits& limits,
+              const metadata::TrashedTopic* leaving = nullptr);
 
   // Adds the topic's deletion, and the purges that make room for it. Returns the end of its grace
   // period, or 0 if the topic is gone at once.
@@ -40,7 +41,9 @@ Decided<proto::DeleteTopicsAnswer> decide_purge_topics(const metadata::Image& im
                                                        const proto::PurgeTopicsRequest& command,
                                                        const Failure& forbidden);
 
+// `limits` and `clock` apply to the deletion of a topic that is replaced.
 DecidedOrRefused<proto::UndeleteTopicAnswer> decide_undelete_topic(
-    const metadata::Image& image, const proto::UndeleteTopicRequest& command);
+    const metadata::Image& image, const proto::UndeleteTopicRequest& command, const Limits& limits,
+    const Clock* clock);
 
 }  // namespace barnabas::controller
