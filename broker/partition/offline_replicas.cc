@@ -6,6 +6,7 @@
 
 #include "common/probe.h"
 #include "metadata/recovery.h"
+#include "metadata/trash.h"
 #include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {
@@ -18,6 +19,7 @@ void OfflineReplicas::check_recovered(const metadata::Image& image) {
     lifecycle_.retire({.directory = directory, .stray = true});
   }
   find_lost(image);
+  find_lost_in_trash(image);
   keep_unassigned(image);
 }
 
@@ -94,6 +96,31 @@ void OfflineReplicas::find_lost(const metadata::Image& image) {
                   "repaired, or files that were removed by hand. This replica is offline until "
                   "another one leads, and is then copied again from there";
     proposer_.out_of_service(id, lost.name + " is gone");
+  }
+}
+
+// S70. The trash checkpoint may have lost lines while the broker was down. So each replica that the
+// metadata counts on, and that has neither a log nor a line, gets the line of a lost copy.
+void OfflineReplicas::find_lost_in_trash(const metadata::Image& image) {
+  INJECTED_BUG("partition: a copy without a line passes for an empty one", return);
+  if (metadata::may_hold_unknown_replicas(image, self_)) return;
+  const auto copies = directory_.trash().all();
+  const auto check = [&](const TopicPartition& id, const std::string& topic) {
+    const metadata::PartitionImage* state = directory_.assigned_or_trashed(image, id);
+    if (state == nullptr || !metadata::has_whole_copy(*state, self_) || copies->contains(id) ||
+        table_.find(id) != nullptr || unopened_.damaged.contains(id) || lost_.contains(id)) {
+      return;
+    }
+    const ReplicaDirectory copy = trash_directory_of(id, topic);
+    LOG(WARNING) << directory_.path_of(copy) << " was not kept, so this replica has no records";
+    lifecycle_.retire({.directory = copy, .stray = true, .from_trash = true});
+  };
+  for (const TopicPartition& id : metadata::trashed_partitions_of(image, self_)) {
+    check(id, image.trashed(id.topic)->topic.name);
+  }
+  for (const TopicPartition& id : image.partitions_of(self_)) {
+    if (image.partition(id)->undeleted_epoch > LeaderEpoch{0})
+      check(id, image.topic(id.topic)->name);
   }
 }
 

@@ -46,6 +46,7 @@ class OfflineReplicas {
   void verify_topic_ids(const metadata::Image& image);
   void check_last_epochs(const metadata::Image& image);
   void find_lost(const metadata::Image& image);
+  void find_lost_in_trash(const metadata::Image& image);
   void keep_unassigned(const metadata::Image& image);
   // True if the partition may still need this replica, so an empty log must not replace it.
   bool is_counted_on(const metadata::PartitionImage& state) const;

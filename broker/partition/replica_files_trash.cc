@@ -92,14 +92,21 @@ void ReplicaFiles::move_to_trash(const std::vector<const Retirement*>& step) {
 // retire() has renamed their directories.
 void ReplicaFiles::note_removed_from_trash(const std::vector<const Retirement*>& step) {
   if (step.empty()) return;
+  TrashedCopies& trash = directory_.trash();
+  const std::shared_ptr<const TrashedCopies::Copies> before = trash.all();
+  TrashedCopies::Copies unlisted;
   std::vector<TopicPartition> lost, forgotten;
   // A crash must not bring back a directory that lacks some of its files, or its line.
   const absl::Status synced = storage::sync_directory(disk_, directory_.path());
   for (const Retirement* retirement : step) {
     const bool forgets = retirement->forget && synced.ok();
-    (forgets ? forgotten : lost).push_back(partition_of(retirement->directory));
+    const TopicPartition id = partition_of(retirement->directory);
+    (forgets ? forgotten : lost).push_back(id);
+    if (!retirement->forget && !before->contains(id)) {
+      unlisted.try_emplace(id, TrashedCopy{retirement->directory.topic, /*is_lost=*/true});
+    }
   }
-  TrashedCopies& trash = directory_.trash();
+  trash.set(unlisted);
   trash.mark_lost(lost);
   trash.erase(forgotten);
   trash.save().IgnoreError();  // a line without a directory is removed again after a restart

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/metrics/conditions.h"
 #include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 #include "metadata/trash.h"
@@ -41,7 +42,15 @@ void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadat
   }
   std::erase_if(awaited_,
                 [&](const auto& id) { return directory_.assigned(image, id) == nullptr; });
+  for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
+    for (const auto& [id, name] : *deleted) report_emptied(id, "");
+  }
   update_topics(image, delta, all);
+}
+
+void ReplicaLifecycle::report_emptied(const Uuid& topic, const std::string& detail) const {
+  if (options_.conditions == nullptr) return;
+  options_.conditions->set(Condition::kUndeletedEmpty, topic.text(), detail);
 }
 
 void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadata::Delta& delta,
@@ -246,6 +255,10 @@ void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
     events_.starting(image, here);
     if (awaited_.erase(replica.id) > 0 || replica.trash == NewReplica::Trash::kLost) {
       options_.environment.proposer.back_in_service(replica.id);
+    }
+    if (replica.trash == NewReplica::Trash::kLost &&
+        image.partition(replica.id)->replicas.size() == 1) {
+      report_emptied(replica.id.topic, directory_of(replica.id, replica.topic).name);
     }
     published.partitions.insert(replica.id);
     table_.insert(here);

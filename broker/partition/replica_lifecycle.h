@@ -80,6 +80,8 @@ class ReplicaLifecycle {
   void created(const std::vector<NewReplica>& step);
   // False: the image still wants the replica as it was created.
   bool discard_if_outdated(const NewReplica& replica, Assignment assignment);
+  // Reports that the partition's only replica starts empty. Its topic's next deletion clears that.
+  void report_emptied(const Uuid& topic, const std::string& detail) const;
   void creation_failed(const NewReplica& replica);
   void run_apply_waiters();
 

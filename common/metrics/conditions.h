@@ -44,6 +44,7 @@ enum class Condition : uint8_t {
   kInternalTopicMissing,
   kUpkeepFailing,
   kTrashDropped,
+  kUndeletedEmpty,
   kCredentialsReadable,
   kClientMemoryHigh,
   kClientsRefused,
@@ -149,6 +150,10 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"trash_dropped", Severity::kNotice,
      "the disk runs low, so this broker keeps no deleted topics for an undelete",
      "free some space; barnabas topic list --deleted shows what can still be undeleted"},
+    {"undeleted_empty", Severity::kDegraded,
+     "this partition's only copy was lost in the trash, so it is back without its local records",
+     "look for a *-stray folder of it, which barnabas log dump reads; then delete the topic, or "
+     "restart the broker to accept the loss"},
     {"credentials_readable", Severity::kWarning,
      "other local users may read the SCRAM keys in the controller's directory",
      "chmod o= on that path, and restart the controller"},
