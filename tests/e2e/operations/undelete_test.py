@@ -9,6 +9,7 @@ from harness import wait_until
 from txncase import TransactionTest
 
 NOT_FOUND, EXISTS = 3, 4
+OFFSETS = "__consumer_offsets"
 
 
 class Undelete(TransactionTest):
@@ -28,6 +29,9 @@ class Undelete(TransactionTest):
 
     def deleted(self):
         return [topic["name"] for topic in self.asked("topic", "list", "--deleted")["topics"]]
+
+    def status(self):
+        return self.cluster.barnabas("status", check=False).stdout
 
     def copies(self, topic):
         return len(list(Path(self.cluster.directory).glob(f"broker-*/{topic}-0*")))
@@ -59,6 +63,49 @@ class Undelete(TransactionTest):
         self.assertEqual((self.committed("old-orders"), self.committed("orders")), (2, 1))
         self.assertIn("86400123", self.run_cli("config", "diff", "--topic", "old-orders"))
         self.assertEqual(self.deleted(), [])
+
+    def test_a_transaction_that_commits_meanwhile_keeps_its_records_and_its_offset(self):
+        self.cluster.create("steps")
+        self.run_cli("produce", "steps", stdin="a\nb\n")
+        self.commit("steps", 1)
+        producer = self.open_transaction("commits", "steps", [b"c"])
+        producer.send_offsets_to_transaction([TopicPartition("steps", 0, 2)],
+                                             self.readers().consumer_group_metadata(), 60)
+        self.run_cli("topic", "delete", "steps", "--yes")
+        producer.commit_transaction(60)
+        self.run_cli("topic", "undelete", "steps", "--as", "old-steps")
+        self.cluster.wait_in_sync("old-steps")
+        self.wait_stable("old-steps")
+        self.assertEqual(self.read("old-steps", "--isolation", "read_committed"), ["a", "b", "c"])
+        self.assertEqual(self.committed("old-steps"), 2)
+
+    def test_the_offsets_topic_replaces_the_one_that_clients_have_created(self):
+        self.cluster.create("read")
+        self.commit("read", 7)
+        self.run_cli("topic", "delete", OFFSETS, "--yes")
+        wait_until("a client has created the topic again", lambda: self.committed("read") < 0)
+        self.commit("read", 1)
+        self.assertIn("--replace", self.problem("topic", "undelete", OFFSETS, exit_code=EXISTS)["next"])
+        self.run_cli("topic", "undelete", OFFSETS, "--replace", "--yes")
+        wait_until("the coordinator has loaded the old offset", lambda: self.committed("read") == 7)
+        self.run_cli("topic", "purge", OFFSETS, "--yes")
+
+    def test_status_reports_an_only_replica_that_returns_empty(self):
+        self.run_cli("topic", "create", "alone", "--assign", "0=1")
+        self.run_cli("produce", "alone", stdin="a\n")
+        self.run_cli("topic", "delete", "alone", "--yes")
+        folder = Path(self.cluster.directory, "broker-1")
+        wait_until("the replica is in the trash", lambda: list(folder.glob("alone-0.*-trash")))
+        broker = self.cluster.node("broker", 1)
+        self.cluster.stop([broker])
+        for path in folder.glob("deleted-checkpoint*"):
+            path.unlink()
+        self.run_cli("topic", "undelete", "alone")
+        self.cluster.start(broker)
+        wait_until("status reports the loss", lambda: "undeleted_empty" in self.status())
+        self.run_cli("topic", "delete", "alone", "--purge", "--yes")
+        self.heal()
+        wait_until("the deletion ends the condition", lambda: "undeleted_empty" not in self.status())
 
     def test_a_purge_removes_the_files_at_the_deletion_or_later(self):
         for topic in ("at-once", "later"):

@@ -7,12 +7,15 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "common/sim/probes.h"
+#include "tests/simulation/clients/consumer.h"
 #include "tests/simulation/scenarios/tier_scenario.h"
+#include "tests/simulation/transactions/transactional_client.h"
 
 namespace barnabas::simulation {
 namespace {
@@ -30,9 +33,13 @@ class UndeleteScenario : public TierScenario {
   // Creates the topic "own" and writes the values to it.
   Uuid create_own(const std::vector<std::string>& values,
                   const std::map<std::string, std::string>& configs = {}) {
+    return create("own", values, configs);
+  }
+  Uuid create(const std::string& topic_name, const std::vector<std::string>& values,
+              const std::map<std::string, std::string>& configs = {}) {
     proto::AdminRequest request;
     proto::NewTopic& topic = *request.mutable_create_topics()->add_topics();
-    topic.set_name("own");
+    topic.set_name(topic_name);
     topic.set_partitions(1);
     topic.set_replication_factor(3);
     for (const auto& [key, value] : configs) {
@@ -41,18 +48,21 @@ class UndeleteScenario : public TierScenario {
       entry.set_value(value);
     }
     EXPECT_EQ(change(request).create_topics().topics().at(0).error().message(), "");
-    const Uuid id = image()->topic_by_name("own")->id;
+    const Uuid id = image()->topic_by_name(topic_name)->id;
     const std::string name = "writer " + id.text();
     auto& [client, producer] = writers_.emplace_back();
-    client = std::make_unique<Client>(cluster().network(), cluster().simulation().start_node(name),
-                                      cluster().fork(name), cluster().bootstrap());
+    client = new_client(name);
     producer = std::make_unique<Producer>(
         *client, Producer::Options(), run_->findings(), [](const ProducedBatch&, Offset) {},
         std::bind_front(&Workload::is_behind, &run_->workload()));
-    producer->send("own", 0, values);
+    producer->send(topic_name, 0, values);
     EXPECT_TRUE(
         reaches([&writer = *producer] { return writer.unacknowledged() == 0; }, seconds(20)));
     return id;
+  }
+  std::unique_ptr<Client> new_client(const std::string& name) {
+    return std::make_unique<Client>(cluster().network(), cluster().simulation().start_node(name),
+                                    cluster().fork(name), cluster().bootstrap());
   }
   // Also lets the brokers apply the change.
   proto::AdminAnswer change(proto::AdminRequest request) {
@@ -104,6 +114,113 @@ class UndeleteScenario : public TierScenario {
   int changes_ = 0;
 };
 
+// Each transaction writes its own name to the topics "own" and "other".
+class UndeleteTransactionScenario : public UndeleteScenario {
+ protected:
+  using Values = std::vector<std::string>;
+
+  void begin(const std::string& name, bool version_2) {
+    auto& writer = transactions_[name];
+    writer = std::make_unique<TransactionalClient>(
+        new_client(name), TransactionalClient::Options{name, version_2, seconds(300), nullptr});
+    call([&](auto done) { writer->init(done); });
+    write(name, name);
+  }
+  void write(const std::string& transaction, const std::string& value) {
+    TransactionalClient& writer = *transactions_.at(transaction);
+    for (const char* topic : {"own", "other"}) {
+      const TransactionalWrite record{topic, 0, value};
+      call([&](auto done) { writer.add_partitions({record}, done); });
+      call([&](auto done) { writer.produce(record, done); });
+    }
+  }
+  void end(const std::string& transaction, bool commit) {
+    call([&](auto done) { transactions_.at(transaction)->end(commit, done); });
+  }
+  Values read_committed(const std::string& topic) {
+    pass(seconds(3));  // for the markers
+    Reading& reading = *readings_.emplace_back(std::make_unique<Reading>());
+    reading.client = new_client(absl::StrCat("reader ", readings_.size()));
+    reading.client->follow(topic);
+    reading.consumer = std::make_unique<Consumer>(
+        *reading.client, topic, image()->topic_by_name(topic)->id, 0, run_->findings(), reading,
+        ConsumerOptions{.read_committed = true});
+    const Offset log_end = view_at(leader_of(topic), topic).log_end;
+    EXPECT_TRUE(reaches([&] { return reading.consumer->position() >= log_end; }, seconds(20)))
+        << topic << " has an open transaction";
+    return reading.values;
+  }
+
+ private:
+  struct Reading final : Reader {
+    void record(const Uuid&, int32_t, const ConsumedRecord& one) override {
+      values.emplace_back(one.value);
+    }
+    void high_watermark(const Uuid&, int32_t, int32_t, Offset) override {}
+    void skipped(const Uuid&, int32_t, Offset, Offset) override {}
+
+    Values values;
+    std::unique_ptr<Client> client;
+    std::unique_ptr<Consumer> consumer;
+  };
+
+  void call(const std::function<void(TransactionalClient::Done)>& request) {
+    const auto result = std::make_shared<std::optional<kafka::ErrorCode>>();
+    request([result](kafka::ErrorCode error) { *result = error; });
+    ASSERT_TRUE(reaches([&] { return result->has_value(); }, seconds(30))) << run_->report();
+    ASSERT_EQ(**result, kafka::ErrorCode::kNone);
+  }
+
+  std::map<std::string, std::unique_ptr<TransactionalClient>> transactions_;
+  std::vector<std::unique_ptr<Reading>> readings_;
+};
+
+TEST_F(UndeleteTransactionScenario, S72_OutcomesSurviveAPowerCutANamesakeAndANewName) {
+  set_up(untiered(4));
+  create_own({"a"});
+  create("other", {"a"});
+  begin("commits", /*version_2=*/false);
+  begin("aborts", /*version_2=*/false);
+  begin("commits-2", /*version_2=*/true);
+  begin("aborts-2", /*version_2=*/true);
+  begin("stays-open", /*version_2=*/false);
+  delete_own();
+  end("commits", true);
+  end("aborts-2", false);
+  create_own({"of the namesake"});
+  end("commits-2", true);
+  end("aborts", false);
+  for (const std::string& broker : cluster().broker_names()) cluster().cut_power(broker);
+  for (const std::string& broker : cluster().broker_names()) cluster().start(broker);
+  pass(seconds(5));
+  ASSERT_EQ(undelete_as("old"), "");
+  end("stays-open", true);
+  const Values committed = {"a", "commits", "commits-2", "stays-open"};
+  EXPECT_EQ(read_committed("old"), committed);
+  EXPECT_EQ(read_committed("other"), committed);
+  EXPECT_EQ(read_committed("own"), Values{"of the namesake"});
+  finish();
+}
+
+TEST_F(UndeleteTransactionScenario, AProducerGoesOnWritingToTheUndeletedTopic) {
+  set_up(untiered(5));
+  create_own({"a"});
+  create("other", {"a"});
+  begin("aborts", /*version_2=*/false);
+  begin("goes-on", /*version_2=*/false);
+  delete_own();
+  end("aborts", false);
+  ASSERT_EQ(undelete_as("own"), "");
+  write("aborts", "next");
+  end("aborts", true);
+  write("goes-on", "rest");
+  end("goes-on", true);
+  const Values committed = {"a", "goes-on", "next", "rest"};
+  EXPECT_EQ(read_committed("own"), committed);
+  EXPECT_EQ(read_committed("other"), committed);
+  finish();
+}
+
 // b3 misses the deletion, the namesake and the undelete, and learns of all three from one image.
 TEST_F(UndeleteScenario, S70_TheRecordsComeBackBesideANamesakeAfterAPowerCut) {
   set_up(untiered(1));
@@ -123,6 +240,27 @@ TEST_F(UndeleteScenario, S70_TheRecordsComeBackBesideANamesakeAfterAPowerCut) {
   for (const std::string& broker : cluster().broker_names()) {
     EXPECT_EQ(directories_of(id, broker), 0U) << broker;
   }
+  finish();
+}
+
+TEST_F(UndeleteScenario, S70_ALeaderThatLostItsTrashCheckpointCopiesTheRecordsAgain) {
+  set_up(untiered(6));
+  create_own({"a", "b", "c"});
+  const std::string leader = leader_of("own");
+  delete_own();
+  cluster().stop(leader);
+  ASSERT_TRUE(reaches([&] { return !cluster().running(leader); }, seconds(30))) << run_->report();
+  const std::string directory = Cluster::directory_path(0);
+  const std::vector<std::string> names = cluster().disk(leader).list(directory).value();
+  for (const std::string& name : names) {
+    if (!name.starts_with("deleted-checkpoint")) continue;
+    ASSERT_TRUE(cluster().disk(leader).unlink(absl::StrCat(directory, "/", name)).ok());
+  }
+  cluster().start(leader);
+  pass(seconds(5));
+  ASSERT_EQ(undelete_as("own"), "");
+  ASSERT_TRUE(holds("own", 3)) << run_->report();
+  EXPECT_EQ(partition("own")->lineage, Lineage{0});
   finish();
 }
 
