@@ -72,6 +72,9 @@ bool PartitionTier::advance(const metadata::Image& image, const TierSource& repl
   const metadata::PartitionImage& state = *image.partition(id_);
   const Now now{image, state, *state.tier, replica, replica.work()};
   follow_image(now);
+  if (now.work.is_store_ahead != view_.store_is_ahead()) {
+    replica.set_store_ahead(view_.store_is_ahead());
+  }
   add_change(now, message);
   if (busy_ || context_.store == nullptr) return false;
   is_throttled_ = false;
@@ -259,8 +262,9 @@ PartitionTier::Start PartitionTier::next_job_of_leader(const Now& now) {
   for (const std::string& key : context_.loader.take_suspects(id_)) view_.suspect(key);
   if (view_.store_is_ahead()) {
     blocked_ =
-        "the store has newer objects than the metadata knows, so nothing is uploaded or removed "
-        "from it. If the controllers were restored from a copy, run barnabas quorum recover";
+        "the store has newer objects than the metadata knows, so the partition takes no writes "
+        "and changes no object. If the controllers were restored from a copy, run barnabas quorum "
+        "recover";
   }
   if (Start check = next_check(now, manifest)) return check;
   if (view_.store_is_ahead() || written_.has_value() || now.work.start > now.tier.start) {

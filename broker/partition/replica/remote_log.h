@@ -52,6 +52,8 @@ class RemoteLog {
   virtual void log_restarted() = 0;
 
   // ---- For a leader ----
+  // The store has records beyond range(), so new records would take their offsets (S90).
+  virtual bool is_store_ahead() const = 0;
   // Applies the topic's retention to both logs.
   virtual absl::Status check_retention() = 0;
   virtual void raise_log_start(Offset to) = 0;

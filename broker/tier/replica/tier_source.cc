@@ -25,6 +25,7 @@ TierWork TierSource::work() const {
   work.last_epoch = parts.replica.log().last_epoch();
   const TieredLog* const tiered = TieredLog::of(parts.replica);
   if (tiered == nullptr) return work;
+  work.is_store_ahead = tiered->is_store_ahead();
   work.lacks_producers_below = parts.producers.lacks_batches_below();
   if (parts.replica.core().leading()) tiered->retention().add_to(work);
   return work;
@@ -91,6 +92,12 @@ absl::Status TierSource::inherit_producers(Offset below, std::string_view snapsh
   step.outcome.dirty = step.outcome.follower_news = true;
   parts.after_step(step.outcome);
   return status;
+}
+
+void TierSource::set_store_ahead(bool is_ahead) const {
+  partition::LockedReplica& parts = replica_->locked();
+  MutexLock lock(parts.mutex);
+  if (TieredLog* const tiered = TieredLog::of(parts.replica)) tiered->set_store_ahead(is_ahead);
 }
 
 void TierSource::wake_consumers() const {

@@ -22,6 +22,7 @@ struct TierWork {
   Offset lacks_producers_below = kNoOffset;
   Offset local_start{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // that its log has begun
+  bool is_store_ahead = false;              // as last set
   LeaderEpoch leading_in = kNoLeaderEpoch;
   // The rest is for a leader. Nothing is due where these are at or below the committed values.
   Offset start = kNoOffset;       // the log start offset to commit
@@ -59,6 +60,8 @@ class TierSource {
   // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
   // later.
   absl::Status inherit_producers(Offset below, std::string_view snapshot) const;
+  // The replica refuses writes while this is set (S90).
+  void set_store_ahead(bool is_ahead) const;
   // Something has been read from the store for this partition.
   void wake_consumers() const;
 

@@ -26,6 +26,7 @@ class TieredLog final : public partition::RemoteLog {
 
   const metadata::Tier& tier() const { return tier_; }
   void set_tier(metadata::Tier tier) { tier_ = std::move(tier); }
+  void set_store_ahead(bool is_ahead) { is_store_ahead_ = is_ahead; }
   const TierRetention& retention() const { return retention_; }
   TierRetention& retention() { return retention_; }
 
@@ -36,6 +37,7 @@ class TieredLog final : public partition::RemoteLog {
   absl::StatusOr<Buffer> read_copy(Offset from) const override;
   void role_changed() override { retention_.reset(); }
   void log_restarted() override { service_.wanted(replica_.context().id); }
+  bool is_store_ahead() const override { return is_store_ahead_; }
   absl::Status check_retention() override;
   void raise_log_start(Offset to) override;
   Offset allowed_local_start() const override { return retention_.local_start(); }
@@ -46,6 +48,7 @@ class TieredLog final : public partition::RemoteLog {
   partition::LogStarts& service_;
   TierRetention retention_;
   metadata::Tier tier_;
+  bool is_store_ahead_ = false;
 };
 
 // S44: the records in the store were committed, and may exist nowhere else. A log that does not

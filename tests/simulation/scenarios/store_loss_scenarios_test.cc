@@ -1,4 +1,4 @@
-// A store that loses objects, is full, or is newer than the metadata (S75, S76).
+// A store that loses objects, is full, or is newer than the metadata (S75, S76, S90).
 
 #include <gtest/gtest.h>
 
@@ -125,6 +125,23 @@ TEST_F(StoreLossScenario, ARefusedUploadStaysReportedAndDoesNotUseUpTheCopyRate)
   EXPECT_TRUE(leader_reports(Condition::kTieredStoreFailing));
   store().heal();
   EXPECT_TRUE(reaches([&] { return !tier_of(topic_).is_empty(); }, seconds(15))) << run_->report();
+}
+
+TEST_F(StoreLossScenario, S90_ALeaderTakesNoWritesWhileTheStoreIsAheadOfTheMetadata) {
+  set_up(audited(47));
+  ASSERT_TRUE(offloads(topic_, 100)) << run_->report();
+  const std::string newer = tier::folder_of(tier_of(topic_).manifest) +
+                            tier::ObjectName{.version = 999'999}.text(0, tier::kRecordsSuffix);
+  store().objects()[newer] = "records";
+  pass(seconds(5));  // two audits
+  const Offset end = view_at(leader_of(topic_), topic_).log_end;
+  pass(seconds(2));
+  EXPECT_EQ(view_at(leader_of(topic_), topic_).log_end, end);
+  EXPECT_EQ(store().objects().erase(newer), 1U);
+  ASSERT_TRUE(
+      reaches([&] { return view_at(leader_of(topic_), topic_).log_end > end; }, seconds(15)))
+      << run_->report();
+  finish();
 }
 
 TEST_F(StoreLossScenario, S76_ALeaderChangesNothingInAStoreThatIsAheadOfTheMetadata) {
