@@ -18,6 +18,10 @@ inline constexpr char kRecoveryDone[] = "done";
 inline constexpr char kRecoverySourceIndexKey[] = "source.index";
 inline constexpr char kRecoverySourceFencedKey[] = "source.fenced";
 
+// From metadata.version 10, another such resource. Its keys are the ids of the brokers that have
+// proved a rollback of this quorum, and its values the highest Raft index that each has shown.
+inline constexpr char kRollbackResource[] = "rollback";
+
 // A recovery raises the Raft index, and so every broker epoch, by at least this much.
 inline constexpr int64_t kRecoveryIndexGap = int64_t{1} << 32;
 

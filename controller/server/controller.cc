@@ -155,6 +155,7 @@ void Controller::active(Term) {
   const int32_t finalized = ledger_.working().feature_level(kMetadataVersion);
   begin_tenure(finalized > 0 ? finalized : level, std::move(first));
   publish_file();
+  if (is_active()) sessions_.active();
   // Complete any work that an earlier active controller left unfinished (S1).
   ledger_.mark_unfinished();
   schedule_repair();

@@ -71,7 +71,7 @@ Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks&
       random_(random.fork("producer ids")),
       limits_(limits),
       authorizer_(authorizer),
-      witnesses_(loop, conditions) {}
+      witnesses_(ledger, loop, conditions) {}
 
 Sessions::~Sessions() = default;
 
@@ -135,7 +135,7 @@ void Sessions::closed(SessionId id, Close why) {
 
 void Sessions::passive() {
   joined_.clear();
-  witnesses_.clear();
+  witnesses_.passive();
   for (const auto& [id, session] : sessions_) redirect(*session);
 }
 
@@ -169,8 +169,9 @@ bool Sessions::check_history(Session& session, const BrokerHistory& history) {
                              is_ahead_of(ledger_.committed(), history);
       is_proven ? confirm_rollback(*found, history) : redirect(*found);
     });
-  } else if (witnesses_.stop_all()) {
-    refuse_after_rollback(session);
+  } else {
+    witnesses_.forget(history.broker);
+    if (witnesses_.stop_all()) refuse_after_rollback(session);
   }
   return !session.is_ahead && !session.closing;
 }
@@ -279,8 +280,9 @@ void Sessions::register_broker(Session& session, proto::Register command) {
   if (command.cluster_id() == brokers_.cluster_id() &&
       !check_known_cluster(ledger_.committed(), command).failed()) {
     if (!check_history(session, history_of(command))) return;
-  } else if (command.cluster_id().empty() && witnesses_.stop_all()) {
-    return refuse_after_rollback(session);
+  } else if (command.cluster_id().empty()) {
+    witnesses_.forget(BrokerId{command.broker()});  // its disk was replaced
+    if (witnesses_.stop_all()) return refuse_after_rollback(session);
   }
   const BrokerId broker{command.broker()};
   brokers_.register_broker(

@@ -37,6 +37,7 @@ class Sessions {
   ~Sessions();
 
   void accept(LinkPtr link);
+  void active() { witnesses_.active(); }
   void passive();
   // Called after each batch of commits. Pushes the new entries to all brokers.
   void committed();
