@@ -69,6 +69,42 @@ TEST(Recover, NoCounterGoesBackEvenIfOneBackupIsRestoredTwice) {
             first.image.next_producer_id().value() + 1'000'000);
 }
 
+TEST(Recover, AResumptionBelowABrokersEpochNamesTheIndexToRecoverAbove) {
+  Recovered state;
+  const metadata::Image fast =
+      prepare_recovery(state.backup(), kDisasterTime + std::chrono::hours(2)).image;
+  const int64_t epoch = fast.index().value() + 5;
+  for (const int32_t broker : {1, 2, 3}) state.report(broker);
+  state.inventories[BrokerId{2}].set_last_epoch(epoch);
+  for (const bool validate_only : {true, false}) {
+    proto::ResumeClusterRequest request;
+    request.set_validate_only(validate_only);
+    const auto refused = decide_resume(state.image, state.inventories, request, {});
+    EXPECT_TRUE(refused.failure.message.ends_with("--above " + std::to_string(epoch) + "."));
+    EXPECT_TRUE(refused.decision.records().empty());
+  }
+  state.image =
+      prepare_recovery({"cluster", kDisasterTime, Term{3}, state.image}, kDisasterTime, epoch)
+          .image;
+  state.resume();
+  EXPECT_GT(state.image.broker(BrokerId{2})->epoch.value(), epoch);
+  EXPECT_GT(state.image.next_producer_id().value(), fast.next_producer_id().value() + 1'000'000);
+}
+
+TEST(Recover, ExceedsAndForgetsTheIndexThatProvedARollback) {
+  Recovered state;
+  const int64_t seen = state.image.index().value() + 3 * metadata::kRecoveryIndexGap;
+  proto::Decision proof;
+  add_config(proof, proto::RESOURCE_BROKER_FILE, metadata::kRollbackResource, "2")
+      .set_value(std::to_string(seen));
+  state.cluster.commit(proof);
+  const metadata::Image image = prepare_recovery(state.backup(), kDisasterTime).image;
+  EXPECT_GT(image.index().value(), seen);
+  EXPECT_GT(image.next_producer_id().value(), seen);
+  EXPECT_EQ(image.configs(metadata::ResourceType::kBrokerFile, metadata::kRollbackResource),
+            nullptr);
+}
+
 TEST(Recover, APowerCutLeavesTheOldFilesOrABackupOrTheResult) {
   const Backup source = Recovered().backup();
   const auto random = seeded_random(7);

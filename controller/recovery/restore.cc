@@ -1,5 +1,6 @@
 #include "controller/recovery/restore.h"
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
@@ -11,6 +12,7 @@
 
 #include "common/status.h"
 #include "controller/state/store_rows.h"
+#include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
@@ -29,6 +31,19 @@ constexpr char kIdentityFile[] = "/meta.properties";
 
 int64_t beyond_lost_values(int64_t known, WallTime now) {
   return std::max(known + metadata::kRecoveryIndexGap, now.time_since_epoch().count() * 1000);
+}
+
+int64_t highest_lost_index(const metadata::Image& image, int64_t above) {
+  for (const auto& [broker, text] : metadata::configs_of(
+           image.all_configs(), metadata::ResourceType::kBrokerFile, metadata::kRollbackResource)) {
+    if (int64_t index = 0; absl::SimpleAtoi(text, &index)) above = std::max(above, index);
+  }
+  return std::min(above, kMaxLostIndex);
+}
+
+bool ends_with_recovery(const metadata::Image& source, const proto::Config& config) {
+  if (config.type() != proto::RESOURCE_BROKER_FILE) return false;
+  return config.name() == metadata::kRollbackResource;
 }
 
 void fence_for_recovery(proto::RegisterBroker& broker, int64_t index) {
@@ -142,13 +157,15 @@ void take_store_if_newer(const std::string& directory, Backup& into) {
 
 }  // namespace
 
-Backup prepare_recovery(const Backup& source, WallTime now) {
-  const int64_t index = beyond_lost_values(source.image.index().value(), now);
+Backup prepare_recovery(const Backup& source, WallTime now, int64_t above) {
+  const int64_t lost = highest_lost_index(source.image, above);
+  const int64_t index = beyond_lost_values(std::max(source.image.index().value(), lost), now);
   proto::Image out;
   out.set_index(index);
   const std::string tier_owner = metadata::tier_owner(source.image);
   source.image.for_each_record([&](const proto::Record& known) {
     if (known.has_requests() || known.config().type() == proto::RESOURCE_TIERED_STORE) return;
+    if (ends_with_recovery(source.image, known.config())) return;
     // Its ISR may be outdated. Brokers report their copies, from which a resume can revive it.
     if (known.topic().has_trashed()) return;
     proto::Record& record = *out.add_records() = known;
@@ -156,7 +173,7 @@ Backup prepare_recovery(const Backup& source, WallTime now) {
     if (record.has_partition()) depose_for_recovery(*record.mutable_partition(), tier_owner);
   });
   out.add_records()->mutable_producer_ids()->set_next(
-      beyond_lost_values(source.image.next_producer_id().value(), now));
+      beyond_lost_values(std::max(source.image.next_producer_id().value(), lost), now));
   // Brokers of earlier releases cannot report their logs.
   if (!metadata::is_finalized(source.image, metadata::Level::kReassignments)) {
     proto::FeatureLevel& level = *out.add_records()->mutable_feature_level();
@@ -212,7 +229,7 @@ absl::Status check_target(storage::Disk& disk, const std::string& directory, Con
 
 absl::StatusOr<std::string> install_recovery(storage::Disk& disk, const std::string& directory,
                                              ControllerId node, const Backup& source, WallTime now,
-                                             Random& random) {
+                                             Random& random, int64_t above) {
   std::string archive =
       absl::StrCat(directory, "/before-recovery.", now.time_since_epoch().count());
   RETURN_IF_ERROR(disk.make_directories(archive));
@@ -237,7 +254,7 @@ absl::StatusOr<std::string> install_recovery(storage::Disk& disk, const std::str
   }
   RETURN_IF_ERROR(disk.sync_and_wait(
       {.files = {}, .directories = {archive, directory, storage::parent_directory(directory)}}));
-  const Backup recovered = prepare_recovery(source, now);
+  const Backup recovered = prepare_recovery(source, now, above);
   RETURN_IF_ERROR(raft::reseed(disk, directory, voter, recovered.cluster_id,
                                {recovered.image.index(), recovered.term},
                                recovered.image.serialized(recovered.term)));

@@ -18,10 +18,14 @@ namespace barnabas::controller {
 // seen epochs in which no record was written.
 inline constexpr int32_t kRecoveryEpochGap = 100'000;
 
+// Named limit of `above`. It leaves the Raft index room for any number of later recoveries.
+inline constexpr int64_t kMaxLostIndex = int64_t{1} << 62;
+
 // The metadata that a recovered quorum starts with. All brokers are fenced and no partition has a
 // leader. The Raft index and the next producer id exceed any that the lost quorum can have used:
-// they are at least `now` in microseconds, which also holds if one backup is restored twice.
-Backup prepare_recovery(const Backup& source, WallTime now);
+// they are at least `now` in microseconds, which also holds if one backup is restored twice. In
+// case a clock was wrong, they also exceed `above` and the indexes that have proved a rollback.
+Backup prepare_recovery(const Backup& source, WallTime now, int64_t above = 0);
 
 struct Survivor {
   Backup metadata;       // `time` is `now`
@@ -39,6 +43,6 @@ absl::Status check_target(storage::Disk& disk, const std::string& directory, Con
 // interrupted run can be repeated. The caller holds the directory's lock.
 absl::StatusOr<std::string> install_recovery(storage::Disk& disk, const std::string& directory,
                                              ControllerId node, const Backup& source, WallTime now,
-                                             Random& random);
+                                             Random& random, int64_t above = 0);
 
 }  // namespace barnabas::controller

@@ -98,6 +98,23 @@ metadata::Mirror mirror_of_found_partition(const metadata::MirrorState& first) {
                            .stop_detail = first.stop_detail});
 }
 
+// The brokers' epochs would go back, so the resumed quorum would refuse them (S63).
+Failure check_above_brokers(const metadata::Image& image, const Inventories& inventories) {
+  int64_t highest = 0;
+  for (const auto& [id, command] : inventories) {
+    highest = std::max({highest, command.last_epoch(), command.seen().last_decision()});
+    for (const auto& stop : command.last_stops()) highest = std::max(highest, stop.epoch());
+  }
+  if (highest <= image.index().value()) return {};
+  return {
+      ErrorCode::kPolicyViolation,
+      absl::StrCat("A broker has seen Raft index ", highest, ", and this quorum is at ",
+                   image.index().value(),
+                   ". A clock may have been wrong in this recovery or an earlier one. Stop this "
+                   "controller, and run barnabas quorum recover again with --above ",
+                   highest, ".")};
+}
+
 class ResumePlanner {
  public:
   ResumePlanner(const metadata::Image& image, const Inventories& inventories,
@@ -516,6 +533,8 @@ DecidedOrRefused<proto::ResumeClusterAnswer> decide_resume(
     out.answer.set_done(true);
     return out;
   }
+  out.failure = check_above_brokers(image, inventories);
+  if (out.failure.failed()) return out;
   std::vector<int32_t> awaited;
   for (const auto& [id, command] : inventories) out.answer.add_reported(id.value());
   for (const auto& [id, broker] : image.brokers()) {

@@ -30,6 +30,7 @@ constexpr char kRecover[] = "recover the quorum";
 struct RecoverOptions {
   std::string config;
   std::string from;
+  int64_t above = 0;
   bool dry_run = false;
   bool yes = false;
 };
@@ -215,7 +216,7 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
     if (const auto refusal = confirm(prompt, kRecover)) return output.fail(*refusal);
   }
   const absl::StatusOr<std::string> archive = controller::install_recovery(
-      disk, config->directory, config->node, source.metadata, now, *system_random());
+      disk, config->directory, config->node, source.metadata, now, *system_random(), options.above);
   if (!archive.ok()) {
     return output.fail(
         {ExitCode::kFailed, kRecover, std::string(archive.status().message()),
@@ -233,6 +234,8 @@ void define_quorum_recover(Command& command) {
   command.option("-c,--config-file", options.config,
                  "Properties file of the stopped controller (default: KAFKA_* variables)");
   command.option("--from", options.from, "Backup to restore (default: the controller's own files)");
+  command.option("--above", options.above, "Raft index to exceed, if quorum resume asks for one")
+      .range(int64_t{0}, controller::kMaxLostIndex);
   command.option("--dry-run", options.dry_run, "Show what may be lost, and change nothing");
   command.option("-y,--yes", options.yes, "Do not ask for confirmation");
   command.reports_progress = true;
