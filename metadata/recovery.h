@@ -18,6 +18,9 @@ inline constexpr char kRecoveryDone[] = "done";
 inline constexpr char kRecoverySourceIndexKey[] = "source.index";
 inline constexpr char kRecoverySourceFencedKey[] = "source.fenced";
 
+// From metadata.version 10, another such resource. Its keys name the settings that an operator has
+// changed while the recovery was pending.
+inline constexpr char kCorrectionsResource[] = "corrections";
 // From metadata.version 10, another such resource. Its keys are the ids of the brokers that have
 // proved a rollback of this quorum, and its values the highest Raft index that each has shown.
 inline constexpr char kRollbackResource[] = "rollback";

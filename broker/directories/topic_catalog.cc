@@ -7,6 +7,7 @@
 
 #include "common/topic_names.h"
 #include "metadata/default_layers.h"
+#include "metadata/deletion_settings.h"
 #include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 #include "storage/directory/topic_catalog_file.h"
@@ -29,6 +30,11 @@ void TopicCatalog::load() {
     return;
   }
   index_ = stored.index();
+  if (stored.records_deletion_settings()) {
+    Defaults& defaults = defaults_.emplace();
+    for (const proto::Config& config : stored.defaults())
+      defaults[config.name()][config.key()] = config.value();
+  }
   for (const proto::TopicCatalog::Topic& topic : stored.topics()) {
     Entry& entry = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
     entry.partitions = static_cast<size_t>(topic.partitions());
@@ -48,6 +54,10 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
   if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
   const bool records_tiers = metadata::is_finalized(image, metadata::Level::kTierRepairs);
   if (std::exchange(records_tiers_, records_tiers) != records_tiers) following_ = false;
+  if (defaults_.has_value() != metadata::is_finalized(image, metadata::Level::kDeletionGuards))
+    following_ = false;
+  if (!following_ || metadata::affects(delta, metadata::ResourceType::kBroker))
+    record_defaults(image);
   if (!std::exchange(following_, true) || delta.whole) {
     outdated_ = outdated_ || index_ == 0;
     std::vector<Uuid> missing;
@@ -64,15 +74,16 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
     for (const auto& [id, name] : delta.removed_topics) record_deletion(id);
     for (const auto& [id, name] : delta.new_topics) {
       if (delta.trash.contains(id)) std::erase(deleted_, id);  // undeleted
+      if (const metadata::TopicImage* topic = image.topic(id)) record_configs(image, *topic);
     }
     for (const metadata::TopicPartition& id : delta.partitions) {
       record_partition(*image.topic(id.topic), id.index.value());
       record_tier(image, *image.topic(id.topic));
     }
     for (const auto& [type, name] : delta.configs) {
-      if (type != metadata::ResourceType::kTopic || !is_internal_topic(name)) continue;
+      if (type != metadata::ResourceType::kTopic) continue;
       if (const metadata::TopicImage* topic = image.topic_by_name(name))
-        record_topic(image, *topic);
+        record_configs(image, *topic);
     }
   }
   index_ = image.index().value();
@@ -84,10 +95,32 @@ void TopicCatalog::record_topic(const metadata::Image& image, const metadata::To
     record_partition(topic, static_cast<int32_t>(index));
   }
   record_tier(image, topic);
-  if (!is_internal_topic(topic.name)) return;
-  const metadata::ConfigMap& configs =
-      metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic.name);
+  record_configs(image, topic);
+}
+
+void TopicCatalog::record_configs(const metadata::Image& image, const metadata::TopicImage& topic) {
+  constexpr auto kType = metadata::ResourceType::kTopic;
+  const metadata::ConfigMap& all = metadata::configs_of(image.all_configs(), kType, topic.name);
+  metadata::ConfigMap configs;
+  if (is_internal_topic(topic.name)) {
+    configs = all;
+  } else if (defaults_.has_value()) {
+    configs = metadata::deletion_settings(kType, all);
+  }
   if (std::exchange(topics_[topic.id].configs, configs) != configs) outdated_ = true;
+}
+
+void TopicCatalog::record_defaults(const metadata::Image& image) {
+  constexpr auto kType = metadata::ResourceType::kBroker;
+  std::optional<Defaults> defaults;
+  if (metadata::is_finalized(image, metadata::Level::kDeletionGuards)) {
+    defaults.emplace();
+    for (const auto& [resource, all] : metadata::resources_of(image.all_configs(), kType)) {
+      metadata::ConfigMap values = metadata::deletion_settings(kType, all);
+      if (!values.empty()) defaults->emplace(resource.second, std::move(values));
+    }
+  }
+  if (std::exchange(defaults_, defaults) != defaults) outdated_ = true;
 }
 
 void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t index) {
@@ -118,6 +151,15 @@ void TopicCatalog::record_deletion(const Uuid& id) {
 proto::TopicCatalog TopicCatalog::to_proto() const {
   proto::TopicCatalog out;
   out.set_index(index_);
+  out.set_records_deletion_settings(defaults_.has_value());
+  for (const auto& [name, values] : defaults_.value_or(Defaults())) {
+    for (const auto& [key, value] : values) {
+      proto::Config& config = *out.add_defaults();
+      config.set_name(name);
+      config.set_key(key);
+      config.set_value(value);
+    }
+  }
   for (const auto& [id, entry] : topics_) {
     proto::TopicCatalog::Topic& topic = *out.add_topics();
     topic.set_id(id.bytes());

@@ -1,7 +1,7 @@
 // A broker's record of the cluster's topics, in the file `topic-catalog`. It holds the facts that a
 // disaster recovery cannot derive from logs: partition counts, deletions, unclean elections, the
-// folders of tiered topics and the settings of internal topics (decision 0046). Nothing else reads
-// it, and no write waits for it.
+// folders of tiered topics, the settings that govern deletion, and all those of internal topics
+// (decision 0046). Nothing else reads it, and no write waits for it.
 //
 // All functions but load() run on the metadata loop.
 
@@ -45,6 +45,7 @@ class TopicCatalog {
   void add_to(proto::Inventory& inventory) const;
 
  private:
+  using Defaults = std::map<std::string, metadata::ConfigMap>;  // by broker; "": the cluster
   struct Entry {
     size_t partitions = 0;
     metadata::ConfigMap configs;
@@ -53,6 +54,8 @@ class TopicCatalog {
   };
 
   void record_topic(const metadata::Image& image, const metadata::TopicImage& topic);
+  void record_configs(const metadata::Image& image, const metadata::TopicImage& topic);
+  void record_defaults(const metadata::Image& image);
   void record_partition(const metadata::TopicImage& topic, int32_t index);
   void record_tier(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_deletion(const Uuid& id);
@@ -61,7 +64,8 @@ class TopicCatalog {
   storage::Disk& disk_;
   const std::string path_;
   partition::FileWorker& files_;
-  int64_t index_ = 0;  // Raft index of the recorded image; 0: there is no catalog
+  int64_t index_ = 0;                 // Raft index of the recorded image; 0: there is no catalog
+  std::optional<Defaults> defaults_;  // nullopt: no settings that govern deletion are recorded
   std::map<Uuid, Entry> topics_;
   std::deque<Uuid> deleted_;  // oldest first
   bool following_ = false;    // the previous image was recorded

@@ -122,6 +122,40 @@ TEST_F(TopicCatalogTest, RecordsTheFoldersOfTieredTopicsFromLevel10) {
   EXPECT_EQ(stored.topics(1).tier_folder(), metadata::tier_folder(Uuid().text(), id, 8));
 }
 
+TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletionFromLevel10) {
+  const auto set = [&](proto::ResourceType type, const char* name, const char* key,
+                       const char* value) {
+    proto::Decision decision;
+    proto::Config& config = *decision.add_records()->mutable_config();
+    config.set_type(type);
+    config.set_name(name);
+    config.set_key(key);
+    if (value != nullptr) config.set_value(value);
+    commit(decision);
+  };
+  finalize();
+  create("a", 1);
+  set(proto::RESOURCE_TOPIC, "a", "retention.ms", "5");
+  proto::TopicCatalog stored = restart().catalog();
+  EXPECT_FALSE(stored.records_deletion_settings());
+  EXPECT_TRUE(stored.topics(0).configs().empty());
+
+  finalize(metadata::Level::kDeletionGuards);
+  set(proto::RESOURCE_BROKER, "", "num.partitions", "3");
+  set(proto::RESOURCE_BROKER, "2", "log.retention.ms", "7");
+  stored = restart().catalog();
+  EXPECT_TRUE(stored.records_deletion_settings());
+  ASSERT_EQ(stored.topics(0).configs_size(), 1);
+  EXPECT_EQ(stored.topics(0).configs(0).value(), "5");
+  ASSERT_EQ(stored.defaults_size(), 1);
+  EXPECT_EQ(stored.defaults(0).name(), "2");
+  EXPECT_EQ(stored.defaults(0).value(), "7");
+
+  commit({});
+  set(proto::RESOURCE_TOPIC, "a", "retention.ms", nullptr);
+  EXPECT_TRUE(restart().catalog().topics(0).configs().empty());
+}
+
 TEST_F(TopicCatalogTest, ADamagedFileIsNotReportedAndIsRebuilt) {
   finalize();
   create("a", 1);

@@ -16,6 +16,7 @@
 #include "controller/decide/topics/create_topics.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
+#include "controller/recovery/newer_settings.h"
 #include "metadata/internal_topics.h"
 
 namespace barnabas::controller {
@@ -78,9 +79,9 @@ proto::Decision handle_delete_topics(const ChangeContext& context,
 proto::Decision handle_alter_configs(const ChangeContext& context,
                                      const proto::AdminRequest& request,
                                      proto::AdminAnswer& answer) {
-  return context.finish(
-      decide_alter_configs(context.image, request.alter_configs(), context.limits),
-      answer.mutable_alter_configs());
+  auto decided = decide_alter_configs(context.image, request.alter_configs(), context.limits);
+  note_corrections(context.image, request.alter_configs(), decided);
+  return context.finish(std::move(decided), answer.mutable_alter_configs());
 }
 
 proto::Decision handle_create_partitions(const ChangeContext& context,

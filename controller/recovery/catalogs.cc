@@ -11,6 +11,8 @@
 #include "common/probe.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/deletion_settings.h"
+#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "metadata/tiered_store.h"
 
@@ -23,6 +25,7 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
     source_index_ = -1;
   const std::set<std::string> fenced =
       absl::StrSplit(source[metadata::kRecoverySourceFencedKey], ',');
+  int64_t newest_index = source_index_;
   for (const auto& [broker, command] : inventories) {
     const proto::TopicCatalog& catalog = command.inventory().catalog();
     const bool live = !fenced.contains(absl::StrCat(broker.value()));
@@ -32,11 +35,19 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
                           !metadata::predates_recovery(BrokerEpoch{seen.last_decision.value()},
                                                        BrokerEpoch{source_index_});
     const int64_t index = catalog.index() + (is_ahead ? source_index_ + 1 : 0);
+    // Below this level, an operator's corrections are not noted and would be overwritten.
+    const bool has_settings = catalog.records_deletion_settings() &&
+                              metadata::is_finalized(image, metadata::Level::kDeletionGuards);
+    if (index > newest_index) {
+      newest_index = index;
+      defaults_ = has_settings ? &catalog : nullptr;
+    }
     for (const proto::TopicCatalog::Topic& topic : catalog.topics()) {
       Facts& facts = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
       if (index > facts.listed_at) {
         facts.listed_at = index;
         facts.newest = &topic;
+        facts.has_deletion_settings = has_settings;
       }
       facts.listed_by_live_broker = facts.listed_by_live_broker || live;
       facts.partitions = std::max(facts.partitions, topic.partitions());
@@ -63,6 +74,32 @@ std::optional<metadata::ConfigMap> Catalogs::configs(const Uuid& topic) const {
   for (const proto::Config& config : newest->configs()) {
     if (metadata::check_topic_config(config.key(), config.value()).ok())
       out[config.key()] = config.value();
+  }
+  return out;
+}
+
+std::optional<metadata::ConfigMap> Catalogs::deletion_settings(const Uuid& topic) const {
+  INJECTED_BUG("recovery: restores an older retention", return std::nullopt);
+  const Facts& facts = facts_of(topic);
+  // A broker that missed the deletion of a revived topic may have missed other changes too.
+  if (!facts.has_deletion_settings || !is_newer(topic) || facts.deleted_at > facts.listed_at)
+    return std::nullopt;
+  metadata::ConfigMap all;
+  for (const proto::Config& config : facts.newest->configs()) all[config.key()] = config.value();
+  metadata::ConfigMap out = metadata::deletion_settings(metadata::ResourceType::kTopic, all);
+  for (const auto& [key, value] : out) {
+    if (!metadata::check_topic_config(key, value).ok()) return std::nullopt;
+  }
+  return out;
+}
+
+std::optional<metadata::ConfigMap> Catalogs::deletion_defaults(const std::string& broker) const {
+  if (defaults_ == nullptr) return std::nullopt;
+  metadata::ConfigMap out;
+  for (const proto::Config& config : defaults_->defaults()) {
+    if (config.name() != broker) continue;
+    if (!metadata::check_broker_config(config.key(), config.value()).ok()) return std::nullopt;
+    out[config.key()] = config.value();
   }
   return out;
 }

@@ -22,6 +22,11 @@ class Catalogs {
   int32_t partitions(const Uuid& topic) const;
   // The valid settings of an internal topic; nullopt: no catalog has any.
   std::optional<metadata::ConfigMap> configs(const Uuid& topic) const;
+  // The newest settings that govern deletion (S91). nullopt: no catalog that is newer than the
+  // recovered metadata has valid ones.
+  std::optional<metadata::ConfigMap> deletion_settings(const Uuid& topic) const;
+  // Likewise, the defaults for one broker, or with an empty name for the cluster.
+  std::optional<metadata::ConfigMap> deletion_defaults(const std::string& broker) const;
   // Empty: the topic is not tiered. nullopt: the newest catalog does not say.
   std::optional<std::string> tier_folder(const Uuid& topic) const;
   // Whether a catalog that lists the topic is newer than the recovered metadata.
@@ -38,12 +43,14 @@ class Catalogs {
     bool listed_by_live_broker = false;  // not fenced in the recovered metadata
     int32_t partitions = 0;
     const proto::TopicCatalog::Topic* newest = nullptr;
+    bool has_deletion_settings = false;                                    // in `newest`
     std::multimap<int32_t, const proto::TopicCatalog::Lineage*> lineages;  // by partition
   };
   const Facts& facts_of(const Uuid& topic) const;
 
   const metadata::Image& image_;
   int64_t source_index_ = -1;
+  const proto::TopicCatalog* defaults_ = nullptr;  // the catalog to take them from
   std::map<Uuid, Facts> topics_;
   const Facts none_{};
 };

@@ -41,9 +41,12 @@ int64_t highest_lost_index(const metadata::Image& image, int64_t above) {
   return std::min(above, kMaxLostIndex);
 }
 
-bool ends_with_recovery(const metadata::Image& source, const proto::Config& config) {
+// The notes of the old quorum, and of a recovery that has ended.
+bool is_outdated_note(const metadata::Image& source, const proto::Config& config) {
   if (config.type() != proto::RESOURCE_BROKER_FILE) return false;
-  return config.name() == metadata::kRollbackResource;
+  return config.name() == metadata::kRollbackResource ||
+         (config.name() == metadata::kCorrectionsResource &&
+          !metadata::is_recovery_pending(source));
 }
 
 void fence_for_recovery(proto::RegisterBroker& broker, int64_t index) {
@@ -165,7 +168,7 @@ Backup prepare_recovery(const Backup& source, WallTime now, int64_t above) {
   const std::string tier_owner = metadata::tier_owner(source.image);
   source.image.for_each_record([&](const proto::Record& known) {
     if (known.has_requests() || known.config().type() == proto::RESOURCE_TIERED_STORE) return;
-    if (ends_with_recovery(source.image, known.config())) return;
+    if (is_outdated_note(source.image, known.config())) return;
     // Its ISR may be outdated. Brokers report their copies, from which a resume can revive it.
     if (known.topic().has_trashed()) return;
     proto::Record& record = *out.add_records() = known;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstring>
 #include <limits>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "controller/decide/registration.h"
 #include "controller/decide/topics/topic_name.h"
 #include "controller/recovery/catalogs.h"
+#include "controller/recovery/newer_settings.h"
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"
 #include "controller/recovery/tier_switch.h"
@@ -32,6 +34,7 @@ using metadata::PartitionImage;
 using Holders = ReportedLogs;
 
 constexpr size_t kMaxReports = 10'000;
+constexpr size_t kMaxListedSettings = 1'000;  // in the plan; all are applied
 // Logs beyond these limits are not adopted; their brokers keep the directories.
 constexpr int32_t kMaxAdoptedPartitions = 1'000'000;
 constexpr int32_t kMaxAdoptedEpoch = std::numeric_limits<int32_t>::max() - 2 * kRecoveryEpochGap;
@@ -130,6 +133,7 @@ class ResumePlanner {
   // False: the decision is full and more remains.
   bool plan(proto::ResumeClusterAnswer& answer) {
     register_brokers();
+    resume_defaults();
     std::map<Uuid, ReportedTopic> reported = reported_topics(inventories_, catalogs_);
     const std::set<Uuid> deleted = drop_deleted(reported);
     const std::map<std::string, Uuid> adopted = choose_adopted(reported);
@@ -151,6 +155,12 @@ class ResumePlanner {
       topic.set_outcome(key.second);
       topic.set_partitions(count);
     }
+    for (size_t i = 0; i < std::min(settings_.size(), kMaxListedSettings); ++i) {
+      answer.add_settings(settings_[i]);
+    }
+    if (settings_.size() > kMaxListedSettings) {
+      answer.add_settings(absl::StrCat("and ", settings_.size() - kMaxListedSettings, " more"));
+    }
     return complete_;
   }
 
@@ -171,6 +181,24 @@ class ResumePlanner {
       const metadata::BrokerImage* known = image_.broker(id);
       if (known != nullptr && known->incarnation.view() == command.incarnation()) continue;
       add_registration_record(command, decision_).set_returning(false);
+    }
+  }
+
+  void resume_settings(proto::ResourceType type, const std::string& name,
+                       const std::optional<metadata::ConfigMap>& newest) {
+    if (!newest.has_value()) return;
+    for (const proto::Config& config : newer_settings(image_, type, name, *newest)) {
+      settings_.push_back(setting_text(config));
+      if (has_room()) *decision_.add_records()->mutable_config() = config;
+    }
+  }
+
+  void resume_defaults() {
+    std::set<std::string> names = {""};
+    for (const auto& [id, broker] : image_.brokers()) names.insert(absl::StrCat(id.value()));
+    for (const auto& [id, command] : inventories_) names.insert(absl::StrCat(id.value()));
+    for (const std::string& name : names) {
+      resume_settings(proto::RESOURCE_BROKER, name, catalogs_.deletion_defaults(name));
     }
   }
 
@@ -254,6 +282,8 @@ class ResumePlanner {
     if (tiering.kind == TierSwitch::Kind::kDisabled && is_tiered && has_room()) {
       set_configs(topic.name, {{kTieringKey, "false"}});
     }
+    const std::optional<metadata::ConfigMap> newest = catalogs_.deletion_settings(topic.id);
+    resume_settings(proto::RESOURCE_TOPIC, topic.name, newest);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const auto index = static_cast<int32_t>(i);
       const auto found = reported.partitions.find(index);
@@ -272,7 +302,7 @@ class ResumePlanner {
     }
     // These go into the decision that changes the last partition.
     if (tiering.kind == TierSwitch::Kind::kEnabled && complete_) {
-      set_configs(topic.name, keep_all_configs());
+      if (!newest.has_value()) set_configs(topic.name, keep_all_configs());
       set_configs(topic.name, {{kTieringKey, "true"}});
     }
     note_tiering(reported, tiering, topic.partitions.size());
@@ -303,7 +333,7 @@ class ResumePlanner {
 
   metadata::ConfigMap adopted_configs(const Uuid& id, const std::string& name) const {
     metadata::ConfigMap keep_all = keep_all_configs();
-    if (!is_internal_topic(name)) return keep_all;
+    if (!is_internal_topic(name)) return catalogs_.deletion_settings(id).value_or(keep_all);
     INJECTED_BUG("recovery: internal topics get the defaults", return keep_all);
     return catalogs_.configs(id).value_or(metadata::internal_topic_configs(name));
   }
@@ -490,6 +520,7 @@ class ResumePlanner {
   proto::Decision& decision_;
   bool complete_ = true;
   std::map<std::pair<std::string, std::string>, int32_t> outcomes_;  // (topic, outcome): partitions
+  std::vector<std::string> settings_;                                // lines of the plan
 };
 
 }  // namespace
@@ -565,6 +596,7 @@ DecidedOrRefused<proto::ResumeClusterAnswer> decide_resume(
     return out;
   }
   out.answer.clear_topics();  // this response is committed with the records, so it must be small
+  out.answer.clear_settings();
   out.answer.set_done(complete);
   if (!complete) return out;
   add_config(out.decision, proto::RESOURCE_BROKER_FILE, metadata::kRecoveryResource,

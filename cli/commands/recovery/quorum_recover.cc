@@ -98,11 +98,13 @@ Result<RecoverySource> read_source(storage::Disk& disk, const std::string& direc
 }
 
 void add_general_risks(RecoverySource& source) {
+  source.risks.push_back(absl::StrCat(
+      "Configs, ACLs, users and quotas return to this state, and revoked access is granted again. ",
+      metadata::is_finalized(source.metadata.image, metadata::Level::kDeletionGuards)
+          ? "Settings that govern deletion take the newest values that a returning broker knows."
+          : "An older retention setting can delete records."));
   source.risks.emplace_back(
-      "Configs, ACLs, users and quotas return to this state. An older retention setting can delete "
-      "records, and revoked access is granted again.");
-  source.risks.emplace_back(
-      "Deleted topics return, empty. Newer topics keep their records but lose their configs. Moves "
+      "Deleted topics return, empty. Newer topics keep their records but lose most configs. Moves "
       "and decommissions are cancelled.");
   source.risks.emplace_back(
       "Each partition resumes from its newest log. Records can be lost if a broker does not "

@@ -10,6 +10,7 @@
 
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
+#include "cli/output/output.h"
 #include "client/text/message_json.h"
 
 namespace barnabas::cli {
@@ -46,8 +47,9 @@ std::vector<int32_t> awaited_brokers(const proto::ResumeClusterAnswer& plan,
 
 std::string meaning_of(const std::string& outcome) {
   static const std::map<std::string, std::string> kMeanings = {
-      {"adopted", "not in the metadata; created from its logs, with unlimited retention"},
-      {"replaced", "deleted and created again; the new one is adopted, with unlimited retention"},
+      {"adopted",
+       "not in the metadata; created from its logs, with its newest or an unlimited retention"},
+      {"replaced", "deleted and created again; the new one is adopted"},
       {"grown", "added later; created from their logs"},
       {"moved", "found on other brokers, which become the replicas"},
       {"empty", "no broker has a log; they start empty"},
@@ -58,7 +60,8 @@ std::string meaning_of(const std::string& outcome) {
        "some brokers have none of its logs; it may have been deleted, or have had more partitions"},
       {"untrimmed", "the newest log has missed a trim; deleted records are readable again"},
       {"tiered",
-       "tiering was enabled later; its objects are imported, and its total retention is unlimited"},
+       "tiering was enabled later; its objects are imported, with its newest or an unlimited "
+       "retention"},
       {"untiered", "tiering was disabled later; it starts at its first local record"},
       {"unchecked",
        "its logs start above 0; if it was tiered later, tier restore --prefix has the rest"},
@@ -75,6 +78,10 @@ void print_resume_plan(const Output& output, const proto::ResumeClusterAnswer& p
     output.out << "missing brokers: " << absl::StrJoin(plan.missing(), ", ")
                << " (records that only they have may be lost, and a topic whose deletion only they "
                   "saw returns)\n";
+  }
+  if (!plan.settings().empty()) {
+    output.out << "settings that take the brokers' newer values:\n";
+    for (const std::string& line : plan.settings()) output.out << "  " << escape_text(line) << '\n';
   }
   if (plan.topics().empty()) {
     output.out << "the logs match the recovered metadata\n";
