@@ -16,6 +16,9 @@ AdminQueue::AdminQueue(Executor& loop, Random& random, Send send)
 
 void AdminQueue::add(proto::AdminRequest request, Instant deadline,
                      ControllerSession::AdminDone done, Client client) {
+  if (!why_detached_.empty() && request.has_describe_quorum()) {
+    return done(absl::UnavailableError(why_detached_));
+  }
   // A request that the controller cannot parse would break the stream, and again after each resend.
   const std::string bytes = request.SerializeAsString();
   if (bytes.size() > kMostBytes || !proto::AdminRequest().ParseFromString(bytes)) {
@@ -50,6 +53,18 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   Lane& lane = lanes_[place];
   lane.queue.push_back(correlation);
   if (lane.queue.size() == 1) start_first(lane);
+}
+
+void AdminQueue::set_why_detached(std::string why) {
+  why_detached_ = std::move(why);
+  if (why_detached_.empty()) return;
+  std::vector<uint64_t> waiting;
+  for (const auto& [correlation, entry] : entries_) {
+    if (entry.request.has_describe_quorum()) waiting.push_back(correlation);
+  }
+  for (const uint64_t correlation : waiting) {
+    finish(correlation, absl::UnavailableError(why_detached_));
+  }
 }
 
 bool AdminQueue::has_room(const std::string& user, size_t bytes) const {

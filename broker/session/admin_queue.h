@@ -46,8 +46,9 @@ class AdminQueue {
 
   void add(proto::AdminRequest request, Instant deadline, ControllerSession::AdminDone done,
            Client client = std::nullopt);
-  // If not empty, it is the error of requests that time out without a controller.
-  void set_why_detached(std::string why) { why_detached_ = std::move(why); }
+  // If not empty, it is the error of requests that time out without a controller. DescribeQuorum
+  // gets it at once, because tools send that request to learn what is wrong.
+  void set_why_detached(std::string why);
   void attached();
   void detached() { attached_ = false; }
   // After NOT_CONTROLLER the request stays queued for the next controller.

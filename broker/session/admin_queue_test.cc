@@ -42,6 +42,24 @@ TEST_F(AdminQueueTest, ARequestIsNotSentAgainOnceItsClientHasGone) {
   EXPECT_EQ(ended, std::vector{absl::StatusCode::kCancelled});
 }
 
+TEST_F(AdminQueueTest, OnlyDescribeQuorumLearnsAtOnceWhyTheBrokerIsDetached) {
+  std::vector<std::string> errors;
+  const auto ask = [&] {
+    proto::AdminRequest request;
+    request.mutable_describe_quorum();
+    queue.add(request, Instant::max(),
+              [&](const auto& answer) { errors.emplace_back(answer.status().message()); });
+  };
+  const auto client = std::make_shared<char>();
+  add("User:waits", client);
+  ask();
+  EXPECT_TRUE(errors.empty());
+  queue.set_why_detached("rolled back");
+  ask();
+  EXPECT_EQ(errors, std::vector<std::string>(2, "rolled back"));
+  EXPECT_TRUE(ended.empty());
+}
+
 TEST_F(AdminQueueTest, OneUsersWaitingRequestsAreLimitedAndAbandonedOnesGiveWay) {
   auto client = std::make_shared<char>();
   for (int i = 0; i < 3; ++i) add("User:heavy", client, size_t{14} << 20);

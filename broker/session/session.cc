@@ -319,8 +319,9 @@ void Session::refuse(const proto::Refused& refused) {
 void Session::set_rolled_back(const std::string& detail) {
   const bool was = std::exchange(is_rolled_back_, !detail.empty());
   if (!was && !is_rolled_back_) return;
-  const std::string advice =
-      absl::StrCat(detail, ". To fix it, ", type_of(Condition::kMetadataRolledBack).fix);
+  const ConditionType& type = type_of(Condition::kMetadataRolledBack);
+  // `barnabas doctor` takes the detail from this text.
+  const std::string advice = absl::StrCat(type.name, ": ", detail, ". To fix it, ", type.fix);
   LOG_IF(ERROR, !was) << "this broker does not follow the controllers: " << advice;
   search_warning_logged_ = true;
   admin_.set_why_detached(is_rolled_back_ ? advice : "");

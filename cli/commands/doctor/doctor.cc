@@ -309,6 +309,12 @@ class Doctor {
       return works;
     }
     if (!answered.ok() || leader < 0) {
+      std::optional<Advice> recovery = advise_rollback(answered.message);
+      if (!recovery.has_value()) recovery = ask_for_pending_recovery(options_.connection);
+      if (recovery.has_value()) {
+        report_.fail("recovery", "", *recovery);
+        return false;
+      }
       report_.fail(
           "quorum", "",
           {absl::StrCat("the controllers do not respond", answered.error.empty() ? "" : " (",

@@ -11,6 +11,15 @@
 
 namespace barnabas::cli {
 
+std::optional<Advice> advise_rollback(const std::string& message) {
+  const ConditionType& type = type_of(Condition::kMetadataRolledBack);
+  const std::string label = absl::StrCat(type.name, ": ");
+  const size_t at = message.find(label);
+  if (at == std::string::npos) return std::nullopt;
+  const std::string rest = message.substr(at + label.size());
+  return Advice{rest.substr(0, rest.find(". ")), type.meaning, type.fix};
+}
+
 std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings& settings) {
   constexpr Milliseconds kLimit{500};
   if (settings.controllers.empty() ||

@@ -91,7 +91,10 @@ Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_
   const auto received = broker.call_as<kafka::DescribeQuorumResponse>(request, *version, deadline);
   if (!received.ok()) return failure_of(broker);
   const auto& response = received->body;
-  if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
+  if (response.error_code != 0) {
+    return {.error = code_text(response.error_code),
+            .message = std::string(response.error_message.value_or(""))};
+  }
   if (response.topics.empty() || response.topics[0].partitions.empty()) {
     return {Reach::kOk, "the response is empty"};
   }

@@ -41,6 +41,7 @@ struct Answered {
   std::string error;                 // set: it came, but says this
   std::optional<Advice> tls = {};    // set: TLS is the reason
   std::optional<Advice> login = {};  // set: the listener requires SASL
+  std::string message = {};          // the broker's text for `error`
   bool ok() const { return reach == Reach::kOk && error.empty(); }
 };
 

@@ -21,6 +21,7 @@ class Rollback(CliTest):
         self.cluster.stop([controller])
         shutil.copytree(data, data + ".snapshot")
         self.cluster.up()
+        self.run_cli("config", "set", "--topic", "older", "retention.ms=-1")
         self.create("newer")
         for topic in ("older", "newer"):
             self.run_cli("produce", topic, stdin="2\n")
@@ -31,17 +32,25 @@ class Rollback(CliTest):
         self.cluster.start(controller)
         return controller
 
-    def advice(self, *words):
+    def advice(self, *words, knows_controllers=True):
+        environment = {**os.environ, "BARNABAS_CONTROLLERS": self.cluster.controllers}
+        if not knows_controllers:
+            del environment["BARNABAS_CONTROLLERS"]
         ran = subprocess.run(self.cluster.tool("barnabas", *words), text=True, capture_output=True, timeout=100,
-                             env={**os.environ, "BARNABAS_CONTROLLERS": self.cluster.controllers}, check=False)
+                             env=environment, check=False)
         return ran.returncode, ran.stdout + ran.stderr
 
     def assert_reported(self):
         wait_until("status names all brokers", lambda: "brokers 1, 2, 3 have applied" in self.advice("status")[1],
                    every=0.2)
         self.assertNotEqual(self.advice("status")[0], 0)
-        self.assertIn("barnabas quorum recover",
-                      self.advice("doctor", f"127.0.0.1:{self.cluster.node('broker', 1).port}")[1])
+        self.assert_diagnosed()
+
+    def assert_diagnosed(self, **options):
+        said = self.advice("doctor", f"127.0.0.1:{self.cluster.node('broker', 1).port}", **options)[1]
+        self.assertIn("the controllers lack metadata that broker", said)
+        self.assertIn("bring back the controllers' newest data, or run barnabas quorum recover", said)
+        self.assertNotIn("most of the controllers are down", said)
 
     def recover(self, controller):
         self.cluster.stop([controller])
@@ -55,6 +64,7 @@ class Rollback(CliTest):
                    lambda: self.asked("quorum", "resume", "--dry-run")["reported"] == [1, 2, 3])
         plan = self.asked("quorum", "resume", "--yes", "--timeout", "30s")
         self.assertEqual([(topic["name"], topic["outcome"]) for topic in plan["topics"]], [("newer", "adopted")])
+        self.assertEqual(plan["settings"], ["topic older: retention.ms=-1"])
         for topic, expected in (("older", "123"), ("newer", "23")):
             self.cluster.wait_settled(topic)
             self.run_cli("produce", topic, stdin="3\n")
@@ -69,6 +79,7 @@ class UnderRunningBrokers(Rollback):
     def test_they_keep_serving_and_a_recovery_loses_nothing(self):
         controller = self.roll_back()
         self.assert_reported()
+        self.assert_diagnosed(knows_controllers=False)
         self.assertEqual(self.run_cli("consume", "newer", "-o", "start", "-e", "-b", self.cluster.bootstrap), "2\n")
         self.recover(controller)
 
