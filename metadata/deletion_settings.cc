@@ -1,5 +1,7 @@
 #include "metadata/deletion_settings.h"
 
+#include <string_view>
+
 #include "metadata/topic_settings.h"
 
 namespace barnabas::metadata {

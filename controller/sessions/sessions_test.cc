@@ -32,11 +32,11 @@ class StoppedWitnessTest : public ControllerTest {
     start_broker(1);
     ASSERT_TRUE(run_until([&] { return is_stored(); }));
     kill_broker(1);
-    run(RollbackWitnesses::kRemembered * 2);
+    run(RollbackWitnesses::kRemembered + seconds(2));
     ASSERT_FALSE(others_follow());
     on_loop([&] { node_->lose(); });
     on_loop([&] { node_->lead(); });
-    run(RollbackWitnesses::kRemembered * 2);
+    run(RollbackWitnesses::kRemembered + seconds(2));
     ASSERT_FALSE(others_follow());
   }
   bool is_stored() const {

@@ -82,7 +82,6 @@ ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
   }
   // Retriable, because a deposed leader also finds its successor's objects.
   if (replica_.remote() != nullptr && replica_.remote()->is_store_ahead()) {
-    INJECTED_BUG("tier: a leader writes behind a newer store", return ErrorCode::kNone);
     message = "remote storage has newer records than the metadata knows; see barnabas status";
     return ErrorCode::kKafkaStorageError;
   }

@@ -95,6 +95,7 @@ absl::Status TierSource::inherit_producers(Offset below, std::string_view snapsh
 }
 
 void TierSource::set_store_ahead(bool is_ahead) const {
+  INJECTED_BUG("tier: a leader writes behind a newer store", is_ahead = false);
   partition::LockedReplica& parts = replica_->locked();
   MutexLock lock(parts.mutex);
   if (TieredLog* const tiered = TieredLog::of(parts.replica)) tiered->set_store_ahead(is_ahead);
