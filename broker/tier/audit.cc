@@ -33,7 +33,7 @@ absl::Status read_range(Store& store, const std::string& key, const proto::TierO
   ASSIGN_OR_RETURN(const proto::TierFooter footer, read_footer(store, key, object));
   const int64_t below = std::min(end.value(), object.end());
   for (int i = 0; i < footer.blocks_size() && footer.blocks(i).first() < below; ++i) {
-    if (footer.blocks(i).end() <= from.value()) continue;
+    if (footer.blocks(i).end() <= std::max(from.value(), object.first())) continue;
     RETURN_IF_ERROR(read_block(store, key, footer, i).status());
   }
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "broker/tier/follower_jobs.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
@@ -25,6 +26,8 @@ constexpr Duration kAuditPausePerObject = std::chrono::milliseconds(10);
 constexpr size_t kAuditsPerInterval = 10;  // of a broker, on average
 // After so many failures in a row, an object that gives any error counts as unreadable.
 constexpr int kFailuresBeforeBlame = 5;
+// A follower leaves a lost manifest to the leader for so many attempts, which take about 12 s.
+constexpr int kFailuresBeforeFollowerRebuilds = 6;
 constexpr int32_t kImportEpochGap = 1000;  // other replicas may have begun a few more epochs
 constexpr Duration kSlowCommit = std::chrono::seconds(30);
 
@@ -80,9 +83,13 @@ bool PartitionTier::advance(const metadata::Image& image, const TierSource& repl
   is_throttled_ = false;
   blocked_.clear();
   const Start start = next_job(now);
-  damage_ = footers_ != nullptr
-                ? attempts_[kRebuild].error
-                : view_.damage(image.topic(id_.topic)->name, id_.index, now.work.local_start);
+  if (!leads_) {
+    damage_ = damage_of_follower(now);
+  } else if (footers_ != nullptr) {
+    damage_ = attempts_[kRebuild].error;
+  } else {
+    damage_ = view_.damage(image.topic(id_.topic)->name, id_.index, now.work.local_start);
+  }
   if (start == nullptr) return is_throttled_;
   if (!context_.copiers.has_room()) return true;
   busy_ = true;
@@ -92,18 +99,16 @@ bool PartitionTier::advance(const metadata::Image& image, const TierSource& repl
 
 void PartitionTier::follow_image(const Now& now) {
   backlog_bytes_ = now.work.backlog_bytes;
-  const LeaderEpoch epoch =
-      now.state.leader == context_.self ? now.state.leader_epoch : kNoLeaderEpoch;
+  const bool leads = now.state.leader == context_.self;
   const std::string& owner = metadata::tier_owner(now.image);
   std::string folder;
-  if (epoch != kNoLeaderEpoch && !owner.empty()) {
-    folder = metadata::tier_folder(owner, id_, now.tier.generation);
-  }
-  if (epoch != epoch_ || folder != folder_) {
-    epoch_ = epoch;
+  if (!owner.empty()) folder = metadata::tier_folder(owner, id_, now.tier.generation);
+  if (now.state.leader_epoch != epoch_ || leads != leads_ || folder != folder_) {
+    if (leads_ && !leads) context_.loader.forget(id_);
+    epoch_ = now.state.leader_epoch;
+    leads_ = leads;
     folder_ = std::move(folder);
     reset_jobs();
-    if (epoch == kNoLeaderEpoch) context_.loader.forget(id_);
   }
   if (written_.has_value() && written_->next().version() <= now.tier.version) written_.reset();
   if (!written_.has_value()) context_.loader.keep_only(id_, now.tier);
@@ -114,6 +119,7 @@ void PartitionTier::reset_jobs() {
   attempts_.fill(Attempts());
   blocked_.clear();
   view_ = StoreView();
+  missed_ = Audit();
   damage_.clear();
   footers_ = nullptr;
   attempted_ = std::make_shared<std::vector<std::string>>();
@@ -205,7 +211,7 @@ void PartitionTier::wrote(const Written& written, int64_t version) {
   written_->set_imported_epoch(std::max(state.last_epoch.value(), least_epoch_));
   written_at_ = context_.clock.now();
   repeat_at_ = Instant::min();
-  context_.loader.add_manifest(id_, written.manifest);
+  if (leads_) context_.loader.add_manifest(id_, written.manifest);
 }
 
 PartitionTier::Start PartitionTier::next_job(const Now& now) {
@@ -223,8 +229,88 @@ PartitionTier::Start PartitionTier::next_job(const Now& now) {
     };
   }
   if (folder_.empty()) return nullptr;
+  if (!leads_) return next_job_of_follower(now);
   if (now.tier.awaits_import()) return next_import(now);
   return now.work.leading_in == epoch_ ? next_job_of_leader(now) : nullptr;
+}
+
+// Each confirmation that finds a loss is followed by one rebuild, so its pauses hold for both.
+PartitionTier::Start PartitionTier::next_job_of_follower(const Now& now) {
+  const Offset from = now.work.unconfirmed_from;
+  const Offset end = std::min(now.work.unconfirmed_end, now.tier.end);
+  const bool is_needed = from < end && from >= now.tier.start && !now.tier.awaits_import();
+  // A sweep may have deleted the manifest before this broker saw the next one.
+  const bool is_replaced =
+      !missed_.lost_manifest.empty() && missed_.lost_manifest != now.tier.manifest;
+  if (!is_needed || is_replaced) {
+    missed_ = Audit();
+    footers_ = nullptr;
+    attempts_[kConfirm] = attempts_[kRebuild] = Attempts();
+  }
+  if (!is_needed || written_.has_value()) return nullptr;
+  if (Start rebuild = next_rebuild_of_follower(now)) return rebuild;
+  if (!is_due(kConfirm, /*is_needed=*/true)) return nullptr;
+  return [=, this, &now] {
+    run(
+        kConfirm,
+        [store = context_.store, scope = AuditScope{folder_, now.tier, nullptr}, from, end,
+         reads = context_.settings.verifies_records] {
+          return confirm_as_follower(*store, scope, from, end, reads);
+        },
+        [this, from, replica = now.replica](absl::StatusOr<Confirmation> confirmed) {
+          if (!confirmed.ok()) return confirmed.status();
+          replica.confirm(epoch_, confirmed->end);
+          missed_ = std::move(confirmed->found);
+          has_tried_rebuild_ = false;
+          if (confirmed->end == from) return absl::AbortedError("damage_of_follower() reports it");
+          attempts_[kRebuild] = Attempts();
+          return absl::OkStatus();
+        });
+  };
+}
+
+PartitionTier::Start PartitionTier::next_rebuild_of_follower(const Now& now) {
+  if (has_tried_rebuild_ || !has_repair_formats(now.image)) return nullptr;
+  if (!missed_.lost_manifest.empty()) {
+    // It needs the leader epochs up to the tiered end.
+    if (attempts_[kConfirm].failures < kFailuresBeforeFollowerRebuilds ||
+        now.work.stable_end < now.tier.end) {
+      return nullptr;
+    }
+    return [this, &now] {
+      has_tried_rebuild_ = true;
+      start_manifest_rebuild(now);
+    };
+  }
+  if (missed_.losses.empty() || must_wait_for_rate()) return nullptr;
+  return [this, &now] {
+    has_tried_rebuild_ = true;
+    const uint64_t bytes = std::min<uint64_t>(
+        now.work.local_bytes, kMaxObjectsPerCommit * context_.settings.object_bytes);
+    write(kRebuild, next_manifest(now), bytes,
+          [store = context_.store, &settings = context_.settings, replica = now.replica,
+           scope = AuditScope{folder_, now.tier, nullptr}, key = missed_.losses.front().key,
+           below = now.work.unconfirmed_end](const auto& next) {
+            return upload_last_copies(*store, settings, replica, scope, next, key, below);
+          });
+  };
+}
+
+std::string PartitionTier::damage_of_follower(const Now& now) const {
+  const bool lacks_manifest = !missed_.lost_manifest.empty() &&
+                              attempts_[kConfirm].failures >= kFailuresBeforeFollowerRebuilds;
+  if (!lacks_manifest && missed_.losses.empty()) return {};
+  const Offset end = now.work.unconfirmed_end;
+  // The error comes last, because a long detail is cut.
+  return absl::StrCat(
+      "this follower keeps offsets ", now.work.unconfirmed_from.value(), " to ", end.value() - 1,
+      ", which the leader lacks, until the store has them. ",
+      has_repair_formats(now.image) ? "If it cannot upload them"
+                                    : "It uploads them after barnabas upgrade finalize. Otherwise",
+      ", put back what is lost, or give up all earlier records with barnabas topic trim ",
+      now.image.topic(id_.topic)->name, " -p ", id_.index.value(), " --before ",
+      (lacks_manifest ? end : std::min(end, missed_.losses.front().end)).value(), "; ",
+      lacks_manifest ? missed_.lost_manifest + " cannot be read" : missed_.losses.front().error);
 }
 
 PartitionTier::Start PartitionTier::next_import(const Now& now) {
@@ -330,13 +416,15 @@ PartitionTier::Start PartitionTier::next_manifest_rebuild(const Now& now) {
   }
   if (footers_ == nullptr) footers_ = std::make_shared<KnownFooters>();
   if (!is_due(kRebuild, /*is_needed=*/true)) return nullptr;
-  return [this, &now] {
-    const LostManifest lost{now.tier, now.work.local_start, has_repair_formats(now.image)};
-    write(
-        kRebuild, next_manifest(now), /*bytes=*/0,
+  return [this, &now] { start_manifest_rebuild(now); };
+}
+
+void PartitionTier::start_manifest_rebuild(const Now& now) {
+  if (footers_ == nullptr) footers_ = std::make_shared<KnownFooters>();
+  const LostManifest lost{now.tier, now.work.local_start, has_repair_formats(now.image)};
+  write(kRebuild, next_manifest(now), /*bytes=*/0,
         [store = context_.store, replica = now.replica, lost, footers = footers_](
             const auto& next) { return rebuild_manifest(*store, replica, lost, next, *footers); });
-  };
 }
 
 PartitionTier::Start PartitionTier::next_write(const Now& now, const ManifestPtr& manifest) {

@@ -7,6 +7,9 @@
 //                                                     |                 sweep, after a delay
 //                                                     v
 //                                              local retention
+//
+// A follower only confirms the records that it is to delete, and rebuilds what the store has lost
+// of them (S87). Its commit competes with the leader's for the next version.
 
 #pragma once
 
@@ -55,7 +58,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
                proto::ChangeTiers& message);
 
   uint64_t backlog_bytes() const { return backlog_bytes_; }
-  bool is_leading() const { return epoch_ != kNoLeaderEpoch; }
+  bool is_leading() const { return leads_; }
   // Why its work does not advance; empty if it does.
   std::string trouble() const;
   size_t lost_objects() const { return view_.losses_after(Offset{0}).size(); }
@@ -99,10 +102,14 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
 
   Start next_job(const Now& now);
   Start next_job_of_leader(const Now& now);
+  Start next_job_of_follower(const Now& now);
+  Start next_rebuild_of_follower(const Now& now);
+  std::string damage_of_follower(const Now& now) const;
   Start next_import(const Now& now);
   // A null `manifest` is lost.
   Start next_check(const Now& now, const ManifestPtr& manifest);
   Start next_manifest_rebuild(const Now& now);
+  void start_manifest_rebuild(const Now& now);
   Start next_write(const Now& now, const ManifestPtr& manifest);
   Start next_upload(const Now& now, const ManifestPtr& previous, bool is_outdated);
   AuditScope audit_scope(JobKind kind, const Now& now, const ManifestPtr& manifest) const;
@@ -121,8 +128,9 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   TierContext& context_;
   const TopicPartition id_;
 
-  LeaderEpoch epoch_ = kNoLeaderEpoch;  // in which this broker leads
-  std::string folder_;                  // empty unless it leads, and the store has an owner
+  LeaderEpoch epoch_ = kNoLeaderEpoch;
+  bool leads_ = false;
+  std::string folder_;  // empty until the store has an owner
   uint64_t resets_ = 0;
   bool busy_ = false;
   bool is_throttled_ = false;
@@ -131,7 +139,10 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   int32_t least_epoch_ = 0;  // an import must start a later one
   uint64_t backlog_bytes_ = 0;
 
-  StoreView view_;
+  StoreView view_;  // of a leader
+  // Of a follower: why its last confirmation ended early, and whether a rebuild has followed it.
+  Audit missed_;
+  bool has_tried_rebuild_ = false;
   std::string damage_;
   std::shared_ptr<KnownFooters> footers_;  // while the manifest is lost
   // The objects of failed jobs that are not deleted yet. A running job owns the vector.

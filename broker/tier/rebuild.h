@@ -11,12 +11,12 @@
 
 namespace barnabas::tier {
 
-// Uploads the local records of the `lost` objects again. One that also has records below
-// `local_start` stays in the manifest for those, which needs Level::kTierRepairs.
+// Uploads the local records of the `lost` objects again. One that also has records outside
+// [local_start, local_end) stays in the manifest for those, which needs Level::kTierRepairs.
 absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings& settings,
                                         const TierSource& replica, const Manifest& previous,
                                         const NextManifest& next, const std::set<std::string>& lost,
-                                        Offset local_start);
+                                        Offset local_start, Offset local_end = Offset{INT64_MAX});
 
 struct LostManifest {
   metadata::TierState tier;  // not empty

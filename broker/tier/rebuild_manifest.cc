@@ -41,6 +41,9 @@ absl::StatusOr<std::vector<KnownObject>> read_footers(Store& store, const std::s
   std::vector<KnownObject> objects;
   for (const storage::ObjectEntry& entry : listing) {
     const std::optional<ObjectName> name = ObjectName::parse(entry.key);
+    if (name.has_value() && name->version > version + 1) {
+      return absl::AbortedError("the store has later versions");  // S76
+    }
     if (!name.has_value() || name->version > version) continue;
     if (!entry.key.ends_with(kRecordsSuffix)) continue;
     if (!footers.contains(entry.key)) {

@@ -11,7 +11,7 @@ namespace barnabas::tier {
 absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings& settings,
                                         const TierSource& replica, const Manifest& previous,
                                         const NextManifest& next, const std::set<std::string>& lost,
-                                        Offset local_start) {
+                                        Offset local_start, Offset local_end) {
   const std::unique_ptr<Random> random = seeded_random(next.seed);
   Manifest old = next.head;
   take_objects(previous, old);
@@ -33,7 +33,7 @@ absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings
     }
     const Offset first{std::max(object.first(), old.start())};
     const Offset from = std::max(first, local_start);
-    const Offset end{object.end()};
+    const Offset end = std::min(Offset{object.end()}, local_end);
     const size_t max_bytes = std::max<size_t>(settings.object_bytes, object.record_bytes());
     // S75: the old object may still have the batch that is damaged here.
     const RecordsToWrite records{from, end, max_bytes, from == first && manifest.objects().empty(),
@@ -46,16 +46,24 @@ absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings
       continue;
     }
     const proto::TierObject& entry = written->object.entry;
-    if (from > first) {
-      proto::TierObject cut = object;
-      cut.set_end(from.value());
-      cut.set_record_bytes(object.record_bytes() -
-                           std::min(object.record_bytes() - 1, entry.record_bytes()));
-      list(key, cut);
-    }
+    // The parts that stay share the bytes that were not replaced.
+    uint64_t kept_bytes =
+        object.record_bytes() - std::min(object.record_bytes() - 1, entry.record_bytes());
+    const auto keep = [&](int64_t part_first, int64_t part_end) {
+      proto::TierObject part = object;
+      part.set_cut(true);
+      part.set_first(part_first);
+      part.set_end(part_end);
+      part.set_record_bytes(std::exchange(kept_bytes, 1));
+      list(key, part);
+    };
+    if (from > first) keep(object.first(), from.value());
     list(written->key, entry);
-    // An absent entry can stand for the records of many objects.
-    if (const Offset rest{entry.end()}; rest < end) {
+    const Offset rest{entry.end()};
+    if (end.value() < object.end()) {
+      keep(rest.value(), object.end());
+    } else if (rest < end) {
+      // An absent entry can stand for the records of many objects.
       list(new_records_key(next, rest, *random), absent_object(rest, end, newest_ms(object)).entry);
     }
     has_rebuilt = true;

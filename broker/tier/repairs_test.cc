@@ -126,7 +126,7 @@ TEST_F(TierRepairs, TheNextLeaderReportsAnUnreadableObjectUntilItIsPutBack) {
 
   StoreView next;
   audit_into(next);
-  EXPECT_THAT(damage_in(next), testing::HasSubstr("the brokers have no copy"));
+  EXPECT_THAT(damage_in(next), testing::HasSubstr("the leader has no copy"));
   EXPECT_FALSE(next.has_new_marks());
   flip_last_batch(*manifest, 1);
   audit_into(next);

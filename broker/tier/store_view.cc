@@ -101,8 +101,8 @@ std::string StoreView::damage(const std::string& topic, PartitionIndex index,
     const auto is_gone = [&](const Loss& one) { return one.first < local_start; };
     const Offset end = (std::ranges::partition_point(losses_, is_gone) - 1)->end;
     way_out = absl::StrCat(
-        "the brokers have no copy. Put it back, or give up all earlier records with barnabas topic "
-        "trim ",
+        "the leader has no copy. Start any replica that is down, put the object back, or give up "
+        "all earlier records with barnabas topic trim ",
         topic, " -p ", index.value(), " --before ", std::min(end, local_start).value());
   }
   // The error comes last, because a long detail is cut.

@@ -66,13 +66,26 @@ bool is_from_current_leader(const metadata::PartitionImage& state, BrokerId brok
   return state.leader == broker && state.leader_epoch.value() == asked.leader_epoch();
 }
 
+// S87: a follower may replace lost objects or a lost manifest, but not change the tier's offsets.
+bool is_repair_of_follower(const metadata::Image& image, const metadata::PartitionImage& state,
+                           BrokerId broker, const proto::ChangeTiers::Partition& asked) {
+  const metadata::TierState& now = *state.tier;
+  return metadata::is_finalized(image, metadata::Level::kTierRepairs) &&
+         state.has_replica(broker) && state.leader_epoch.value() == asked.leader_epoch() &&
+         asked.has_next() && !now.awaits_import() &&
+         std::max(asked.start(), asked.next().start()) <= now.start.value() &&
+         asked.next().end() == now.end.value() &&
+         asked.next().last_epoch() == now.last_epoch.value();
+}
+
 std::optional<proto::PartitionChange> decide_tier(const metadata::Image& image, BrokerId broker,
                                                   const metadata::TopicPartition& id,
                                                   const proto::ChangeTiers::Partition& asked,
                                                   HasOtherStore has_other_store) {
   const metadata::PartitionImage* state = image.partition(id);
   if (state == nullptr || !state->tier) return std::nullopt;
-  if (!is_from_current_leader(*state, broker, asked)) {
+  if (!is_from_current_leader(*state, broker, asked) &&
+      !is_repair_of_follower(image, *state, broker, asked)) {
     reached("tier: a change of an earlier leader");
     return std::nullopt;
   }

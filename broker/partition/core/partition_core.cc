@@ -405,8 +405,12 @@ bool PartitionCore::has_caught_up(const FollowerProgress& follower, const LogVie
   if (follower.epoch() == kNoBrokerEpoch || !follower.heard() || follower.is_refused(now)) {
     return false;
   }
-  // Otherwise deleted records would reappear if this follower became the leader.
-  if (std::max(follower.local_start(), Offset{0}) < log.local_start) return false;
+  // Otherwise deleted records would reappear if this follower became the leader. Tiered records are
+  // not deleted, and it may keep its copies while it cannot find them in the store (S87).
+  const bool has_tiered_records = state_.tier && !state_.tier->is_empty();
+  const Offset deleted_below =
+      has_tiered_records ? std::min(log.local_start, state_.tier->start) : log.local_start;
+  if (std::max(follower.local_start(), Offset{0}) < deleted_below) return false;
   if (!durable() && state_.is_adding(follower.broker()) && !may_replace_old_replicas(follower)) {
     return false;
   }

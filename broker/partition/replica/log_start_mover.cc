@@ -24,12 +24,29 @@ Offset LogStartMover::wanted_start() const {
   return std::max(log().local_start(), std::min(wanted_start_, replica_.committed_end()));
 }
 
+void LogStartMover::follow(Offset leader_start) {
+  if (leader_start == kNoOffset) return;
+  RemoteLog* const remote = replica_.remote();
+  remote == nullptr ? want(leader_start) : remote->peer_starts_at(leader_start);
+}
+
+bool LogStartMover::may_restart(Offset leader_start) {
+  if (replica_.remote() == nullptr) return true;
+  follow(leader_start);
+  return std::min(leader_start, log().end()) <=
+         std::max(log().local_start(), replica_.remote()->allowed_local_start());
+}
+
 // An earlier leader deleted these records, and this leader missed that. The follower is in the ISR
 // or ELR (replica_reads.cc), so it cannot copy them again, and would delete them once elected.
 void LogStartMover::adopt(Offset start) {
   if (start <= log().local_start() || !core_.leading() || start > core_.epoch_start()) return;
   INJECTED_BUG("partition: a leader keeps what its ISR has deleted", return);
-  if (replica_.verified_data()) want(start);
+  if (!replica_.verified_data()) return;
+  // Below an empty remote log, the follower's start is a trim from before the topic had one.
+  RemoteLog* const remote = replica_.remote();
+  const bool is_trim = remote == nullptr || remote->range().start == remote->range().end;
+  is_trim ? want(start) : remote->peer_starts_at(start);
 }
 
 void LogStartMover::ask_for_start(Outcome& outcome) {
@@ -75,7 +92,7 @@ void LogStartMover::after_step(Outcome& outcome) {
   }
   if (RemoteLog* remote = replica_.remote()) {
     if (outcome.effects.role_changed) remote->role_changed();
-    if (core_.leading()) want(remote->allowed_local_start());
+    want(remote->allowed_local_start());
   }
   answer_deletes(outcome);
   if (!replica_.is_out_of_service()) ask_for_start(outcome);

@@ -31,7 +31,11 @@ class LogStartMover {
         recovery_point_(recovery_point),
         waiters_(waiters) {}
 
-  void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
+  // Copies the log start offset of a leader's response. With a remote log, the start follows only
+  // as far as that log is known to have the records (S87).
+  void follow(Offset leader_start);
+  // Whether a follower may discard its log, to start again at `leader_start`.
+  bool may_restart(Offset leader_start);
   // Adopts a follower's higher log start offset, taken from a fetch that this leader has served.
   void adopt(Offset start);
   void check_retention(Outcome& outcome);
@@ -53,6 +57,7 @@ class LogStartMover {
 
  private:
   storage::Log& log() const { return replica_.log(); }
+  void want(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   Offset wanted_start() const;
   void ask_for_start(Outcome& outcome);
   void answer_deletes(Outcome& outcome);

@@ -50,6 +50,11 @@ class RemoteLog {
   virtual void role_changed() = 0;
   // The local log is empty again, and may lack the earlier producers (S42).
   virtual void log_restarted() = 0;
+  // Another replica has deleted its records below `start`. A follower calls it for each response of
+  // its leader.
+  virtual void peer_starts_at(Offset start) = 0;
+  // How far the local log may be trimmed.
+  virtual Offset allowed_local_start() const = 0;
 
   // ---- For a leader ----
   // The store has records beyond range(), so new records would take their offsets (S90).
@@ -57,8 +62,6 @@ class RemoteLog {
   // Applies the topic's retention to both logs.
   virtual absl::Status check_retention() = 0;
   virtual void raise_log_start(Offset to) = 0;
-  // How far the local log may be trimmed.
-  virtual Offset allowed_local_start() const = 0;
 };
 
 }  // namespace barnabas::partition

@@ -155,6 +155,9 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
   if (data.diverging.has_value()) told.agreement_end = agreement_end(*data.diverging);
   if (told.is_out_of_range) told.may_truncate_to_start = core_.may_truncate(data.local_start);
   const FollowerPlan plan = plan_follower(own, asked, told);
+  const bool restarts = plan.action == FollowerPlan::Action::kRestart ||
+                        plan.action == FollowerPlan::Action::kRestartCompared;
+  if (restarts && !log_start_.may_restart(data.local_start)) return AfterFetch::kWait;
   switch (plan.action) {
     case FollowerPlan::Action::kIgnore:
       break;
@@ -163,7 +166,7 @@ std::optional<AfterFetch> FollowerSync::fetched(BrokerId leader, const FetchPosi
     case FollowerPlan::Action::kAppend:
       return append_fetched(asked, data, outcome);
     case FollowerPlan::Action::kRaiseStart:
-      log_start_.want(plan.offset);
+      log_start_.follow(plan.offset);
       return AfterFetch::kWait;
     case FollowerPlan::Action::kTruncate:
       return truncate_in_steps(plan.offset, data.local_start, outcome);
@@ -280,7 +283,7 @@ bool FollowerSync::reserve_disk_space(std::string_view records) {
 AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const FetchedData& data,
                                         Outcome& outcome) {
   // Do this first: advancing the log start may free the space that the append needs.
-  log_start_.want(data.local_start);
+  log_start_.follow(data.local_start);
   // A follower without room keeps fetching, to learn the high watermark and the log start.
   const bool no_room = !data.records.empty() && !reserve_disk_space(data.records);
   if (!data.records.empty() && !no_room) {

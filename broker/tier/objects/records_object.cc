@@ -96,6 +96,7 @@ absl::StatusOr<proto::TierFooter> parse_footer(std::string_view bytes, const std
   proto::TierFooter footer;
   bool sound = unseal(bytes, kRecordsFormat, footer);
   int64_t end = entry.first();
+  if (entry.cut() && !footer.blocks().empty()) end = std::min(end, footer.blocks(0).first());
   for (const proto::TierFooter::Block& block : footer.blocks()) {
     sound &= block.first() == end && block.end() > end && block.size() >= kafka::kBatchHeaderSize;
     end = block.end();

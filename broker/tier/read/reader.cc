@@ -115,10 +115,11 @@ void Reader::read_ahead(Located from) {
 
 Reader::Hit Reader::search_object(int object, int64_t timestamp_ms, Offset below, bool newest) {
   const Loader::Place at = place(object);
+  const Offset from = std::max(state_.start, Offset{at.entry.first()});
   below = std::min(below, Offset{at.entry.end()});
   ASSIGN_OR_RETURN(const Loader::FooterPtr footer, loader_.footer(at));
   std::optional<storage::TimestampHit> best;
-  for (const int index : candidates(footer->blocks(), state_.start, below, timestamp_ms, newest)) {
+  for (const int index : candidates(footer->blocks(), from, below, timestamp_ms, newest)) {
     const proto::TierFooter::Block& block = footer->blocks(index);
     if (!beats(block.max_timestamp(), block.first(), best)) continue;
     ASSIGN_OR_RETURN(const Loader::BlockPtr bytes, loader_.block(at, footer, index));

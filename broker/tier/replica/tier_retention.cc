@@ -2,6 +2,8 @@
 
 #include <glog/logging.h>
 
+#include <utility>
+
 #include "common/probe.h"
 #include "common/status.h"
 
@@ -23,6 +25,27 @@ storage::RetentionRules local_retention(const metadata::TopicSettings& settings)
 }
 
 }  // namespace
+
+void TierRetention::reset() {
+  wanted_start_ = local_start_ = aged_end_ = confirmed_end_ = Offset{0};
+  peer_start_ = kNoOffset;
+  asked_at_ = heard_at_ = replica_.clock().now();
+}
+
+// S87: a leader confirms records just before it deletes them. So a follower that sees the start
+// move, between two recent responses, need not read the store. Any other start may be days old.
+bool TierRetention::peer_starts_at(Offset start) {
+  const Instant now = replica_.clock().now();
+  const bool is_recent = now - asked_at_ <= kConfirmationLasts;
+  asked_at_ = std::exchange(heard_at_, now);
+  if (start <= peer_start_) return false;
+  const Offset before = std::exchange(peer_start_, start);
+  if (!replica_.core().leading() && is_recent && before != kNoOffset &&
+      before <= unconfirmed_from()) {
+    confirm(start);
+  }
+  return unconfirmed_from() < start;
+}
 
 absl::Status TierRetention::apply_retention() {
   const metadata::TopicSettings& settings = replica_.settings();
@@ -109,15 +132,34 @@ Offset TierRetention::wanted_local_start() const {
   return settings_version_ == replica_.settings_version() ? local_start_ : Offset{0};
 }
 
+Offset TierRetention::unconfirmed_from() const {
+  return std::max({committed().start, log().local_start(), confirmed_end_});
+}
+
 Offset TierRetention::local_start() const {
   const metadata::TierState& tier = committed();
+  if (!replica_.core().leading()) {
+    INJECTED_BUG("tier: a follower trusts its leader's local start", return peer_start_);
+    return std::min(peer_start_, std::max(tier.start, confirmed_end_));
+  }
   INJECTED_BUG("tier: local retention ignores the upload", return wanted_local_start());
-  const Offset uploaded = std::min(wanted_local_start(), tier.end);
+  const Offset uploaded = std::min(target(), tier.end);
   INJECTED_BUG("tier: local retention trusts the store", return std::max(tier.start, uploaded));
   return std::max(tier.start, std::min(uploaded, confirmed_end_));
 }
 
 void TierRetention::add_to(TierWork& work) const {
+  work.unconfirmed_from = unconfirmed_from();
+  work.unconfirmed_end = std::min({target(), committed().end, log().end()});
+  if (replica_.core().leading()) return add_uploads(work);
+  if (work.unconfirmed_from >= work.unconfirmed_end) return;
+  work.local_bytes = log().size_bytes();
+  if (replica_.core().has_agreed()) {
+    work.stable_end = producers_.last_stable(replica_.committed_end());
+  }
+}
+
+void TierRetention::add_uploads(TierWork& work) const {
   const metadata::TierState& tier = committed();
   const metadata::TopicSettings& settings = replica_.settings();
   work.leading_in = replica_.core().leader_epoch();
@@ -125,8 +167,6 @@ void TierRetention::add_to(TierWork& work) const {
   constexpr int64_t kLongestDelayMs = int64_t{24} * 3600 * 1000;
   work.delete_delay =
       std::chrono::milliseconds(std::min(settings.file_delete_delay_ms, kLongestDelayMs));
-  work.unconfirmed_from = std::max({tier.start, log().local_start(), confirmed_end_});
-  work.unconfirmed_end = std::min(wanted_local_start(), tier.end);
   const Offset durable = std::min(replica_.committed_end(), log().durable_end());
   Offset safe = producers_.last_stable(durable);
   INJECTED_BUG("tier: uploads open transactions", safe = durable);

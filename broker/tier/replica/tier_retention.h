@@ -1,5 +1,5 @@
-// The leader's decisions for a tiered partition: what to upload, where the partition starts, and
-// how much of it stays on the local disks.
+// A replica's decisions for a tiered partition: how much of it stays on the local disk and, for the
+// leader, what to upload and where the partition starts.
 //
 //   log start <= local start <= tiered end <= upload end <= last stable offset
 //
@@ -18,6 +18,9 @@ namespace barnabas::tier {
 
 class TierRetention {
  public:
+  // Named limit: a follower relies on its leader's confirmation for this long.
+  static constexpr Duration kConfirmationLasts = std::chrono::seconds(2);
+
   TierRetention(const partition::Replica& replica, const partition::ProducerTracker& producers,
                 Loader& loader)
       : replica_(replica), producers_(producers), loader_(loader) {}
@@ -26,15 +29,14 @@ class TierRetention {
   absl::Status apply_retention();
   void want_start(Offset start) { wanted_start_ = std::max(wanted_start_, start); }
   // Forgets all decisions. Call it when the role changes.
-  void reset() { wanted_start_ = local_start_ = aged_end_ = confirmed_end_ = Offset{0}; }
+  void reset();
+  // As in RemoteLog. True: more records wait for a confirmation.
+  bool peer_starts_at(Offset start);
 
-  // As TierSource::confirm(). It does not count for records that local retention wants later.
-  void confirm(Offset end) {
-    confirmed_end_ = std::max(confirmed_end_, std::min(end, wanted_local_start()));
-  }
-  // How far the local log may be trimmed (S41, S75).
+  // As TierSource::confirm(). It does not count for records that are to be deleted later.
+  void confirm(Offset end) { confirmed_end_ = std::max(confirmed_end_, std::min(end, target())); }
+  // How far the local log may be trimmed (S41, S75, S87).
   Offset local_start() const;
-  // Fills the leader's part.
   void add_to(TierWork& work) const;
 
  private:
@@ -45,6 +47,10 @@ class TierRetention {
   uint64_t bytes_after(Offset offset) const;
   // The start that the current local retention settings call for.
   Offset wanted_local_start() const;
+  // The local start once all records are uploaded and confirmed.
+  Offset target() const { return std::max(wanted_local_start(), peer_start_); }
+  Offset unconfirmed_from() const;
+  void add_uploads(TierWork& work) const;
   // The limits of remote.copy.lag.ms and .bytes; nothing if uploads do not wait.
   std::optional<storage::RetentionRules> copy_lag() const;
   // Segments from this offset on are too new to upload.
@@ -58,6 +64,10 @@ class TierRetention {
   Offset confirmed_end_{0};
   Offset aged_end_{0};             // the segments below it have passed copy_lag()
   uint32_t settings_version_ = 0;  // that `local_start_` and `aged_end_` come from
+  Offset peer_start_ = kNoOffset;  // the highest one in this leader epoch
+  // For a follower: the last response was made after the first time, and came at the second.
+  Instant asked_at_ = replica_.clock().now();
+  Instant heard_at_ = asked_at_;
 };
 
 }  // namespace barnabas::tier

@@ -1,5 +1,7 @@
 #include "broker/tier/replica/tier_source.h"
 
+#include <algorithm>
+
 #include "broker/partition/shell/locked_replica.h"
 #include "broker/tier/replica/tiered_log.h"
 #include "common/probe.h"
@@ -8,10 +10,17 @@
 namespace barnabas::tier {
 namespace {
 
-bool has_undecided_transaction(partition::ProducerTracker& producers, Offset below) {
+bool is_in_epoch(const partition::Replica& replica, LeaderEpoch epoch) {
+  return !replica.is_out_of_service() && replica.core().leader_epoch() == epoch;
+}
+
+bool has_undecided_transaction(const partition::Replica& replica,
+                               const partition::ProducerTracker& producers, Offset below) {
   INJECTED_BUG("tier: uploads open transactions", return false);
   INJECTED_BUG("tier: uploads uncommitted records", return false);
-  return producers.last_stable() < below;
+  // A follower that was away may not know the high watermark.
+  const bool leads = replica.core().leading();
+  return (leads ? producers.last_stable() : producers.last_stable(replica.log().end())) < below;
 }
 
 }  // namespace
@@ -27,7 +36,7 @@ TierWork TierSource::work() const {
   if (tiered == nullptr) return work;
   work.is_store_ahead = tiered->is_store_ahead();
   work.lacks_producers_below = parts.producers.lacks_batches_below();
-  if (parts.replica.core().leading()) tiered->retention().add_to(work);
+  tiered->retention().add_to(work);
   return work;
 }
 
@@ -39,15 +48,15 @@ absl::StatusOr<TierFacts> TierSource::facts(LeaderEpoch epoch, Offset from, Offs
   partition::LockedReplica& parts = replica_->locked();
   MutexLock lock(parts.mutex);
   const partition::RemoteLog* const remote = parts.replica.remote();
-  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone || remote == nullptr) {
-    return absl::AbortedError("this broker no longer leads");
+  if (!is_in_epoch(parts.replica, epoch) || remote == nullptr) {
+    return absl::AbortedError("the leader has changed");
   }
   // A trim drops the aborted transactions too. If it stays in the range, it keeps those after it.
   if (parts.replica.log().local_start() > std::max(from, remote->range().start)) {
     return absl::AbortedError("the log was trimmed");
   }
   ASSIGN_OR_RETURN(const storage::AbortedLookup aborted, parts.producers.aborted(from, to));
-  if (has_undecided_transaction(parts.producers, to)) {
+  if (has_undecided_transaction(parts.replica, parts.producers, to)) {
     return absl::DataLossError("damage hides the outcome of a transaction");
   }
   const partition::ProducerState& state = parts.producers.state();
@@ -58,8 +67,8 @@ absl::StatusOr<std::map<Offset, LeaderEpoch>> TierSource::epochs(LeaderEpoch epo
                                                                  Offset to) const {
   partition::LockedReplica& parts = replica_->locked();
   MutexLock lock(parts.mutex);
-  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone) {
-    return absl::AbortedError("this broker no longer leads");
+  if (!is_in_epoch(parts.replica, epoch)) {
+    return absl::AbortedError("the leader has changed");
   }
   const storage::Log& log = parts.replica.log();
   if (from < to && log.local_start() > from) return absl::AbortedError("the log was trimmed");
@@ -73,11 +82,29 @@ absl::StatusOr<std::map<Offset, LeaderEpoch>> TierSource::epochs(LeaderEpoch epo
   return out;
 }
 
+Offset TierSource::shared_end(const Manifest& manifest) const {
+  partition::LockedReplica& parts = replica_->locked();
+  MutexLock lock(parts.mutex);
+  if (parts.replica.is_out_of_service()) return kNoOffset;
+  const storage::Log& log = parts.replica.log();
+  Offset shared = parts.replica.core().has_agreed() ? parts.replica.committed_end() : Offset{0};
+  // Equal epochs of the record below an offset mean equal logs below it.
+  for (const Manifest::Epoch& listed : manifest.epochs()) {
+    const LeaderEpoch epoch{listed.epoch()};
+    const Offset end =
+        std::min(log.epoch_end(epoch).end, tier::epoch_end(manifest, epoch, end_of(manifest)).end);
+    if (end > Offset{listed.start()} && log.epoch_before(end) == epoch) {
+      shared = std::max(shared, end);
+    }
+  }
+  return parts.producers.last_stable(shared);
+}
+
 void TierSource::confirm(LeaderEpoch epoch, Offset end) const {
   partition::LockedReplica& parts = replica_->locked();
   partition::ReplicaStep step(parts);
   TieredLog* const tiered = TieredLog::of(parts.replica);
-  if (parts.replica.check_epoch(epoch) != kafka::ErrorCode::kNone || tiered == nullptr) return;
+  if (!is_in_epoch(parts.replica, epoch) || tiered == nullptr) return;
   tiered->retention().confirm(end);
   parts.after_step(step.outcome);
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/partition/replica/partition.h"
+#include "broker/tier/objects/manifest.h"
 
 namespace barnabas::tier {
 
@@ -23,16 +24,18 @@ struct TierWork {
   Offset local_start{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // that its log has begun
   bool is_store_ahead = false;              // as last set
+  // The replica waits to delete these records until they are found in the store (S75, S87).
+  Offset unconfirmed_from{0};
+  Offset unconfirmed_end{0};
+  // Committed, stable and on disk (S39). A follower sets these only with unconfirmed records.
+  Offset stable_end = kNoOffset;
+  uint64_t local_bytes = 0;
   LeaderEpoch leading_in = kNoLeaderEpoch;
   // The rest is for a leader. Nothing is due where these are at or below the committed values.
   Offset start = kNoOffset;       // the log start offset to commit
-  Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
-  Offset stable_end = kNoOffset;  // likewise, but also inside a segment
-  // Local retention waits to delete these records until they are found in the store (S75).
-  Offset unconfirmed_from{0};
-  Offset unconfirmed_end{0};
-  uint64_t backlog_bytes = 0;  // about the size of the records that are due for upload
-  Duration delete_delay{};     // file.delete.delay.ms
+  Offset upload_end = kNoOffset;  // the end of the stable segments that are due
+  uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
+  Duration delete_delay{};        // file.delete.delay.ms
 };
 
 // The contents of an object besides its batches.
@@ -49,13 +52,16 @@ class TierSource {
   TierWork work() const;
   // As Partition::read_log().
   absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below) const;
-  // For the records [from, to), after they were read. Fails unless this replica has led in `epoch`
-  // all the time, and still holds them.
+  // For the records [from, to), after they were read. Fails unless this replica has been in
+  // `epoch` all the time, and still holds them. A follower's must be below shared_end().
   absl::StatusOr<TierFacts> facts(LeaderEpoch epoch, Offset from, Offset to) const;
   // The leader epochs of the local records [from, to), each with its first offset there.
   absl::StatusOr<std::map<Offset, LeaderEpoch>> epochs(LeaderEpoch epoch, Offset from,
                                                        Offset to) const;
-  // The leader of `epoch` has just found the unconfirmed records below `end` in the store.
+  // The local records below it are the committed ones, and their transactions have ended. It also
+  // counts those above the high watermark, if their leader epochs are those of the manifest.
+  Offset shared_end(const Manifest& manifest) const;
+  // A job that began in `epoch` has just found the unconfirmed records below `end` in the store.
   void confirm(LeaderEpoch epoch, Offset end) const;
   // Answers TierWork::lacks_producers_below with the snapshot of an object that ends there or
   // later.

@@ -36,6 +36,10 @@ absl::StatusOr<Buffer> TieredLog::read_copy(Offset from) const {
   return std::move(records.batches);
 }
 
+void TieredLog::peer_starts_at(Offset start) {
+  if (retention_.peer_starts_at(start)) service_.wanted(replica_.context().id);
+}
+
 absl::Status TieredLog::check_retention() {
   absl::Status status = retention_.apply_retention();
   service_.wanted(replica_.context().id);

@@ -38,9 +38,10 @@ class TieredLog final : public partition::RemoteLog {
   void role_changed() override { retention_.reset(); }
   void log_restarted() override { service_.wanted(replica_.context().id); }
   bool is_store_ahead() const override { return is_store_ahead_; }
+  void peer_starts_at(Offset start) override;
+  Offset allowed_local_start() const override { return retention_.local_start(); }
   absl::Status check_retention() override;
   void raise_log_start(Offset to) override;
-  Offset allowed_local_start() const override { return retention_.local_start(); }
 
  private:
   const partition::Replica& replica_;

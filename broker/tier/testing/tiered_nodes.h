@@ -115,7 +115,7 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
     confirm_uploads(a);
     confirm_uploads(b);
   }
-  // Lets a leader's local retention delete what the store has.
+  // Lets a replica delete the local records that the store has.
   void confirm_uploads(Node& node) {
     const TierSource source(node.partition);
     for (TierWork work = source.work(); work.unconfirmed_from < work.unconfirmed_end;
@@ -124,7 +124,7 @@ class TieredNodes : public partition::TransactionalNodes, public partition::LogS
           confirm(store, {folder, *image.tier, manifest}, work.unconfirmed_from,
                   work.unconfirmed_end, /*reads_records=*/true);
       if (!confirmed.ok() || confirmed->end == work.unconfirmed_from) return;
-      source.confirm(work.leading_in, confirmed->end);
+      source.confirm(image.leader_epoch, confirmed->end);
       run();
     }
   }

@@ -93,7 +93,7 @@ class ManifestCheck {
 
     std::vector<int> damaged;
     for (int i = 0; i < footer->blocks_size(); ++i) {
-      if (footer->blocks(i).end() <= view_.start()) continue;
+      if (footer->blocks(i).end() <= std::max(view_.start(), object.first())) continue;
       if (footer->blocks(i).first() >= object.end()) break;
       absl::Status status = tier::read_block(store_, key, *footer, i).status();
       if (!status.ok() && !absl::IsDataLoss(status)) return status;
