@@ -95,6 +95,7 @@ proto::Tier tier_record(const TierState& tier) {
   record.set_bytes(tier.bytes);
   record.set_newest_ms(tier.newest_ms);
   record.set_foreign_end(tier.foreign_end.value());
+  record.set_foreign_folder(tier.foreign_folder);
   record.set_import_from(tier.import_from);
   return record;
 }
@@ -110,6 +111,7 @@ TierState tier_of(const proto::Tier& record) {
           .bytes = record.bytes(),
           .newest_ms = record.newest_ms(),
           .foreign_end = Offset{record.foreign_end()},
+          .foreign_folder = record.foreign_folder(),
           .import_from = record.import_from()};
 }
 

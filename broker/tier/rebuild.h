@@ -26,8 +26,9 @@ struct LostManifest {
 // By key. It outlives an attempt, so that a passing error does not undo the reads before it.
 using KnownFooters = std::map<std::string, DescribedObject>;
 
-// Writes a manifest from the footers of the objects in the folder. Local records without an object
-// are listed as absent, for rebuild_objects(). kDataLoss: other records have none either.
+// Writes a manifest from the footers of the objects in the folder, and of the imported ones. Local
+// records without an object are listed as absent, for rebuild_objects(). kDataLoss: other records
+// have none either.
 absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica,
                                          const LostManifest& lost, const NextManifest& next,
                                          KnownFooters& footers);

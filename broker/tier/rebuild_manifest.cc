@@ -9,6 +9,8 @@
 #include "broker/tier/objects/names.h"
 #include "broker/tier/rebuild.h"
 #include "common/status.h"
+#include "metadata/tiered_store.h"
+#include "storage/remote/owned_store.h"
 
 namespace barnabas::tier {
 namespace {
@@ -21,7 +23,7 @@ struct TierPiece {
   Offset first;
   Offset end;
   KnownObject object = nullptr;  // null: the folder has none
-  bool has_rival = false;        // another object has some of these records
+  bool has_rival = false;        // it is not imported, and another has some of its records
 };
 
 absl::Status unrecoverable(const NextManifest& next, const std::string& why, Offset end) {
@@ -30,41 +32,100 @@ absl::Status unrecoverable(const NextManifest& next, const std::string& why, Off
       next.head.topic(), " -p ", next.head.partition(), " --before ", end.value()));
 }
 
-// The readable objects that a commit up to `version` may have listed.
-absl::StatusOr<std::vector<KnownObject>> read_footers(Store& store, const std::string& folder,
-                                                      int64_t version, KnownFooters& footers) {
-  std::vector<storage::ObjectEntry> listing;
-  RETURN_IF_ERROR(store.list(folder, [&](const std::vector<storage::ObjectEntry>& page) {
+std::string why_no_object(const metadata::TierState& tier, Offset first, Offset end) {
+  const std::string offsets = absl::StrCat("offsets ", first.value(), " to ", end.value() - 1);
+  if (first >= tier.foreign_end) return "no object has " + offsets;
+  if (tier.foreign_folder.empty()) {
+    return offsets +
+           " were imported below metadata.version 10, so only the lost manifest names their folder";
+  }
+  return absl::StrCat(offsets, " were imported from ", tier.foreign_folder,
+                      ", whose objects and manifests no longer lead to them");
+}
+
+using Listing = std::vector<storage::ObjectEntry>;
+
+absl::StatusOr<Listing> list_folder(Store& store, const std::string& folder) {
+  Listing listing;
+  RETURN_IF_ERROR(store.list(folder, [&](const Listing& page) {
     listing.insert(listing.end(), page.begin(), page.end());
     return absl::OkStatus();
   }));
-  std::vector<KnownObject> objects;
+  return listing;
+}
+
+// Adds the object if it is readable. Its records from `end` on do not count.
+absl::Status add_described(Store& store, const storage::ObjectEntry& listed, Offset end,
+                           KnownFooters& footers, std::vector<KnownObject>& objects) {
+  if (!footers.contains(listed.key)) {
+    absl::StatusOr<DescribedObject> described = describe_object(store, listed);
+    if (absl::IsDataLoss(described.status())) return absl::OkStatus();
+    RETURN_IF_ERROR(described.status());
+    footers[listed.key] = *std::move(described);
+  }
+  KnownFooters::value_type& known = *footers.find(listed.key);
+  if (proto::TierObject& entry = known.second.entry; end.value() < entry.end()) {
+    entry.set_end(end.value());
+    entry.set_cut(true);
+  }
+  objects.push_back(&known);
+  return absl::OkStatus();
+}
+
+// The objects that a commit up to `version` may have listed.
+absl::Status add_own_objects(Store& store, const std::string& folder, int64_t version,
+                             KnownFooters& footers, std::vector<KnownObject>& objects) {
+  ASSIGN_OR_RETURN(const Listing listing, list_folder(store, folder));
   for (const storage::ObjectEntry& entry : listing) {
     const std::optional<ObjectName> name = ObjectName::parse(entry.key);
-    if (name.has_value() && name->version > version + 1) {
-      return absl::AbortedError("the store has later versions");  // S76
-    }
-    if (!name.has_value() || name->version > version) continue;
-    if (!entry.key.ends_with(kRecordsSuffix)) continue;
-    if (!footers.contains(entry.key)) {
-      absl::StatusOr<DescribedObject> described = describe_object(store, entry);
-      if (absl::IsDataLoss(described.status())) continue;
-      RETURN_IF_ERROR(described.status());
-      footers[entry.key] = *std::move(described);
-    }
-    objects.push_back(&*footers.find(entry.key));
+    if (!name.has_value()) continue;
+    if (name->version > version + 1) return absl::AbortedError("the store is newer");  // S76
+    if (name->version > version || !entry.key.ends_with(kRecordsSuffix)) continue;
+    RETURN_IF_ERROR(add_described(store, entry, Offset{INT64_MAX}, footers, objects));
   }
-  return objects;
+  return absl::OkStatus();
+}
+
+// The objects of the import's source, and those that it had imported itself. The source may have
+// run on, so its records from the end of the import on are not this partition's.
+absl::Status add_imported_objects(Store& store, const metadata::TierState& tier,
+                                  KnownFooters& footers, std::vector<KnownObject>& objects) {
+  if (tier.foreign_folder.empty() || tier.foreign_end <= tier.start) return absl::OkStatus();
+  // The store has neither the marker of such an owner nor any of its objects.
+  const auto unless_gone = [](absl::Status status) {
+    return storage::OwnedStore::lacks_marker(status) ? absl::OkStatus() : status;
+  };
+  absl::StatusOr<Listing> listing = list_folder(store, tier.foreign_folder);
+  if (!listing.ok()) return unless_gone(listing.status());
+  const absl::StatusOr<std::optional<FoundManifest>> source = find_newest_manifest(store, *listing);
+  if (!absl::IsDataLoss(source.status())) RETURN_IF_ERROR(source.status());
+  if (source.ok() && source->has_value()) {
+    const Manifest& manifest = (*source)->manifest;
+    for (const proto::TierObject& object : manifest.objects()) {
+      std::string key = key_of(manifest, object);
+      if (!key.starts_with(tier.foreign_folder))
+        listing->push_back({std::move(key), object.size()});
+    }
+  }
+  for (const storage::ObjectEntry& entry : *listing) {
+    const std::optional<ObjectName> name = ObjectName::parse(entry.key);
+    if (!name.has_value() || name->offset >= tier.foreign_end) continue;
+    if (!entry.key.ends_with(kRecordsSuffix)) continue;
+    RETURN_IF_ERROR(unless_gone(add_described(store, entry, tier.foreign_end, footers, objects)));
+  }
+  return absl::OkStatus();
 }
 
 // Covers the tier from its end. An upload that was never committed can have other records, after an
 // unclean election. The committed one for the same offsets then has a later version or epoch.
-std::vector<TierPiece> choose_pieces(std::vector<KnownObject> objects, const LostManifest& lost) {
+// An object in `folder` replaces an imported one.
+std::vector<TierPiece> choose_pieces(std::vector<KnownObject> objects, const LostManifest& lost,
+                                     const std::string& folder) {
   const auto first_of = [](KnownObject object) { return Offset{object->second.entry.first()}; };
   const auto last_of = [](KnownObject object) { return Offset{object->second.entry.end()}; };
-  const auto age_of = [](KnownObject object) {
+  const auto age_of = [&](KnownObject object) {
     const ObjectName name = *ObjectName::parse(object->first);
-    return std::tuple(name.version, name.epoch, object->first);
+    return std::tuple(object->first.starts_with(folder), name.version, name.epoch, object->first);
   };
   std::ranges::sort(objects, {}, last_of);
   std::vector<TierPiece> pieces;
@@ -83,7 +144,8 @@ std::vector<TierPiece> choose_pieces(std::vector<KnownObject> objects, const Los
     }
     const KnownObject newest = std::ranges::max(holders, {}, age_of);
     const Offset first = first_of(newest);
-    pieces.push_back({first, end, newest, holders.size() > 1 || next_end > first});
+    const bool has_rival = holders.size() > 1 || next_end > first;
+    pieces.push_back({first, end, newest, has_rival && newest->first.starts_with(folder)});
   }
   std::ranges::reverse(pieces);
   return pieces;
@@ -171,15 +233,14 @@ absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica
                                          const LostManifest& lost, const NextManifest& next,
                                          KnownFooters& footers) {
   const std::unique_ptr<Random> random = seeded_random(next.seed);
-  ASSIGN_OR_RETURN(std::vector<KnownObject> objects,
-                   read_footers(store, next.folder, lost.tier.version, footers));
-  const std::vector<TierPiece> pieces = choose_pieces(std::move(objects), lost);
+  std::vector<KnownObject> objects;
+  RETURN_IF_ERROR(add_own_objects(store, next.folder, lost.tier.version, footers, objects));
+  RETURN_IF_ERROR(add_imported_objects(store, lost.tier, footers, objects));
+  const std::vector<TierPiece> pieces = choose_pieces(std::move(objects), lost, next.folder);
   for (auto piece = pieces.rbegin(); piece != pieces.rend(); ++piece) {
     if (piece->object != nullptr || piece->first >= lost.local_start) continue;
     const Offset end = std::min(piece->end, lost.local_start);
-    return unrecoverable(
-        next, absl::StrCat("no object has offsets ", piece->first.value(), " to ", end.value() - 1),
-        end);
+    return unrecoverable(next, why_no_object(lost.tier, piece->first, end), end);
   }
   Manifest manifest = next.head;
   // An unknown age counts from the newest record, so that retention deletes nothing early.
@@ -191,7 +252,12 @@ absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica
     const std::string key =
         keeps_key ? piece.object->first : new_records_key(next, piece.first, *random);
     if (piece.object != nullptr) listed.entry = piece.object->second.entry;
+    if (piece.end.value() < listed.entry.end()) listed.entry.set_cut(true);
     listed.entry.set_end(piece.end.value());
+    // S42: a restored topic has another id than its source.
+    const std::optional<metadata::TierName> name = metadata::tier_name_of(key);
+    listed.entry.set_foreign_producers(name.has_value() &&
+                                       name->topic.bytes() != manifest.topic_id());
     append(manifest, key, listed, newest);
     if (piece.has_rival) copies.emplace_back(piece.object, key);
   }

@@ -98,6 +98,10 @@ std::optional<proto::PartitionChange> decide_tier(const metadata::Image& image, 
   } else {
     next.generation = now.generation;
     next.import_from.clear();
+    if (!metadata::is_finalized(image, metadata::Level::kTierRepairs) ||
+        next.foreign_folder.size() > kMaxManifestKeyBytes) {
+      next.foreign_folder.clear();
+    }
   }
   next.start = std::max({next.start, now.start, Offset{asked.start()}});
   if (next.start > next.end) {

@@ -109,8 +109,10 @@ metadata::TierState state_of(const Manifest& manifest, size_t manifest_bytes) {
   for (const proto::TierObject& object : manifest.objects()) {
     state.bytes += static_cast<int64_t>(object.record_bytes());
     state.newest_ms = std::max(state.newest_ms, newest_ms(object));
-    if (manifest.folders(static_cast<int>(object.folder())) != own) {
+    if (const std::string& folder = manifest.folders(static_cast<int>(object.folder()));
+        folder != own) {
       state.foreign_end = Offset{object.end()};
+      state.foreign_folder = folder;
     }
   }
   return state;
