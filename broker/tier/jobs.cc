@@ -86,13 +86,19 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
 }
 
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
-                               Offset local_start) {
+                               Offset local_start, bool may_cut) {
   ASSIGN_OR_RETURN(const Found found, find_import(store, from, next.head.topic_id(), local_start));
   const std::unique_ptr<Random> random = seeded_random(next.seed);
   Manifest manifest = next.head;
   if (found.has_value()) {
-    LOG(INFO) << "importing " << store.url() << found->manifest.key();
     take_objects(found->manifest, manifest);
+    if (!may_cut && has_cut_objects(manifest)) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the import needs metadata.version 10, so run barnabas upgrade finalize: the previous "
+          "release cannot read the repaired objects of ",
+          found->manifest.key()));
+    }
+    LOG(INFO) << "importing " << store.url() << found->manifest.key();
     if (!found->missing.empty()) {
       manifest.set_lost_end(
           std::max(manifest.lost_end(), found->manifest.objects(found->missing.back()).end()));

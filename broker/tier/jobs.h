@@ -18,9 +18,9 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
                                const NextManifest& next, Offset end);
 
 // Writes a manifest with the objects of the newest one in the folder `from`, or an empty one.
-// `local_start` is that of the leader's log.
+// `local_start` is that of the leader's log. `may_cut`: Level::kTierRepairs.
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
-                               Offset local_start = Offset{0});
+                               Offset local_start = Offset{0}, bool may_cut = false);
 
 // Gives the replica the producer state that it lacks below `below`.
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,

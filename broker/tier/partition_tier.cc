@@ -319,9 +319,10 @@ PartitionTier::Start PartitionTier::next_import(const Now& now) {
     // A recovery jumps past the epochs that have records. An empty log may have begun others.
     if (now.work.last_epoch >= epoch_) least_epoch_ = now.work.last_epoch.value() + kImportEpochGap;
     const Offset local_start = now.work.local_start;
+    const bool may_cut = has_repair_formats(now.image);
     write(kUpload, next_manifest(now), /*bytes=*/0,
           [=, from = now.tier.import_from](const auto& next) {
-            return import(*store, from, next, local_start);
+            return import(*store, from, next, local_start, may_cut);
           });
   };
 }

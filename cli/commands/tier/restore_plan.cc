@@ -14,6 +14,7 @@
 #include "client/operations/tiers.h"
 #include "client/operations/topics.h"
 #include "metadata/config_keys.h"
+#include "metadata/feature_levels.h"
 #include "metadata/move_settings.h"
 
 namespace barnabas::cli {
@@ -25,7 +26,8 @@ constexpr size_t kMaxNamedPartitions = 10;  // in one message
 struct TargetCluster {
   std::map<std::string, proto::TopicView> topics;  // with partitions only if tiered
   std::set<std::string> ids;                       // as text
-  std::string owner;                               // empty: it has committed no manifest
+  std::string owner;                               // empty: it has none, or it is not known
+  bool has_repair_formats = false;
 
   void add(const proto::TopicView& topic) {
     proto::TopicView& kept = topics[topic.name()];
@@ -270,6 +272,12 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
                              stored.folder, " are damaged"),
                 "the store has changed them, or a newer release wrote them",
                 "put a sound copy back, or move them away to restore those partitions empty"};
+  } else if (stored.has_cut_objects && !cluster.has_repair_formats) {
+    planned.problem = Problem{
+        ExitCode::kPrecondition, tried,
+        stored.folder + " has repaired objects, which need metadata.version 10",
+        "this cluster has not finalized that level, and the previous release cannot read them",
+        "upgrade all nodes, run barnabas upgrade finalize, and restore again"};
   }
 }
 
@@ -281,7 +289,13 @@ std::string written_text(int64_t ms) {
 
 Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
                                  const RestoreOptions& options) {
+  const auto described = context.client.describe_cluster("describe the cluster");
+  if (!described.ok()) return described.problem();
   TargetCluster cluster;
+  const auto& features = described.value().features();
+  const auto level = features.find(metadata::kMetadataVersion);
+  cluster.has_repair_formats =
+      level != features.end() && level->second >= static_cast<int>(metadata::Level::kTierRepairs);
   if (auto problem = client::for_each_topic(context.client, /*partitions=*/true,
                                             [&](const auto& topic) { cluster.add(topic); })) {
     return *problem;
