@@ -212,6 +212,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
   answer.set_index(image.index().value());
   if (metadata::is_recovery_pending(image)) answer.set_recovery_pending(true);
   std::map<BrokerId, int32_t> leaders;
+  if (!image.tiered_store().owner.empty()) answer.set_tier_owner(image.tiered_store().owner);
   for (const auto& [name, id] : image.topics_by_name()) {
     const metadata::TopicSettings settings = metadata::topic_settings(image, name);
     int32_t index = 0;

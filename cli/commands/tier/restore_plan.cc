@@ -34,11 +34,6 @@ struct TargetCluster {
     if (!client::is_tiered(topic)) return;
     kept = topic;
     ids.insert(Uuid::from_bytes(topic.id()).value_or(Uuid()).text());
-    for (const proto::PartitionView& partition : topic.partitions()) {
-      const std::string& key = partition.tier().manifest();
-      // While it waits for an import, a recovered partition names the previous owner's manifest.
-      if (!key.empty() && !client::awaits_import(partition)) owner = key.substr(0, key.find('/'));
-    }
   }
 
   // Also true for its folder from before a disaster recovery, and for an upload not yet committed.
@@ -296,8 +291,14 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
   const auto level = features.find(metadata::kMetadataVersion);
   cluster.has_repair_formats =
       level != features.end() && level->second >= static_cast<int>(metadata::Level::kTierRepairs);
-  if (auto problem = client::for_each_topic(context.client, /*partitions=*/true,
-                                            [&](const auto& topic) { cluster.add(topic); })) {
+  const auto add = [&](const proto::TopicView& topic) {
+    cluster.add(topic);
+    if (cluster.owner.empty() && client::is_tiered(topic)) {
+      cluster.owner = client::tier_owner(described.value(), {topic});
+    }
+  };
+  cluster.owner = client::tier_owner(described.value(), {});
+  if (auto problem = client::for_each_topic(context.client, /*partitions=*/true, add)) {
     return *problem;
   }
   const auto defaults = client::default_retention(context.client);

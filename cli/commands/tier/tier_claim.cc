@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "cli/commands/table.h"
 #include "cli/commands/tier/store_access.h"
@@ -19,22 +18,14 @@ struct TierClaimOptions {
   bool yes = false;
 };
 
-// Every committed manifest is in the folder of the cluster's owner id.
-std::optional<Uuid> owner_of_manifests(const std::vector<proto::TopicView>& topics) {
-  for (const proto::TopicView& topic : topics) {
-    for (const proto::PartitionView& partition : topic.partitions()) {
-      const std::string& key = partition.tier().manifest();
-      if (!key.empty()) return metadata::owner_of_tier_key(key);
-    }
-  }
-  return std::nullopt;
-}
-
 int tier_claim(const Context& context, tier::Store& store, const TierClaimOptions& options) {
   const Output& output = context.output;
+  const auto cluster = context.client.describe_cluster("ask for the cluster's owner ID");
+  if (!cluster.ok()) return output.fail(cluster.problem());
   const auto topics = client::tiered_topics(context.client, {});
   if (!topics.ok()) return output.fail(topics.problem());
-  const std::optional<Uuid> owner = owner_of_manifests(topics.value());
+  const std::optional<Uuid> owner =
+      metadata::owner_of_tier_key(client::tier_owner(cluster.value(), topics.value()));
   const auto finish = [&](bool claimed, const std::string& text) {
     if (output.data()) {
       output.print_data(
@@ -45,9 +36,7 @@ int tier_claim(const Context& context, tier::Store& store, const TierClaimOption
     return 0;
   };
   if (!owner.has_value()) {
-    return finish(false,
-                  "nothing is uploaded yet, so the brokers claim their store themselves. If a "
-                  "tiered topic is in the trash, undelete or purge it first");
+    return finish(false, "nothing is uploaded yet, so the brokers claim their store themselves");
   }
   const absl::Status checked = store.check(*owner);
   if (checked.ok()) return finish(false, store.url() + " already has the cluster's marker");

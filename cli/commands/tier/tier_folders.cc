@@ -37,9 +37,9 @@ absl::StatusOr<std::vector<StoredTopic>> all_stored_topics(tier::Store& store) {
 
 class FolderUses {
  public:
-  FolderUses(const std::string& cluster_id, const std::vector<proto::TopicView>& topics,
-             const std::vector<StoredTopic>& stored)
-      : cluster_id_(cluster_id) {
+  FolderUses(const proto::DescribeClusterAnswer& cluster,
+             const std::vector<proto::TopicView>& topics, const std::vector<StoredTopic>& stored)
+      : cluster_id_(cluster.cluster_id()), owner_(client::tier_owner(cluster, topics)) {
     std::set<std::string> unseen;  // committed folders that the store does not show
     for (const proto::TopicView& topic : topics) {
       for (const proto::PartitionView& partition : topic.partitions()) {
@@ -48,7 +48,6 @@ class FolderUses {
           // A recovery may import from any owner of the topic.
           is_certain_ = false;
         } else if (!key.empty()) {
-          owner_ = key.substr(0, key.find('/'));
           unseen.insert(topic_folder_of(key));
         }
       }
@@ -73,7 +72,7 @@ class FolderUses {
 
  private:
   std::string cluster_id_;
-  std::string owner_;               // empty: this cluster has committed no manifest
+  std::string owner_;               // empty: it has none, or it is not known
   std::set<std::string> imported_;  // by a topic of any cluster
   bool is_certain_ = true;          // no further folder can be imported
 };
@@ -87,7 +86,7 @@ int tier_folders(const Context& context, tier::Store& store) {
   const absl::StatusOr<std::vector<StoredTopic>> stored = all_stored_topics(store);
   if (!stored.ok()) return output.fail(store_problem(store, stored.status()));
 
-  const FolderUses uses(cluster.value().cluster_id(), topics.value(), *stored);
+  const FolderUses uses(cluster.value(), topics.value(), *stored);
   Table table({{"folder"}, {"topic"}, {"use"}, {"last written"}, {"cluster"}});
   Json folders = Json::array();
   bool any_unknown = false;
