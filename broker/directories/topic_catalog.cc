@@ -48,6 +48,10 @@ void TopicCatalog::load() {
   for (const std::string& id : stored.deleted()) {
     deleted_.push_back(Uuid::from_bytes(id).value_or(Uuid()));
   }
+  for (const proto::TopicCatalog::Topic& topic : stored.trashed()) {
+    trashed_[Uuid::from_bytes(topic.id()).value_or(Uuid())] = {topic.partitions(),
+                                                               topic.tier_folder()};
+  }
 }
 
 void TopicCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
@@ -64,17 +68,19 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
     for (const auto& [id, entry] : topics_) {
       if (image.topic(id) == nullptr) missing.push_back(id);
     }
-    for (const Uuid& id : missing) record_deletion(id);
+    for (const Uuid& id : missing) record_deletion(image, id);
     // A disaster recovery can bring a topic back.
-    if (std::erase_if(deleted_, [&](const Uuid& id) { return image.topic(id) != nullptr; }) > 0) {
-      outdated_ = true;
-    }
+    const auto is_back = [&](const Uuid& id) { return image.topic(id) != nullptr; };
+    if (std::erase_if(deleted_, is_back) > 0) outdated_ = true;
+    std::erase_if(trashed_, [&](const auto& entry) { return is_back(entry.first); });
     for (const auto& [name, id] : image.topics_by_name()) record_topic(image, *image.topic(id));
   } else {
-    for (const auto& [id, name] : delta.removed_topics) record_deletion(id);
+    for (const auto& [id, name] : delta.removed_topics) record_deletion(image, id);
     for (const auto& [id, name] : delta.new_topics) {
-      if (delta.trash.contains(id)) std::erase(deleted_, id);  // undeleted
       if (const metadata::TopicImage* topic = image.topic(id)) record_configs(image, *topic);
+      if (!delta.trash.contains(id)) continue;
+      std::erase(deleted_, id);  // undeleted
+      trashed_.erase(id);
     }
     for (const metadata::TopicPartition& id : delta.partitions) {
       record_partition(*image.topic(id.topic), id.index.value());
@@ -141,10 +147,18 @@ void TopicCatalog::record_tier(const metadata::Image& image, const metadata::Top
   if (std::exchange(topics_[topic.id].tier_folder, folder) != folder) outdated_ = true;
 }
 
-void TopicCatalog::record_deletion(const Uuid& id) {
+void TopicCatalog::record_deletion(const metadata::Image& image, const Uuid& id) {
   topics_.erase(id);
   deleted_.push_back(id);
-  if (deleted_.size() > kMaxDeletedTopics) deleted_.pop_front();
+  if (const metadata::TrashedTopic* trashed = image.trashed(id); trashed && records_tiers_) {
+    TrashedTier tier{static_cast<int32_t>(trashed->topic.partitions.size()),
+                     metadata::folder_to_recover(image, trashed->topic)};
+    if (!tier.folder.empty()) trashed_[id] = std::move(tier);
+  }
+  if (deleted_.size() > kMaxDeletedTopics) {
+    trashed_.erase(deleted_.front());
+    deleted_.pop_front();
+  }
   outdated_ = true;
 }
 
@@ -178,6 +192,12 @@ proto::TopicCatalog TopicCatalog::to_proto() const {
     }
   }
   for (const Uuid& id : deleted_) out.add_deleted(id.bytes());
+  for (const auto& [id, tier] : trashed_) {
+    proto::TopicCatalog::Topic& topic = *out.add_trashed();
+    topic.set_id(id.bytes());
+    topic.set_partitions(tier.partitions);
+    topic.set_tier_folder(tier.folder);
+  }
   return out;
 }
 

@@ -53,12 +53,17 @@ class TopicCatalog {
     std::optional<std::string> tier_folder;
   };
 
+  struct TrashedTier {
+    int32_t partitions = 0;
+    std::string folder;
+  };
+
   void record_topic(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_configs(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_defaults(const metadata::Image& image);
   void record_partition(const metadata::TopicImage& topic, int32_t index);
   void record_tier(const metadata::Image& image, const metadata::TopicImage& topic);
-  void record_deletion(const Uuid& id);
+  void record_deletion(const metadata::Image& image, const Uuid& id);
   proto::TopicCatalog to_proto() const;
 
   storage::Disk& disk_;
@@ -68,7 +73,9 @@ class TopicCatalog {
   std::optional<Defaults> defaults_;  // nullopt: no settings that govern deletion are recorded
   std::map<Uuid, Entry> topics_;
   std::deque<Uuid> deleted_;  // oldest first
-  bool following_ = false;    // the previous image was recorded
+  // Of `deleted_`. It outlasts the trash, which a recovery empties.
+  std::map<Uuid, TrashedTier> trashed_;
+  bool following_ = false;  // the previous image was recorded
   bool records_tiers_ = false;
   bool outdated_ = false;
   bool writing_ = false;

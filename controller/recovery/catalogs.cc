@@ -42,15 +42,21 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
       newest_index = index;
       defaults_ = has_settings ? &catalog : nullptr;
     }
-    for (const proto::TopicCatalog::Topic& topic : catalog.topics()) {
+    const auto describe = [&](const proto::TopicCatalog::Topic& topic) -> Facts& {
       Facts& facts = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
-      if (index > facts.listed_at) {
-        facts.listed_at = index;
+      if (index > facts.newest_at) {
+        facts.newest_at = index;
         facts.newest = &topic;
         facts.has_deletion_settings = has_settings;
       }
-      facts.listed_by_live_broker = facts.listed_by_live_broker || live;
       facts.partitions = std::max(facts.partitions, topic.partitions());
+      return facts;
+    };
+    for (const proto::TopicCatalog::Topic& topic : catalog.trashed()) describe(topic);
+    for (const proto::TopicCatalog::Topic& topic : catalog.topics()) {
+      Facts& facts = describe(topic);
+      facts.listed_at = std::max(facts.listed_at, index);
+      facts.listed_by_live_broker = facts.listed_by_live_broker || live;
       for (const auto& one : topic.lineages()) facts.lineages.emplace(one.partition(), &one);
     }
     for (const std::string& id : catalog.deleted()) {

@@ -29,8 +29,8 @@ class Catalogs {
   std::optional<metadata::ConfigMap> deletion_defaults(const std::string& broker) const;
   // Empty: the topic is not tiered. nullopt: the newest catalog does not say.
   std::optional<std::string> tier_folder(const Uuid& topic) const;
-  // Whether a catalog that lists the topic is newer than the recovered metadata.
-  bool is_newer(const Uuid& topic) const { return facts_of(topic).listed_at > source_index_; }
+  // Whether the catalog behind tier_folder() is newer than the recovered metadata.
+  bool is_newer(const Uuid& topic) const { return facts_of(topic).newest_at > source_index_; }
   // Gives the same result after any step of the resumption.
   bool was_deleted(const Uuid& topic) const;
   // The lineage in which the leader of `epoch` wrote, or a lower one.
@@ -42,7 +42,8 @@ class Catalogs {
     int64_t deleted_at = -1;
     bool listed_by_live_broker = false;  // not fenced in the recovered metadata
     int32_t partitions = 0;
-    const proto::TopicCatalog::Topic* newest = nullptr;
+    const proto::TopicCatalog::Topic* newest = nullptr;  // live, or as it went to the trash
+    int64_t newest_at = -1;
     bool has_deletion_settings = false;                                    // in `newest`
     std::multimap<int32_t, const proto::TopicCatalog::Lineage*> lineages;  // by partition
   };
