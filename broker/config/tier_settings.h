@@ -23,6 +23,9 @@ struct TierSettings : metadata::RemoteStorageSettings {
   Duration sweep_interval{std::chrono::hours(6)};  // of a partition that does not change
   // Between two listings of a partition's objects. It grows with the broker's replicas.
   Duration audit_interval{std::chrono::seconds(30)};
+  // A store that is full for this long gets the space of the trash. It exceeds the delay between a
+  // purge and the deletion of the objects, which is a minute at most.
+  Duration full_limit{std::chrono::minutes(2)};
 
   bool enabled() const { return !url.empty(); }
   friend bool operator==(const TierSettings&, const TierSettings&) = default;

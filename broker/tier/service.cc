@@ -117,9 +117,21 @@ void Service::use_free_threads() {
   send();
 }
 
+void Service::purge_if_full() {
+  if (store_ == nullptr) return;
+  uint64_t backlog_bytes = 0;
+  for (const auto& [id, tier] : tiers_) backlog_bytes += tier->backlog_bytes();
+  for (const metadata::TopicImage* topic : full_store_.update(
+           *image_, store_->health().counts[Store::kPut], backlog_bytes, parts_.loop.now())) {
+    message_.add_purge(topic->id.bytes());
+  }
+}
+
 void Service::send() {
-  if (message_.partitions().empty() && message_.owner().empty() && message_.emptied().empty())
+  if (message_.partitions().empty() && message_.owner().empty() && message_.emptied().empty() &&
+      message_.purge().empty()) {
     return;
+  }
   parts_.send(std::exchange(message_, {}));
 }
 
@@ -129,6 +141,7 @@ void Service::tick() {
   context_.replicas = tiers_.size();
   use_free_threads();
   for (const auto& [id, tier] : tiers_) advance(id);
+  purge_if_full();
   send();
   report();
 }

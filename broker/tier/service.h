@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "broker/partition/partitions.h"
+#include "broker/tier/full_store.h"
 #include "broker/tier/health.h"
 #include "broker/tier/partition_tier.h"
 #include "broker/tier/replica/tiered_log.h"
@@ -65,6 +66,7 @@ class Service final : public partition::LogStarts {
   void update(const TopicPartition& id);
   void advance(const TopicPartition& id);
   void use_free_threads();
+  void purge_if_full();
   void send();
   void report();
 
@@ -78,6 +80,7 @@ class Service final : public partition::LogStarts {
   std::optional<StoreKeeper> keeper_;
   TierContext context_;
   Health health_;
+  FullStore full_store_{parts_.settings.full_limit};
 
   partition::Partitions* partitions_ = nullptr;
   const metadata::Image* image_ = nullptr;

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "common/probe.h"
+#include "controller/decide/topics/trash.h"
 #include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/tiered_store.h"
@@ -152,6 +153,12 @@ proto::Decision decide_change_tiers(const metadata::Image& image, BrokerId broke
   for (const std::string& folder : command.emptied()) {
     if (!has_room() || !image.tiered_store().deleted.contains(folder)) continue;
     add_config(decision, proto::RESOURCE_TIERED_STORE, metadata::kDeletedTiersResource, folder);
+  }
+  std::set<Uuid> purged;
+  for (const std::string& id : command.purge()) {
+    const metadata::TrashedTopic* trashed = image.trashed(Uuid::from_bytes(id).value_or(Uuid()));
+    if (!has_room() || trashed == nullptr || !trashed->topic.partitions[0].tier) continue;
+    if (purged.insert(trashed->topic.id).second) add_purge(image, *trashed, decision);
   }
   return decision;
 }

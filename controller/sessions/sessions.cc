@@ -440,6 +440,13 @@ void Sessions::change_tiers(const Session& session, const proto::ChangeTiers& co
   };
   const proto::Decision decision = decide_change_tiers(ledger_.working(), session.who->broker,
                                                        command, has_other_store, limits_);
+  for (const proto::Record& record : decision.records()) {
+    if (!record.has_remove_topic()) continue;
+    const Uuid id = *Uuid::from_bytes(record.remove_topic().id());
+    LOG(WARNING) << "purging the deleted topic " << ledger_.working().trashed(id)->topic.name
+                 << " (" << id << "): broker " << session.who->broker
+                 << " reports that the object store is full";
+  }
   if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
 }
 
