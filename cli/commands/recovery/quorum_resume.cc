@@ -10,8 +10,8 @@
 
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
-#include "cli/output/output.h"
 #include "client/text/message_json.h"
+#include "common/escape.h"
 
 namespace barnabas::cli {
 namespace {
