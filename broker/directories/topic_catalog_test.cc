@@ -156,6 +156,31 @@ TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletionFromLevel10) {
   EXPECT_TRUE(restart().catalog().topics(0).configs().empty());
 }
 
+TEST_F(TopicCatalogTest, KeepsTheFolderOfATieredTopicThatGoesToTheTrash) {
+  finalize(metadata::Level::kTierRepairs);
+  create("a", 1);
+  create("b", 1);
+  const Uuid id = image.topic_by_name("b")->id;
+  proto::Decision tiering;
+  proto::PartitionChange& change = *tiering.add_records()->mutable_partition_change();
+  change.set_topic_id(id.bytes());
+  change.set_partition_epoch(1);
+  change.mutable_tier()->set_generation(8);
+  commit(tiering);
+  proto::Decision deletion;
+  for (const char name : {'a', 'b'}) {
+    proto::RemoveTopic& removal = *deletion.add_records()->mutable_remove_topic();
+    removal.set_id(std::string(16, name));
+    removal.mutable_grace()->set_length_ms(1000);
+  }
+  commit(deletion);
+  const proto::TopicCatalog stored = restart().catalog();
+  EXPECT_EQ(stored.deleted_size(), 2);
+  ASSERT_EQ(stored.trashed_size(), 1);
+  EXPECT_EQ(stored.trashed(0).partitions(), 1);
+  EXPECT_EQ(stored.trashed(0).tier_folder(), metadata::tier_folder(Uuid().text(), id, 8));
+}
+
 TEST_F(TopicCatalogTest, ADamagedFileIsNotReportedAndIsRebuilt) {
   finalize();
   create("a", 1);

@@ -272,9 +272,9 @@ PartitionTier::Start PartitionTier::next_job_of_follower(const Now& now) {
 PartitionTier::Start PartitionTier::next_rebuild_of_follower(const Now& now) {
   if (has_tried_rebuild_ || !has_repair_formats(now.image)) return nullptr;
   if (!missed_.lost_manifest.empty()) {
-    // It needs the leader epochs up to the tiered end.
+    // The epoch of the last tiered record shows that the local ones are the tier's.
     if (attempts_[kConfirm].failures < kFailuresBeforeFollowerRebuilds ||
-        now.work.stable_end < now.tier.end) {
+        now.work.local_end < now.tier.end) {
       return nullptr;
     }
     return [this, &now] {

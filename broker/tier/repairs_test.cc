@@ -1,5 +1,7 @@
 #include <gmock/gmock.h>
 
+#include "broker/tier/follower_jobs.h"
+#include "broker/tier/objects/names.h"
 #include "broker/tier/rebuild.h"
 #include "broker/tier/store_view.h"
 #include "broker/tier/testing/tiered_nodes.h"
@@ -28,6 +30,28 @@ class TierRepairs : public TieredNodes {
     return rebuild_manifest(store, TierSource(a.partition),
                             {*image.tier, local_start(), /*may_cut=*/true}, next_manifest(),
                             footers);
+  }
+  // Continues as a restored or a recovered cluster would.
+  void import_folder(bool same_topic) {
+    const std::string from = folder;
+    claim(same_topic);
+    const absl::StatusOr<Written> imported = import(store, from, next_manifest(), local_start());
+    ASSERT_TRUE(imported.ok()) << imported.status();
+    image.leader_epoch = image.leader_epoch.next();
+    commit_manifest(*imported);
+  }
+  // Follower `b` copies so many of 25 records, and is away while `a` tiers and deletes them all.
+  void tier_without_follower(int copied) {
+    produce_records(copied);
+    replicate(a, b);
+    produce_records(25 - copied);
+    tier_all(a);
+    run(2 * TierRetention::kConfirmationLasts);
+  }
+  Offset start_of_follower() { return b.partition->view().local_start; }
+  absl::StatusOr<Written> upload_from_follower(const std::string& lost) {
+    return upload_last_copies(store, limits, TierSource(b.partition),
+                              {folder, *image.tier, nullptr}, next_manifest(), lost, Offset{25});
   }
   void audit_into(StoreView& view) {
     view.follow(manifest, image.tier->start);
@@ -75,6 +99,153 @@ TEST_F(TierRepairs, S75_ADamagedObjectStaysForTheRecordsThatAreNoLongerLocal) {
   EXPECT_EQ(manifest->objects(0).end(), 2);
   EXPECT_EQ(local_start(), Offset{25});
   EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, AManifestWithACutObjectIsImportedOnlyAtItsLevel) {
+  produce_records(25);
+  const Written written = write_objects(a).value();
+  flip_last_batch(*written.manifest, 0);
+  commit_manifest(written);
+  TierSource(a.partition).confirm(image.leader_epoch, Offset{2});
+  run();
+  upload_again(key_of_object(0));
+
+  const std::string from = folder;
+  claim();
+  EXPECT_THAT(
+      import(store, from, next_manifest(), Offset{0}, /*may_cut=*/false).status().ToString(),
+      testing::HasSubstr("barnabas upgrade finalize"));
+  EXPECT_TRUE(import(store, from, next_manifest(), Offset{0}, /*may_cut=*/true).ok());
+}
+
+TEST_F(TierRepairs, S87_AFollowerThatSeesTheStartMoveNeedsNoStore) {
+  produce_records(25);
+  replicate(a, b);
+  tier_all(a);
+  bucket.failure = absl::UnavailableError("down");
+  replicate(a, b);
+  EXPECT_EQ(start_of_follower(), Offset{25});
+}
+
+TEST_F(TierRepairs, S87_AFollowerThatWasAwayKeepsAndUploadsTheLastCopy) {
+  tier_without_follower(25);
+  const std::string lost = key_of_object(1);
+  bucket.objects.erase(lost);
+  replicate(a, b);
+  EXPECT_EQ(start_of_follower(), Offset{0});
+  confirm_uploads(b);
+  EXPECT_EQ(start_of_follower().value(), manifest->objects(1).first());
+
+  const absl::StatusOr<Written> written = upload_from_follower(lost);
+  ASSERT_TRUE(written.ok()) << written.status();
+  commit_manifest(*written);
+  EXPECT_EQ(start_of_follower(), Offset{25});
+  EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, S87_AFollowerUploadsItsPartOfAnObjectBeforeItStartsAgain) {
+  tier_without_follower(12);
+  ASSERT_LT(manifest->objects(1).first(), 12);
+  ASSERT_GT(manifest->objects(1).end(), 12);
+  auto lost = bucket.objects.extract(key_of_object(1));
+  replicate(a, b);
+  confirm_uploads(b);
+  replicate(a, b);
+  EXPECT_EQ(b.partition->view().log_end, Offset{12});
+
+  const absl::StatusOr<Written> written = upload_from_follower(lost.key());
+  ASSERT_TRUE(written.ok()) << written.status();
+  commit_manifest(*written);
+  replicate(a, b);
+  EXPECT_EQ(start_of_follower(), Offset{25});
+  // The lost object stays listed for the rest, in case it is put back.
+  EXPECT_EQ(key_of_object(2), lost.key());
+  EXPECT_EQ(manifest->objects(2).first(), 12);
+  bucket.objects.insert(std::move(lost));
+  EXPECT_EQ(consume_all(a).values(), kAllValues);
+}
+
+TEST_F(TierRepairs, S87_AFollowerUploadsNoRecordsOfAnotherHistory) {
+  tier_without_follower(25);
+  Manifest other = *manifest;
+  other.mutable_epochs(0)->set_epoch(image.leader_epoch.value() + 1);
+  lead(partition::kSelf);  // the follower has not compared its log in this epoch
+  EXPECT_EQ(TierSource(b.partition).shared_end(*manifest), Offset{25});
+  EXPECT_EQ(TierSource(b.partition).shared_end(other), Offset{0});
+}
+
+TEST_F(TierRepairs, S87_AFollowerChangesNothingInAStoreThatIsAheadOfItsMetadata) {
+  tier_without_follower(25);
+  bucket.objects.erase(key_of_object(1));
+  bucket.objects[folder + ObjectName{.version = 99}.text(0, kRecordsSuffix)] = "records";
+  EXPECT_TRUE(absl::IsAborted(upload_from_follower(key_of_object(1)).status()));
+  EXPECT_TRUE(absl::IsAborted(write_lost_manifest().status()));
+}
+
+TEST_F(TierRepairs, S87_AFollowerThatKeepsItsCopiesJoinsTheIsr) {
+  tier_without_follower(25);
+  produce_records(1);
+  lead(partition::kSelf);
+  a.proposer.proposals.clear();
+  replicate(a, b);
+  EXPECT_EQ(start_of_follower(), Offset{0});
+  EXPECT_FALSE(a.proposer.proposals.empty());
+}
+
+TEST_F(TierRepairs, S87_ANewLeaderConfirmsTheRecordsThatItsFollowerHasDeleted) {
+  tier_without_follower(25);
+  auto lost = bucket.objects.extract(key_of_object(0));
+  image.in_sync = {partition::kSelf, partition::kOther};
+  lead(partition::kOther);
+  replicate(b, a);
+  confirm_uploads(b);
+  EXPECT_EQ(b.partition->view().local_start, Offset{0});
+  bucket.objects.insert(std::move(lost));
+  confirm_uploads(b);
+  EXPECT_EQ(b.partition->view().local_start, Offset{25});
+}
+
+TEST_F(TierRepairs, ALostManifestOfImportedObjectsIsRebuiltFromTheirSources) {
+  produce_records(25);
+  tier_all(a);
+  import_folder(/*same_topic=*/false);
+  produce_records(5);
+  tier_all(a);
+  const std::string second = folder;
+  import_folder(/*same_topic=*/true);
+  const absl::StatusOr<Written> rebuilt = write_lost_manifest();
+  ASSERT_TRUE(rebuilt.ok()) << rebuilt.status();
+  commit_manifest(*rebuilt);
+  EXPECT_EQ(consume_all(a).values(), std::string(kAllValues) + "56789");
+  EXPECT_TRUE(manifest->objects(0).foreign_producers());
+  EXPECT_FALSE(manifest->objects().rbegin()->foreign_producers());
+
+  // Only the second owner's manifests name the first one's folder.
+  std::erase_if(bucket.objects,
+                [](const auto& object) { return object.first.ends_with(kManifestSuffix); });
+  EXPECT_THAT(write_lost_manifest().status().ToString(),
+              testing::HasSubstr("offsets 0 to 24 were imported from " + second));
+  TierState below_level = *image.tier;
+  below_level.foreign_folder.clear();
+  image.tier = metadata::Tier(below_level);
+  EXPECT_THAT(write_lost_manifest().status().ToString(),
+              testing::HasSubstr("only the lost manifest names their folder"));
+}
+
+TEST_F(TierRepairs, ARebuiltManifestListsNothingThatTheSourceUploadedAfterTheImport) {
+  produce_records(25);
+  tier_all(a);
+  const NextManifest of_source = next_manifest();
+  const ManifestPtr imported = manifest;
+  import_folder(/*same_topic=*/false);
+  produce_records(5);
+  NextManifest later = of_source;
+  later.epoch = image.leader_epoch;
+  ASSERT_TRUE(upload(store, limits, TierSource(a.partition), *imported, later, Offset{30}).ok());
+  tier_all(a);
+  bucket.objects.erase(key_of_object(manifest->objects_size() - 1));
+  EXPECT_THAT(write_lost_manifest().status().ToString(),
+              testing::HasSubstr("no object has offsets 25 to 29"));
 }
 
 TEST_F(TierRepairs, ALostManifestIsRebuiltFromTheFootersWithItsEpochs) {

@@ -207,6 +207,34 @@ TEST_F(TierVerbTest, ClaimWritesTheMarkerOfTheCommittedManifests) {
   EXPECT_TRUE(store->check(Uuid::parse(owner).value()).ok());
 }
 
+TEST_F(TierVerbTest, ClaimAndRestoreKnowTheOwnerWithoutALiveTopic) {
+  const std::string own = new_owner();
+  const std::string other = new_owner();
+  upload(own, "t", 2000);  // in the trash
+  upload(other, "t", 1000);
+  answers[Kind::kDescribeCluster].mutable_describe_cluster()->set_tier_owner(own);
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();
+  EXPECT_THAT(last.restore_topics().topics(0).folder(), testing::StartsWith(other));
+
+  std::filesystem::remove(absl::StrCat(directory, "/owners/", own, ".id"));
+  EXPECT_EQ(run_on_store({"claim", "--yes"}), 0) << err.str();
+  EXPECT_TRUE(store->check(Uuid::parse(own).value()).ok());
+}
+
+TEST_F(TierVerbTest, RestoreRefusesACutObjectBelowLevel10) {
+  tier::Manifest repaired = upload(new_owner(), "t", 1);
+  repaired.mutable_objects(0)->set_cut(true);
+  put_next(repaired, tier::folder_of(repaired.key()));
+  given(Kind::kDescribeCluster, R"(describe_cluster {
+      features { key: "metadata.version" value: 9 } })");
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), code(ExitCode::kPrecondition));
+  EXPECT_THAT(err.str(), HasSubstr("barnabas upgrade finalize"));
+  EXPECT_EQ(asked[Kind::kRestoreTopics], 0);
+  given(Kind::kDescribeCluster, R"(describe_cluster {
+      features { key: "metadata.version" value: 10 } })");
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();
+}
+
 TEST_F(TierVerbTest, VerifyDoesNotTakeAnEmptyMountPointForDamage) {
   commit(upload(new_owner(), "t", 1));
   std::filesystem::remove_all(directory);

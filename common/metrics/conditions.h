@@ -167,8 +167,7 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"tiered_store_failing", Severity::kDegraded,
      "tiered topics grow on the local disk, and reads of tiered records and new replicas wait",
      "fix the reported error; the broker keeps trying. To empty a full store, lower a retention, "
-     "or "
-     "run barnabas topic purge or topic delete --purge. See docs/guide/tiered-storage.md"},
+     "or run barnabas topic purge or topic delete --purge. See docs/guide/tiered-storage.md"},
     {"tiered_store_mismatch", Severity::kDegraded,
      "this broker does not have the cluster's object store, so its partitions are not uploaded",
      "give every broker the same remote.storage.url, and mount a directory on all of them. If the "

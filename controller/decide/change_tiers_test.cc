@@ -109,6 +109,50 @@ TEST_F(TiersTest, S40_OnlyTheNextManifestOfTheCurrentLeaderCommits) {
   EXPECT_EQ(tier().end, Offset{10});
 }
 
+TEST_F(TiersTest, S87_AFollowerCommitsOnlyARepair) {
+  ASSERT_TRUE(send(upload(10)));
+  EXPECT_FALSE(send(upload(10), /*from=*/2)) << "the level is not finalized";
+  finalize(metadata::Level::kTierRepairs);
+  start(3, /*has_store=*/true);
+  EXPECT_FALSE(send(upload(10), /*from=*/3));
+  EXPECT_FALSE(send(upload(11), /*from=*/2));
+  proto::ChangeTiers trim = upload(10);
+  trim.mutable_partitions(0)->set_start(5);
+  EXPECT_FALSE(send(trim, /*from=*/2));
+
+  const proto::ChangeTiers of_leader = upload(20);
+  EXPECT_TRUE(send(upload(10), /*from=*/2));
+  EXPECT_FALSE(send(of_leader)) << "it lacks the repair";
+  EXPECT_EQ(tier().version, 2);
+}
+
+TEST_F(TiersTest, TheFolderOfImportedObjectsIsStoredFromLevel10) {
+  const auto stored_folder = [&] {
+    proto::ChangeTiers command = upload(10);
+    command.mutable_partitions(0)->mutable_next()->set_foreign_folder("source/");
+    EXPECT_TRUE(send(command));
+    return tier().foreign_folder;
+  };
+  EXPECT_EQ(stored_folder(), "");
+  finalize(metadata::Level::kTierRepairs);
+  EXPECT_EQ(stored_folder(), "source/");
+}
+
+TEST_F(TiersTest, S73_AFullStorePurgesOnlyTieredTopicsInTheTrash) {
+  finalize(metadata::Level::kUndelete);
+  cluster.create("plain", {{1}});
+  proto::ChangeTiers full;
+  for (const char* name : {"t", "t", "plain"}) full.add_purge(cluster.id(name).topic.bytes());
+  EXPECT_FALSE(send(full));
+  proto::DeleteTopicsRequest remove;
+  for (const char* name : {"t", "plain"}) remove.add_topics()->set_name(name);
+  cluster.commit(decide_delete_topics(cluster.image(), remove, {}, &system_clock()).decision);
+  EXPECT_TRUE(send(full));
+  ASSERT_EQ(cluster.image().trash().size(), 1);
+  EXPECT_EQ(cluster.image().trash().begin()->second.topic.name, "plain");
+  EXPECT_EQ(cluster.image().tiered_store().deleted.size(), 1);
+}
+
 TEST_F(TiersTest, AStartCommitsAloneAndNeverGoesBack) {
   const proto::ChangeTiers slow = upload(10);
   proto::ChangeTiers trim = upload(0);

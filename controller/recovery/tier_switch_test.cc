@@ -68,6 +68,24 @@ TEST(TierSwitches, S80_ATopicThatWasTieredAfterTheBackupImportsItsObjects) {
   }
 }
 
+TEST(TierSwitches, S80_ARevivedTopicImportsItsObjects) {
+  RecoveredWithStore state;
+  const Uuid id = Uuid::make(state.cluster.random());
+  state.list_folder(state.old_id, 2, "", state.later());
+  state.report(3, "trashed", id, 0, 0, 9).set_start(5);
+  proto::TopicCatalog& catalog = state.catalog(3, state.later());
+  catalog.add_deleted(id.bytes());
+  proto::TopicCatalog::Topic& trashed = *catalog.add_trashed();
+  trashed.set_id(id.bytes());
+  trashed.set_partitions(1);
+  trashed.set_tier_folder(state.folder_of(id));
+  state.revive = "trashed";
+  EXPECT_EQ(state.resume(),
+            (TierOutcomes{"trashed revived 1", "trashed adopted 1", "trashed tiered 1"}));
+  EXPECT_TRUE(metadata::topic_settings(state.image, "trashed").tiered);
+  EXPECT_EQ(state.partition("trashed", 0).tier->import_from, state.folder_of(id) + "0/");
+}
+
 TEST(TierSwitches, S80_OnlyANewerCatalogDisablesTiering) {
   for (const bool is_newer : {false, true}) {
     RecoveredWithStore state;

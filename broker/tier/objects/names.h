@@ -3,7 +3,7 @@
 //   VERSION-EPOCH-OFFSET-RANDOM.log        records from OFFSET on
 //   VERSION-EPOCH-OFFSET-RANDOM.manifest   a list of objects that end at OFFSET
 //
-// The leader of EPOCH wrote it for VERSION of the tier, and only that commit can make it part of
+// A replica wrote it in leader EPOCH for VERSION of the tier. Only that commit can make it part of
 // the tier. So an object that a later version or epoch does not refer to is garbage for ever (S43).
 
 #pragma once

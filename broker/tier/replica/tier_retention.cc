@@ -152,11 +152,7 @@ void TierRetention::add_to(TierWork& work) const {
   work.unconfirmed_from = unconfirmed_from();
   work.unconfirmed_end = std::min({target(), committed().end, log().end()});
   if (replica_.core().leading()) return add_uploads(work);
-  if (work.unconfirmed_from >= work.unconfirmed_end) return;
-  work.local_bytes = log().size_bytes();
-  if (replica_.core().has_agreed()) {
-    work.stable_end = producers_.last_stable(replica_.committed_end());
-  }
+  if (work.unconfirmed_from < work.unconfirmed_end) work.local_bytes = log().size_bytes();
 }
 
 void TierRetention::add_uploads(TierWork& work) const {

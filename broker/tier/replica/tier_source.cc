@@ -31,6 +31,7 @@ TierWork TierSource::work() const {
   TierWork work;
   if (parts.replica.is_out_of_service()) return work;
   work.local_start = parts.replica.log().local_start();
+  work.local_end = parts.replica.log().end();
   work.last_epoch = parts.replica.log().last_epoch();
   const TieredLog* const tiered = TieredLog::of(parts.replica);
   if (tiered == nullptr) return work;

@@ -22,18 +22,18 @@ struct TierWork {
   // In any role: the replica waits for the producer state below this offset (S42).
   Offset lacks_producers_below = kNoOffset;
   Offset local_start{0};
+  Offset local_end{0};
   LeaderEpoch last_epoch = kNoLeaderEpoch;  // that its log has begun
   bool is_store_ahead = false;              // as last set
   // The replica waits to delete these records until they are found in the store (S75, S87).
   Offset unconfirmed_from{0};
   Offset unconfirmed_end{0};
-  // Committed, stable and on disk (S39). A follower sets these only with unconfirmed records.
-  Offset stable_end = kNoOffset;
-  uint64_t local_bytes = 0;
+  uint64_t local_bytes = 0;  // of a follower with such records
   LeaderEpoch leading_in = kNoLeaderEpoch;
   // The rest is for a leader. Nothing is due where these are at or below the committed values.
   Offset start = kNoOffset;       // the log start offset to commit
-  Offset upload_end = kNoOffset;  // the end of the stable segments that are due
+  Offset upload_end = kNoOffset;  // committed, stable and on disk (S39)
+  Offset stable_end = kNoOffset;  // likewise, but also inside a segment
   uint64_t backlog_bytes = 0;     // about the size of the records that are due for upload
   Duration delete_delay{};        // file.delete.delay.ms
 };

@@ -1,7 +1,7 @@
 """`tier restore` in a second cluster, and `quorum recover` from a backup that is older than the objects."""
 
 import harness
-from datapath import EARLIEST, LATEST
+from datapath import EARLIEST, EARLIEST_LOCAL, LATEST
 from harness import wait_until
 from tiercase import SECONDS, TierTest, Topic, time_of
 
@@ -37,6 +37,8 @@ class Restore(TierTest):
         self.assertTrue(self.objects(own, ".log"))
         copy.delete_below(end + 100)
         wait_until("the copy's objects are deleted", lambda: not self.objects(own, ".log"), SECONDS)
+        owner = self.objects(own)[0].relative_to(self.store).parts[0]
+        self.assertEqual(second.asked("node", "list")["tier_owner"], owner)
         second.barnabas("topic", "delete", "orders")
         wait_until("the copy's folder is empty", lambda: not self.objects(own), SECONDS)
         self.assertEqual({path: path.read_bytes() for path in self.objects(folders)}, before)
@@ -51,6 +53,10 @@ class Recovery(TierTest):
         cluster = self.cluster
         topic = self.topic("orders", (1, 2))
         topic.fill_and_tier(0, 50)
+        trashed = self.topic("trashed", (1, 2), {"file.delete.delay.ms": 3_600_000})
+        trashed.fill(0, 50)
+        wait_until("its first records are only in the store", lambda: trashed.offset(EARLIEST_LOCAL) > 0, SECONDS)
+        self.run_cli("topic", "delete", "trashed", "--yes")
         backup = f"{cluster.directory}/metadata.backup"
         tiered_later = self.topic("later", (1, 2), {"remote.storage.enable": "false"})
         self.run_cli("quorum", "backup", backup)
@@ -70,8 +76,10 @@ class Recovery(TierTest):
                    lambda: self.asked("quorum", "resume", "--dry-run")["reported"] == [1, 2], SECONDS)
         plan = self.asked("quorum", "resume", "--dry-run")["topics"]
         self.assertIn(("later", "tiered"), [(one["name"], one["outcome"]) for one in plan])
-        self.run_cli("quorum", "resume", "--yes", "--timeout", "30s")
+        self.run_cli("quorum", "resume", "--yes", "--timeout", "30s", "--revive", "trashed")
         self.heal()
+        trashed.wait_served()
+        trashed.assert_holds(0, 50)
         tiered_later.wait_served()
         tiered_later.assert_holds(0, 50)
         topic.wait_served()

@@ -1,4 +1,4 @@
-// A store that loses objects, is full, or is newer than the metadata (S75, S76, S90).
+// A store that loses objects, is full, or is newer than the metadata (S75, S76, S87, S90).
 
 #include <gtest/gtest.h>
 
@@ -95,6 +95,82 @@ TEST_F(StoreLossScenario, AnEmptiedStoreIsFilledAgainOnceItIsClaimed) {
   pass(seconds(3));
   EXPECT_FALSE(leader_reports(Condition::kTieredObjectDamaged));
   cluster().start(first);
+  finish();
+}
+
+// A follower stops with all records, and the other replicas then delete theirs.
+class LastCopyScenario : public StoreLossScenario {
+ protected:
+  void set_up_with_local_records(uint64_t seed) {
+    SwarmOptions options = audited(seed);
+    options.cluster.tier.topic_configs["local.retention.bytes"] = "-2";
+    options.cluster.tier.topic_configs["local.retention.ms"] = "12000";
+    set_up(options);
+    ASSERT_TRUE(reaches([&] { return tier_of(topic_).end > Offset{100}; }, seconds(20)));
+  }
+  void stop_follower_until_the_others_have_deleted_its_records() {
+    away_ = followers_of(topic_).front();
+    const partition::PartitionView view = view_at(away_, topic_);
+    ASSERT_EQ(view.local_start, Offset{0});
+    cluster().kill(away_);
+    const auto has_deleted = [&](const std::string& broker) {
+      return broker == away_ || view_at(broker, topic_).local_start >= view.log_end;
+    };
+    ASSERT_TRUE(reaches([&] { return std::ranges::all_of(cluster().broker_names(), has_deleted); },
+                        seconds(40)))
+        << run_->report();
+    run_->tiering().expect_damage();
+  }
+  std::string stored_below(Offset end) {
+    return read_tiered_batches(store().objects(), tier_of(topic_), Offset{0}, end).value_or("");
+  }
+
+  std::string away_;
+};
+
+TEST_F(LastCopyScenario, S87_AFollowerUploadsALostObjectBeforeItStartsAgain) {
+  ASSERT_NO_FATAL_FAILURE(set_up_with_local_records(51));
+  ASSERT_NO_FATAL_FAILURE(stop_follower_until_the_others_have_deleted_its_records());
+  ASSERT_TRUE(offloads(topic_, 10)) << run_->report();
+  const std::string before = stored_below(Offset{100});
+  ASSERT_FALSE(before.empty());
+  const tier::Manifest manifest = stored_manifest(store().objects(), tier_of(topic_)).value();
+  ASSERT_EQ(store().objects().erase(tier::key_of(manifest, manifest.objects(0))), 1U);
+  ASSERT_TRUE(reaches([&] { return leader_reports(Condition::kTieredObjectDamaged); }, seconds(20)))
+      << run_->report();
+
+  cluster().start(away_);
+  ASSERT_TRUE(reaches([&] { return stored_below(Offset{100}) == before; }, seconds(40)))
+      << run_->report();
+  ASSERT_TRUE(
+      reaches([&] { return !leader_reports(Condition::kTieredObjectDamaged); }, seconds(20)))
+      << run_->report();
+  finish();
+  EXPECT_EQ(reached_branches().count("tier: a follower uploads its copy of a lost object"), 1U);
+}
+
+TEST_F(LastCopyScenario, S87_AFollowerRebuildsALostManifestAndAllItsObjects) {
+  ASSERT_NO_FATAL_FAILURE(set_up_with_local_records(52));
+  run_->workload().finish();
+  pass(seconds(2));
+  ASSERT_NO_FATAL_FAILURE(stop_follower_until_the_others_have_deleted_its_records());
+  const Offset end = tier_of(topic_).end;
+  const std::string before = stored_below(end);
+  ASSERT_FALSE(before.empty());
+
+  // The next leader has no manifest in memory.
+  const std::string first = leader_of(topic_);
+  cluster().kill(first);
+  const std::string folder = tier::folder_of(tier_of(topic_).manifest);
+  std::erase_if(store().objects(),
+                [&](const auto& object) { return object.first.starts_with(folder); });
+  run_->tiering().ledger().expect_absent_objects();
+  cluster().start(first);
+  ASSERT_TRUE(reaches([&] { return leader_reports(Condition::kTieredObjectDamaged); }, seconds(30)))
+      << run_->report();
+
+  cluster().start(away_);
+  ASSERT_TRUE(reaches([&] { return stored_below(end) == before; }, seconds(120))) << run_->report();
   finish();
 }
 

@@ -286,6 +286,31 @@ TEST_F(UndeleteScenario, S70_BothTiersStayUntilTheGracePeriodEnds) {
   EXPECT_EQ(directories_of(id, "b1"), 0U);
 }
 
+TEST_F(UndeleteScenario, S73_AStoreThatStaysFullGetsTheSpaceOfTheTrash) {
+  SwarmOptions options = tiered(14);
+  options.workload.topics = 1;
+  options.cluster.broker.tier.full_limit = seconds(20);
+  set_up(options);
+  const Uuid id = create_own(
+      {"a", "b", "c"}, cluster().options().tier.added_to(
+                           {{"local.retention.ms", "1"}, {"file.delete.delay.ms", "900000"}}));
+  ASSERT_TRUE(reaches([&] { return tier_of("own").end == Offset{3}; }, seconds(30)))
+      << run_->report();
+  delete_own();
+  store().faults().capacity = 0;
+  pass(seconds(5));
+  store().heal();
+  pass(seconds(30));
+  ASSERT_NE(image()->trashed(id), nullptr) << "a short refusal purges nothing";
+
+  store().faults().capacity = 0;
+  ASSERT_TRUE(reaches([&] { return image()->trashed(id) == nullptr; }, seconds(35)))
+      << run_->report();
+  run_->workload().finish();
+  pass(seconds(70));
+  EXPECT_EQ(objects_of(id), 0U);
+}
+
 TEST_F(UndeleteScenario, S73_ALowDiskDropsItsCopyBeforeItRefusesAWrite) {
   SwarmOptions options = untiered(3);
   options.workload.producers = 0;
