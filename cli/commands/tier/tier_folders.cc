@@ -111,7 +111,7 @@ int tier_folders(const Context& context, tier::Store& store) {
   if (!any_unknown) return 0;
   output.note(
       "keep the unknown ones: an import is pending, a manifest is damaged or missing, or this "
-      "cluster has not uploaded yet");
+      "cluster has no owner ID yet");
   return static_cast<int>(ExitCode::kPartial);
 }
 
