@@ -45,7 +45,7 @@ class CaBundle : public testing::Test {
   bool trusts_server() {
     opened_ = OpenedStore::open(settings_, system_clock(), *random_).value();
     const int before = requests_;
-    opened_->objects().get("key", 0, 1).IgnoreError();
+    opened_->objects().get("key.log", 0, 1).IgnoreError();
     return requests_ > before;
   }
 

@@ -44,6 +44,7 @@ class TierRepairs : public TieredNodes {
   void tier_without_follower(int copied) {
     produce_records(copied);
     replicate(a, b);
+    if (copied < 25) lead(partition::kSelf);  // or the proposal to add `b` holds the records back
     produce_records(25 - copied);
     tier_all(a);
     run(2 * TierRetention::kConfirmationLasts);
