@@ -126,6 +126,9 @@ class ResponseSink {
   virtual void decoded(uint64_t /*slot*/, size_t /*entries*/) {}
   virtual void hold_records(uint64_t /*slot*/, size_t /*bytes*/) {}
   virtual RecordsRoom records_room(uint64_t /*slot*/) { return {}; }
+  // True: the user has no memory for this request to wait. It must respond now, and the connection
+  // rests instead, so that the client does not ask again at once.
+  virtual bool rests_instead(uint64_t /*slot*/, Duration /*wait*/) { return false; }
 };
 
 class Responder {
@@ -217,6 +220,10 @@ class Responder {
   RecordsRoom records_room() const {
     const auto sink = sink_.lock();
     return sink == nullptr ? RecordsRoom{0, false} : sink->records_room(slot_);
+  }
+  bool rests_instead(Duration wait) {
+    const auto sink = sink_.lock();
+    return sink != nullptr && sink->rests_instead(slot_, wait);
   }
   bool abandoned() const { return sink_.expired(); }
 

@@ -263,7 +263,7 @@ void Connection::set_mute() {
   const bool lacks_memory = memory_->update(decoded_bytes_ + records_bytes_ + held_back_bytes_,
                                             link_->queued_bytes(), !slots_.empty());
   const bool mute = quotas_->is_throttled() || output_full_ || paused_ || lacks_memory ||
-                    (sasl_ != nullptr && sasl_->is_waiting()) ||
+                    rest_timer_.pending() || (sasl_ != nullptr && sasl_->is_waiting()) ||
                     slots_.size() >= limits_.in_flight_requests / share ||
                     held_back_bytes_ >= limits_.held_back_bytes / share ||
                     request_bytes_ >= limits_.request_bytes / share;
@@ -298,6 +298,7 @@ void Connection::closed(Close why) {
   closing_ = true;
   if (std::exchange(while_open_, nullptr) == nullptr) return;
   if (delayed_.has_value()) quotas_->refund(std::exchange(delayed_, std::nullopt)->request);
+  rest_timer_.cancel();
   quotas_->stop();
   memory_->stop();
   slots_.clear();

@@ -56,6 +56,8 @@ struct ConnectionLimits {
   size_t data_request_entries = 30'000;
   // Once handlers have run for this long, the loop's other connections get a turn.
   Duration turn = std::chrono::milliseconds(1);
+  // See rests_instead(). New records do not end a rest, so it is short.
+  Duration max_rest = std::chrono::milliseconds(500);
 };
 
 class Connection final : public LinkSink,
@@ -86,6 +88,7 @@ class Connection final : public LinkSink,
   void decoded(uint64_t slot, size_t entries) override;
   void hold_records(uint64_t slot, size_t bytes) override;
   api::RecordsRoom records_room(uint64_t slot) override;
+  bool rests_instead(uint64_t slot, Duration wait) override;
 
  private:
   struct Slot {
@@ -144,6 +147,7 @@ class Connection final : public LinkSink,
   size_t decoded_bytes_ = 0;
   size_t records_bytes_ = 0;
   Duration turn_used_{0};
+  Timer rest_timer_{loop_};  // while it is pending, the connection is muted
   bool paused_ = false;
   bool output_full_ = false;
   bool muted_ = false;

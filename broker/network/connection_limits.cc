@@ -146,6 +146,18 @@ api::RecordsRoom Connection::records_room(uint64_t slot) {
           of_connection > 0 && !is_nearly_full};
 }
 
+// A waiting fetch holds memory for each partition. Without this, enough idle consumers would exceed
+// their user's share, and be closed.
+bool Connection::rests_instead(uint64_t slot, Duration wait) {
+  const Slot* entry = find(slot);
+  if (entry == nullptr || closing_ || entry->decoded_bytes < MemoryGate::kUnchargedBytes ||
+      memory_->charge().room() > 0) {
+    return false;
+  }
+  rest_timer_.after(std::min(wait, limits_.max_rest), [this] { set_mute(); });
+  return true;
+}
+
 void Connection::mark_answered(Slot& slot) {
   slot.answered = true;
   decoded_bytes_ -= std::exchange(slot.decoded_bytes, 0);

@@ -4,10 +4,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
+#include <memory>
+#include <vector>
 
 #include "broker/testing/batches.h"
 #include "broker/testing/kafka_port.h"
+#include "common/limits/memory_budget.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/durable_report.h"
 #include "kafka/messages/fetch.h"
@@ -252,6 +256,34 @@ TEST(Connection, BeyondTheLimitOfBytesInFlightItIsMutedAndNoRequestIsTooLargeFor
   port.simulation.run_for(milliseconds(100));
   EXPECT_EQ(port.metrics.apis[1].requests.value(), 1);
   EXPECT_TRUE(port.until([&] { return client->frames.size() == 2; }));
+}
+
+TEST(Connection, IdleConsumersBeyondTheirUsersShareAreSlowedAndNotClosed) {
+  KafkaPort port;
+  const auto budget = std::make_shared<MemoryBudget>(size_t{64} << 20, size_t{1} << 20);
+  port.services.memory = budget;
+  port.add_topic("board", 100);
+  kafka::FetchRequest request = parked_fetch("board", 60'000);
+  auto& partitions = request.topics[0].partitions;
+  for (int32_t index = 1; index < 100; ++index) {
+    partitions.push_back(partitions[0]);
+    partitions.back().partition = index;
+  }
+  std::vector<std::unique_ptr<RawClient>> clients;
+  clients.reserve(100);
+  for (int i = 0; i < 100; ++i) clients.push_back(port.connect());
+  for (const auto& client : clients) client->send(request_frame(request, 11, 1));
+  port.simulation.run_for(milliseconds(100));
+  // Each is charged 32 KiB, so 16 fill half of the share.
+  const auto has_response = [](const auto& client) { return client->frames.size() == 1; };
+  ASSERT_EQ(std::ranges::count_if(clients, has_response), 84);
+  EXPECT_EQ(budget->usage(MemoryUse::kConnections).refusals, 0U);
+
+  RawClient& slowed = **std::ranges::find_if(clients, has_response);
+  slowed.send(request_frame(request, 11, 2));
+  port.simulation.run_for(milliseconds(300));
+  EXPECT_EQ(slowed.frames.size(), 1U);
+  EXPECT_TRUE(port.until([&] { return slowed.frames.size() == 2; }, milliseconds(300)));
 }
 
 TEST(Connection, AClientThatLeavesTakesItsParkedFetchWithIt) {

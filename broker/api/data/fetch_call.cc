@@ -183,6 +183,11 @@ void FetchCall::hold_records(size_t bytes) {
 }
 
 void FetchCall::wait_for_records() {
+  if (const Instant now = connection_->loop->now();
+      !timer_.pending() && now < deadline_ && responder_.rests_instead(deadline_ - now)) {
+    deadline_ = now;
+    return read_or_wait();
+  }
   if (!watch_all()) return park();
   // A partition changed between the read and the watch. That is constant on busy partitions, so
   // post the next pass to let other tasks of this loop run.

@@ -50,7 +50,7 @@ class Memory(SmallNodes):
         parked = [self.kafka("app") for _ in range(12)]
         for connection in parked:
             connection.send(request)
-        wait_until("their share is nearly full", lambda: self.used("connections") > 50 * MIB)
+        wait_until("they hold half of their share", lambda: self.used("connections") >= 32 * MIB)
         busy = {**fetch(), "topics": [{"topic": "calm", "partitions": [{"partitionMaxBytes": MIB}]}]}
         self.assertGreater(fetched_bytes(self.kafka("app").call("Fetch", 12, busy)), 0)
 
