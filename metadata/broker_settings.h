@@ -77,7 +77,7 @@ struct BrokerSettings {
   // Connections and requests.
   SETTING(int, network_threads, "num.network.threads", kInt, "1",
           "Number of network threads; if unset, half the usable cores (CPU affinity and cgroup "
-          "quota), at most 8.",
+          "quota), at most 32.",
           .min = 1, .max = 64, .kafka_min = 1, .ignored_at_runtime = kFixedThreads);
   SETTING(bool, auto_create_topics, "auto.create.topics.enable", kBool, "true",
           "Creates a missing topic when a client requests it.");
@@ -100,8 +100,9 @@ struct BrokerSettings {
           "Maximum number of connections from one address.", .min = 0, .max = INT32_MAX,
           .change = KeyChange::kRuntime);
   SETTING(size_t, max_unauthenticated_connections, "max.unauthenticated.connections", kInt, "1024",
-          "Connections that may wait for a SASL login; beyond it the oldest is closed. A quarter "
-          "as many TLS handshakes run at once.",
+          "Connections that may be in a SASL login; further ones wait, and replace those that "
+          "stall. A quarter as many TLS handshakes run at once. If unset, logins grow with the "
+          "memory: one per MiB, up to 16384.",
           .min = 4, .max = INT32_MAX);
   SETTING(int, quota_windows, "quota.window.num", kInt, "11",
           "A client can save up its quota for this many windows, less one.", .min = 2, .max = 1000,

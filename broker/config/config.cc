@@ -139,7 +139,7 @@ void read_selector(ConfigReader& reader, BrokerConfig& out) {
 // Values that depend on the machine or on other settings.
 void derive_values(const ConfigReader& reader, int cores, BrokerConfig& out) {
   if (!reader.has(BrokerConfig::network_threads_row.name)) {
-    out.network_threads = cores <= 2 ? 1 : std::min(cores / 2, 8);
+    out.network_threads = cores <= 2 ? 1 : std::min(cores / 2, 32);
   }
   out.quota_burst = (out.quota_windows - 1) * out.quota_window;
   if (!out.controlled_shutdown) out.controlled_shutdown_limit = Duration::zero();

@@ -91,6 +91,9 @@ struct BrokerConfig : metadata::BrokerSettings {
 
   // For advertised.listeners=auto. The daemon fills it in; it does not come from the file.
   HostFacts host;
+  // Likewise, from the size of the machine. For all log directories together.
+  std::optional<size_t> tail_cache_bytes;
+  std::optional<size_t> open_segment_files;
 
   // Logged once at startup: keys without effect, and the risks of insecure listeners.
   std::vector<std::string> remarks;

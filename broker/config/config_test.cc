@@ -39,6 +39,7 @@ TEST(BrokerConfig, ThreeLinesAreEnough) {
   EXPECT_TRUE(config->compaction);
   EXPECT_EQ(config->network_threads, 1);
   EXPECT_EQ(parse(kMinimal, 16)->network_threads, 8);
+  EXPECT_EQ(parse(kMinimal, 256)->network_threads, 32);
 }
 
 // `barnabas config explain` and DescribeConfigs show them.

@@ -95,7 +95,10 @@ void LogDirs::make_replicas(const ReplicaWiring& wiring, std::function<bool()> a
                             std::function<void()> report, Random& random) {
   sizes_ = std::make_shared<partition::SizeReporter>(static_cast<int>(online_.size()));
   // The limits on descriptors and memory hold for all directories together.
-  const auto resources = std::make_shared<storage::LogResources>();
+  storage::ResourceLimits limits;
+  limits.open_files = config_.open_segment_files.value_or(limits.open_files);
+  limits.tail_cache_bytes = config_.tail_cache_bytes.value_or(limits.tail_cache_bytes);
+  const auto resources = std::make_shared<storage::LogResources>(limits);
   ReplicaWiring shared = wiring;
   shared.options = [&](storage::FlushScheduler& flusher, partition::Proposer& proposer) {
     partition::PartitionsOptions options = wiring.options(flusher, proposer);

@@ -20,18 +20,13 @@
 namespace barnabas::broker {
 namespace {
 
-// This many file descriptors, or half of the limit if that is less, are never used for client
-// connections. An eighth of them may be used for connections from other brokers.
-constexpr size_t kReservedDescriptors = 8192;
-// Below this open-file limit, fewer than kReservedDescriptors descriptors are reserved.
-constexpr size_t kAdvisedFiles = 2 * kReservedDescriptors;
-// Limits how many uncached reads wait for the disk at the same time.
-constexpr int kReadThreads = 8;
+// Connections from other brokers may use an eighth of the reserved descriptors, up to this.
+constexpr size_t kMaxReservedConnections = 1024;
 // Lower than the network threads, but uploads must keep up with producers on a busy machine.
 constexpr int kStoreThreadNiceness = 5;
 
 TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
-                       Conditions& conditions) {
+                       const MachineSizes& sizes, Conditions& conditions) {
   TcpOptions tcp;
   tcp.max_frame_bytes = config.request_max_bytes;
   tcp.max_unfinished_bytes =
@@ -40,13 +35,12 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
     tcp.max_unfinished_bytes =
         std::min(tcp.max_unfinished_bytes, memory.unfinished_request_bytes());
   }
-  // `others` are reserved for files on disk.
-  const size_t files = raise_file_limit();
-  const size_t others = std::min(files / 2, kReservedDescriptors);
-  tcp.max_connections = std::min(config.max_connections, files - others);
-  tcp.reserved_connections = others / 8;
+  tcp.max_connections = std::min(config.max_connections, sizes.client_files);
+  tcp.reserved_connections = std::min(sizes.reserved_files / 8, kMaxReservedConnections);
   tcp.max_connections_per_ip = config.max_connections_per_ip;
-  tcp.max_unauthenticated = config.max_unauthenticated_connections;
+  tcp.max_unauthenticated = sizes.active_logins;
+  // More handshakes at once would only make each slower, so they do not follow the memory.
+  tcp.max_handshakes = std::max<size_t>(config.max_unauthenticated_connections / 4, 1);
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;
   tcp.receive_buffer_bytes = config.receive_buffer_bytes;
@@ -77,21 +71,26 @@ directories::DiskSeams BrokerProcess::DiskThreads::seams() {
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
     : events_(std::move(events)),
-      memory_(make_memory_budget(config.memory, kBrokerUserBytes)),
+      sizes_(machine_sizes(config, process_memory_limit(), raise_file_limit())),
+      memory_(make_broker_budget(config.memory, process_memory_limit())),
       audit_(open_audit_log(config.audit, config.directories.at(0),
                             "broker-" + std::to_string(config.node.value()))),
       authorizer_(acl::Authorizer::make(config.authorizer, *audit_)),
       tls_(config, *audit_),
       random_(system_random()),
-      transport_(tls_.add_to(tcp_options(config, *memory_, *conditions_)), tls_.grpc_options()),
+      transport_(tls_.add_to(tcp_options(config, *memory_, sizes_, *conditions_)),
+                 tls_.grpc_options()),
       metadata_("metadata") {
+  config.tail_cache_bytes = sizes_.tail_cache_bytes;
+  config.open_segment_files = sizes_.open_segment_files;
+  config.sasl.max_checks = std::max(config.sasl.max_checks, sizes_.active_logins);
   const std::vector<std::string> paths = config.directories;
   const bool guarded = config.isolates_hangs();
   for (size_t i = 0; i < paths.size(); ++i) {
     DiskThreads& one = disks_.emplace_back(i == 0 ? "" : "-" + std::to_string(i));
     if (guarded) one.guard = std::make_unique<GuardedDisk>(one.disk, config.flush_lag_max);
   }
-  for (int i = 0; i < kReadThreads; ++i) {
+  for (size_t i = 0; i < sizes_.reader_threads; ++i) {
     readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
   }
   for (int i = 0; i < config.network_threads; ++i) {
@@ -270,7 +269,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.network.limit_connections = [this](const BrokerConfig& changed) {
     // Not on the metadata loop, because it looks up host names.
     worker_.loop().post([this, changed] {
-      transport_.tcp().set_connection_limits(tcp_options(changed, *memory_, *conditions_));
+      transport_.tcp().set_connection_limits(tcp_options(changed, *memory_, sizes_, *conditions_));
     });
   };
   // Flush rounds begin and end on the network threads.

@@ -21,6 +21,7 @@
 #include "broker/guard/guarded_disk.h"
 #include "broker/server/broker.h"
 #include "broker/server/broker_tls.h"
+#include "broker/server/machine_sizes.h"
 #include "broker/server/observation.h"
 #include "broker/server/registry_port.h"
 #include "broker/tier/open/opened_store.h"
@@ -91,6 +92,7 @@ class BrokerProcess {
 
   Events events_;
   const std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
+  const MachineSizes sizes_;
   const std::shared_ptr<const MemoryBudget> memory_;
   const std::unique_ptr<AuditLog> audit_;
   const std::unique_ptr<acl::Authorizer> authorizer_;  // null without authorizer.class.name

@@ -47,6 +47,10 @@ void collect_tcp_stats(const TcpStats& stats, Exposition& into) {
                  "Connections refused or closed, by the setting that limits them", count,
                  {{"limit", limit}});
   }
+  into.counter(
+      "barnabas_login_waits_total",
+      "Connections that had to wait because max.unauthenticated.connections were logging in",
+      stats.login_waits);
   into.gauge("barnabas_request_memory_bytes", "Memory charged to partly received requests",
              stats.unfinished_bytes);
   into.counter("barnabas_request_memory_waits_total", "Requests that had to wait for memory",

@@ -108,6 +108,19 @@ TEST_F(MemoryBudgetTest, ARefusalIsAConditionForAWhile) {
   EXPECT_TRUE(conditions.list().empty());
 }
 
+TEST(MemoryConfig, AUsersShareOnABrokerFollowsTheMemoryUnlessItIsSet) {
+  const auto share = [](const MemoryConfig& config, size_t gibibytes) {
+    return make_broker_budget(config, gibibytes << 30)->usage(MemoryUse::kConnections).user_limit;
+  };
+  MemoryConfig config;
+  EXPECT_EQ(share(config, 2), kBrokerUserBytes);
+  EXPECT_EQ(share(config, 64), size_t{4} << 30);
+  config.node_bytes = int64_t{8} << 30;
+  EXPECT_EQ(share(config, 64), size_t{1} << 30);
+  config.user_bytes = int64_t{16} << 20;
+  EXPECT_EQ(share(config, 64), size_t{16} << 20);
+}
+
 TEST(ProcessMemoryLimit, IsTheLeastOfItsCgroupAndTheParents) {
   const std::string root = ::testing::TempDir() + "/cgroups";
   const auto put = [&](const std::string& path, const std::string& text) {

@@ -17,6 +17,8 @@ namespace {
 // A smaller budget or share would refuse ordinary clients.
 constexpr int64_t kLeastNodeBytes = int64_t{32} << 20;
 constexpr int64_t kLeastUserBytes = int64_t{8} << 20;
+// Of the budget, and so a quarter of the connections' part.
+constexpr size_t kBrokerUserFraction = 8;
 
 void check_memory_bytes(ConfigReader& reader, const ConfigKey& key, int64_t bytes, int64_t least) {
   if (bytes >= 0 && bytes < least) {
@@ -38,6 +40,18 @@ size_t cgroup_limit(const std::string& mount, std::string group, const char* fil
   }
 }
 
+size_t node_budget_bytes(const MemoryConfig& config, size_t memory) {
+  return config.node_bytes < 0 ? std::max<size_t>(memory / 2, kLeastNodeBytes)
+                               : static_cast<size_t>(config.node_bytes);
+}
+
+std::shared_ptr<MemoryBudget> make_budget(const MemoryConfig& config, size_t node_bytes,
+                                          size_t default_user_bytes) {
+  return std::make_shared<MemoryBudget>(node_bytes, config.user_bytes < 0
+                                                        ? default_user_bytes
+                                                        : static_cast<size_t>(config.user_bytes));
+}
+
 }  // namespace
 
 bool is_memory_key(std::string_view key) { return declares_key<MemoryConfig>(key); }
@@ -50,12 +64,13 @@ MemoryConfig read_memory_config(ConfigReader& reader) {
   return config;
 }
 
-std::shared_ptr<MemoryBudget> make_memory_budget(const MemoryConfig& config,
-                                                 size_t default_user_bytes) {
-  return std::make_shared<MemoryBudget>(
-      config.node_bytes < 0 ? std::max<size_t>(process_memory_limit() / 2, kLeastNodeBytes)
-                            : static_cast<size_t>(config.node_bytes),
-      config.user_bytes < 0 ? default_user_bytes : static_cast<size_t>(config.user_bytes));
+std::shared_ptr<MemoryBudget> make_broker_budget(const MemoryConfig& config, size_t memory) {
+  const size_t node = node_budget_bytes(config, memory);
+  return make_budget(config, node, std::max(kBrokerUserBytes, node / kBrokerUserFraction));
+}
+
+std::shared_ptr<MemoryBudget> make_controller_budget(const MemoryConfig& config, size_t memory) {
+  return make_budget(config, node_budget_bytes(config, memory), kControllerUserBytes);
 }
 
 size_t process_memory_limit(const std::string& root) {

@@ -21,20 +21,21 @@ struct MemoryConfig {
           "limit or of the machine. Controllers read it too.",
           .min = -1, .max = int64_t{1} << 60);
   SETTING(int64_t, user_bytes, "client.memory.per.user.max.bytes", kLong, "-1",
-          "One user's share of each part of client.memory.max.bytes, at least 8 MiB; -1: 256 MiB. "
-          "Controllers read it too, and default to 64 MiB.",
+          "One user's share of each part of client.memory.max.bytes, at least 8 MiB; -1: an eighth "
+          "of that, or 256 MiB if that is more. Controllers read it too, and default to 64 MiB.",
           .min = -1, .max = int64_t{1} << 60);
   friend bool operator==(const MemoryConfig&, const MemoryConfig&) = default;
 };
 
-// The defaults of a user's share.
+// The defaults of a user's share. A broker's grows with its budget.
 inline constexpr size_t kBrokerUserBytes = size_t{256} << 20;
 inline constexpr size_t kControllerUserBytes = size_t{64} << 20;
 
 bool is_memory_key(std::string_view key);
 MemoryConfig read_memory_config(ConfigReader& reader);
-std::shared_ptr<MemoryBudget> make_memory_budget(const MemoryConfig& config,
-                                                 size_t default_user_bytes);
+// `memory`: the result of process_memory_limit().
+std::shared_ptr<MemoryBudget> make_broker_budget(const MemoryConfig& config, size_t memory);
+std::shared_ptr<MemoryBudget> make_controller_budget(const MemoryConfig& config, size_t memory);
 
 // The least of the machine's memory and the limits of this process's cgroup and its parents.
 // `root` stands for "/".

@@ -13,6 +13,7 @@
 
 #include "common/mutex.h"
 #include "common/net/frame_memory.h"
+#include "common/net/login_queue.h"
 #include "common/net/tcp.h"
 
 namespace barnabas {
@@ -21,8 +22,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
  public:
   explicit Admission(const TcpOptions& options)
       : reserved_(options.reserved_connections),
-        max_logins_(options.max_unauthenticated),
-        frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip) {
+        frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip),
+        logins_(options.max_unauthenticated, options.max_waiting_logins) {
     set_limits(options);
   }
 
@@ -51,11 +52,17 @@ class Admission : public std::enable_shared_from_this<Admission> {
       ++(from_->stats_.*event);
     }
     // Registers a connection that has yet to log in, and returns its number for end_login().
-    // `evict` is called, under a lock, if it is the oldest of too many.
-    uint64_t begin_login(Task evict) const { return from_->begin_login(std::move(evict)); }
-    void end_login(uint64_t login) const {
+    // `notify` is called on any thread and under a lock: it must only post.
+    uint64_t begin_login(Instant now, LoginQueue::Notify notify) const {
+      return from_->begin_login(now, std::move(notify));
+    }
+    void end_login(uint64_t login, bool logged_in, Instant now) const {
       MutexLock lock(from_->mutex_);
-      from_->logins_.erase(login);
+      from_->logins_.remove(login, logged_in, now);
+    }
+    void advance_logins(Instant now) const {
+      MutexLock lock(from_->mutex_);
+      from_->logins_.advance(now);
     }
 
    private:
@@ -93,19 +100,23 @@ class Admission : public std::enable_shared_from_this<Admission> {
   TcpStats stats() {
     MutexLock lock(mutex_);
     stats_.unfinished_bytes = frames_.held_bytes();
-    return stats_;
+    stats_.login_waits = logins_.waits();
+    TcpStats all = stats_;
+    all.over_max_unauthenticated += logins_.closed();
+    return all;
   }
 
  private:
-  uint64_t begin_login(Task evict) {
+  // In the last eighth of max_connections, pending logins do not grow beyond this. Otherwise
+  // stalled ones could take all connections that are left.
+  static constexpr size_t kMaxLoginsWhenNearlyFull = 1024;
+
+  uint64_t begin_login(Instant now, LoginQueue::Notify notify) {
     MutexLock lock(mutex_);
-    if (logins_.size() >= max_logins_) {
-      ++stats_.over_max_unauthenticated;
-      std::move(logins_.begin()->second)();
-      logins_.erase(logins_.begin());
+    if (count_ > max_ - max_ / 8 && logins_.size() >= kMaxLoginsWhenNearlyFull) {
+      logins_.close_oldest(now);
     }
-    logins_.emplace(++last_login_, std::move(evict));
-    return last_login_;
+    return logins_.add(now, std::move(notify));
   }
 
   void leave(const std::string& ip) {
@@ -116,7 +127,6 @@ class Admission : public std::enable_shared_from_this<Admission> {
   }
 
   const size_t reserved_;
-  const size_t max_logins_;
   FrameMemory frames_;
   Mutex mutex_;
   size_t max_ GUARDED_BY(mutex_) = 0;
@@ -125,8 +135,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   TcpStats stats_ GUARDED_BY(mutex_);
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);
-  std::map<uint64_t, Task> logins_ GUARDED_BY(mutex_);  // oldest first
-  uint64_t last_login_ GUARDED_BY(mutex_) = 0;
+  LoginQueue logins_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas

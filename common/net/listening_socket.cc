@@ -13,7 +13,8 @@
 namespace barnabas {
 namespace {
 
-constexpr int kBacklog = 1024;
+// Holds a burst of connections. The kernel lowers it to net.core.somaxconn.
+constexpr int kBacklog = 16384;
 
 absl::Status cannot_listen(const Endpoint& at, int error) {
   std::string why = ::strerror(error), advice;

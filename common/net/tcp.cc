@@ -2,7 +2,6 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "common/log_limit.h"
@@ -26,8 +25,7 @@ struct TcpTransport::Shared {
   explicit Shared(TcpOptions o)
       : options(std::move(o)), admission(std::make_shared<Admission>(options)) {
     if (options.accept_tls.empty()) return;
-    handshakes = std::make_unique<TlsAcceptor>(std::max<size_t>(options.max_unauthenticated / 4, 1),
-                                               options.handshake_timeout);
+    handshakes = std::make_unique<TlsAcceptor>(options.max_handshakes, options.handshake_timeout);
   }
   const TcpOptions options;
   const std::shared_ptr<Admission> admission;

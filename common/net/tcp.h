@@ -61,9 +61,11 @@ struct TcpOptions {
   std::map<std::string, std::shared_ptr<tls::Context>> accept_tls = {};
   std::shared_ptr<tls::Context> dial_tls;  // nullptr: dials in plaintext
   Duration handshake_timeout = std::chrono::seconds(10);
-  // Links whose frames are limited (Link::limit_frames) are waiting for a login. Beyond this many,
-  // the oldest is closed. A quarter as many TLS handshakes run at once, and others wait.
+  size_t max_handshakes = 256;  // that run at once; others wait
+  // Links whose frames are limited (Link::limit_frames) have yet to log in. This many are read, and
+  // further ones wait (login_queue.h).
   size_t max_unauthenticated = 1024;
+  size_t max_waiting_logins = 4096;
 };
 
 // How often the limits on accepted links took effect.
@@ -74,6 +76,7 @@ struct TcpStats {
   uint64_t send_timeouts = 0;
   uint64_t stalled_with_memory = 0;
   uint64_t over_max_unauthenticated = 0;
+  uint64_t login_waits = 0;
   uint64_t memory_waits = 0;
   size_t unfinished_bytes = 0;  // held now
 };

@@ -63,6 +63,8 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void read_some();
   // Reads once through TLS, and adds to `taken`. Returns what deliver() does.
   bool read_encrypted(size_t& taken);
+  void login_changed(LoginQueue::Event event);
+  void end_login(bool logged_in);
   // Frees what TLS and a pending login hold.
   void end_security();
   // False: the link is gone, closed, or does not want more now.
@@ -79,7 +81,9 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void finish(Close why);
   void finish_later(Close why);
   void watch_idleness(Duration delay);
-  bool reading() const { return state_ == State::kOpen && sink_ != nullptr && !muted_; }
+  bool reading() const {
+    return state_ == State::kOpen && sink_ != nullptr && !muted_ && !login_waits_;
+  }
 
   EventLoop& loop_;
   const TcpOptions& options_;
@@ -91,6 +95,8 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext, or closed
   Principal principal_;
   uint64_t login_ = 0;  // from Ticket::begin_login(); 0: none is pending
+  bool login_waits_ = false;
+  Timer login_timer_{loop_};
   Endpoint local_, peer_;
   TaskScope tasks_{loop_};
   bool* destroyed_ = nullptr;  // set while the loop is inside one of our calls

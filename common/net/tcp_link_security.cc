@@ -61,23 +61,39 @@ bool TcpLink::read_encrypted(size_t& taken) {
 void TcpLink::limit_frames(size_t bytes) {
   if (ticket_.frames() == nullptr || state_ == State::kClosed) return;
   reader_.set_limit(std::min(bytes, options_.max_frame_bytes));
-  if (login_ != 0) ticket_.end_login(std::exchange(login_, 0));
+  end_login(/*logged_in=*/true);
   if (bytes == SIZE_MAX) return;
-  login_ = ticket_.begin_login(tasks_.on_loop([this] {
-    if (login_ == 0) return;
-    static LogLimit limit(std::chrono::seconds(1));
-    if (const auto held_back = limit.admit(loop_.woke_at())) {
-      LOG(WARNING) << "closing the connection from " << peer_ << ": it is the oldest of "
-                   << "max.unauthenticated.connections=" << options_.max_unauthenticated
-                   << " that have not logged in (" << *held_back
-                   << " more since the last such line)";
-    }
-    finish(Close::kTimeout);
-  }));
+  login_waits_ = true;
+  login_ = ticket_.begin_login(
+      loop_.now(), tasks_.on_loop([this](LoginQueue::Event event) { login_changed(event); }));
+}
+
+void TcpLink::login_changed(LoginQueue::Event event) {
+  if (login_ == 0) return;
+  if (event == LoginQueue::Event::kActive) {
+    login_waits_ = false;
+    login_timer_.after(LoginQueue::kGrace, [this] { ticket_.advance_logins(loop_.now()); });
+    return read_later();
+  }
+  static LogLimit limit(std::chrono::seconds(1));
+  if (const auto held_back = limit.admit(loop_.woke_at())) {
+    LOG(WARNING) << "closing the connection from " << peer_ << ": it is the oldest of "
+                 << "too many that have not logged in; max.unauthenticated.connections is "
+                 << options_.max_unauthenticated << " (" << *held_back
+                 << " more since the last such line)";
+  }
+  finish(Close::kTimeout);
+}
+
+void TcpLink::end_login(bool logged_in) {
+  if (login_ == 0) return;
+  login_timer_.cancel();
+  login_waits_ = false;
+  ticket_.end_login(std::exchange(login_, 0), logged_in, loop_.now());
 }
 
 void TcpLink::end_security() {
-  if (login_ != 0) ticket_.end_login(std::exchange(login_, 0));
+  end_login(/*logged_in=*/false);
   if (tls_ != nullptr) std::exchange(tls_, nullptr)->shut_down();
 }
 

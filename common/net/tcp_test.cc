@@ -55,6 +55,7 @@ class Tcp : public testing::Test {
                                         [this](Channel, LinkPtr link) {
                                           auto& a = *accepted_.emplace_back(new Accepted);
                                           a.link = std::move(link);
+                                          if (needs_login_) a.link->limit_frames(100);
                                           a.link->start(a.sink);
                                         });
     ASSERT_TRUE(listening.ok()) << listening.status();
@@ -83,7 +84,30 @@ class Tcp : public testing::Test {
   std::optional<TcpTransport> transport_;
   std::unique_ptr<Listening> listening_;
   std::vector<std::unique_ptr<Accepted>> accepted_;
+  bool needs_login_ = false;
 };
+
+TEST_F(Tcp, AConnectionIsReadOnceAnEarlierOneHasLoggedInOrHasStalled) {
+  needs_login_ = true;
+  TcpOptions options;
+  options.max_unauthenticated = 1;
+  listen(options);
+  std::vector<Fd> clients;
+  for (int i = 0; i < 3; ++i) {
+    write_all(clients.emplace_back(raw_connection()).get(), std::string_view("\0\0\0\1x", 5));
+  }
+  const auto is_read = [&](size_t index) { return !accepted_[index]->sink.frames.empty(); };
+  ASSERT_TRUE(run([&] { return accepted_.size() == 3 && is_read(0); }));
+  EXPECT_FALSE(is_read(1));
+  accepted_[0]->link->limit_frames(SIZE_MAX);
+  ASSERT_TRUE(run([&] { return is_read(1); }));
+  EXPECT_FALSE(is_read(2));
+  ASSERT_TRUE(run([&] { return is_read(2); }));
+  EXPECT_EQ(accepted_[0]->sink.why, std::nullopt);
+  EXPECT_EQ(accepted_[1]->sink.why, Close::kTimeout);
+  EXPECT_EQ(transport_->stats().login_waits, 2U);
+  EXPECT_EQ(transport_->stats().over_max_unauthenticated, 1U);
+}
 
 TEST_F(Tcp, AFrameOfMoreThanTheLimitClosesTheConnectionWhenItIsAnnounced) {
   TcpOptions options;

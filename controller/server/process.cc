@@ -112,7 +112,7 @@ void remove_world_permissions(const std::string& directory, Conditions& conditio
 ControllerProcess::ControllerProcess(ControllerConfig config, Events events)
     : config_(std::move(config)),
       events_(std::move(events)),
-      memory_(make_memory_budget(config_.memory, kControllerUserBytes)),
+      memory_(make_controller_budget(config_.memory, process_memory_limit())),
       audit_(open_audit_log(config_.audit, config_.directory,
                             "controller-" + std::to_string(config_.node.value()))),
       authorizer_(acl::Authorizer::make(config_.authorizer, *audit_)),

@@ -38,7 +38,7 @@ Authenticator::Authenticator(ServerSettings settings, Seams seams)
     : settings_(std::move(settings)),
       seams_(std::move(seams)),
       digest_key_(random_text()),
-      queue_(seams_.checks) {
+      queue_(seams_.checks, settings_.max_checks) {
   for (const auto& [name, listener] : settings_.listeners) add_key_cache(listener.tokens);
   add_key_cache(settings_.header.tokens);
 }
@@ -48,7 +48,7 @@ void Authenticator::add_key_cache(const TokenSettings& tokens) {
   std::unique_ptr<KeyCache>& cache = key_caches_[{tokens.jwks_url, tokens.jwks_ca_file}];
   if (cache != nullptr) return;
   cache = std::make_unique<KeyCache>([this, &tokens] { return seams_.fetch_keys(tokens); },
-                                     tokens.jwks_refresh, seams_.fetches);
+                                     tokens.jwks_refresh, settings_.max_checks, seams_.fetches);
 }
 
 void Authenticator::collect(const Authenticator* authenticator, Exposition& into) {

@@ -167,13 +167,26 @@ TEST_F(AuthenticatorTest, AnUnknownKeyCausesOneFetchAndAFailedFetchKeepsTheKeys)
 }
 
 TEST_F(AuthenticatorTest, AFloodFromOneAddressDoesNotShutOutAnother) {
-  CheckQueue queue(thread_);
+  CheckQueue queue(thread_, 256);
   std::string order;
   for (int i = 0; i < 1000; ++i) queue.add("a", [&](bool run) { order += run ? "a" : ""; });
   queue.add("b", [&](bool run) { order += run ? "b" : ""; });
   simulation_.run_for(std::chrono::seconds(1));
-  EXPECT_EQ(order.size(), CheckQueue::kMaxQueued);
+  EXPECT_EQ(order.size(), 256U);
   EXPECT_EQ(order.find('b'), 1u);
+}
+
+TEST_F(AuthenticatorTest, ACheckThatHasWaitedTooLongIsNotRun) {
+  CheckQueue queue(thread_, 256);
+  std::string outcomes;
+  const auto note = [&](bool run) { outcomes += run ? "run " : "dropped "; };
+  simulation_.pause("node");
+  queue.add("a", note);
+  simulation_.run_for(2 * CheckQueue::kMaxWait);
+  queue.add("a", note);
+  simulation_.resume("node");
+  simulation_.run_for(std::chrono::seconds(1));
+  EXPECT_EQ(outcomes, "dropped run ");
 }
 
 }  // namespace

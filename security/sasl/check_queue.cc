@@ -8,11 +8,13 @@
 namespace barnabas::sasl {
 
 void CheckQueue::add(const std::string& address, Check check) {
+  check = [&clock = thread_.clock(), due = thread_.now() + kMaxWait,
+           inner = std::move(check)](bool run) mutable { inner(run && clock.now() < due); };
   Check dropped;
   {
     MutexLock lock(mutex_);
     by_address_[address].push_back(std::move(check));
-    if (queued_ < kMaxQueued) {
+    if (queued_ < max_queued_) {
       ++queued_;
       return thread_.post([this] { run_next(); });
     }

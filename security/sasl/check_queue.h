@@ -16,13 +16,16 @@ namespace barnabas::sasl {
 
 class CheckQueue {
  public:
-  static constexpr size_t kMaxQueued = 256;
+  // Half of the default time for a login. Under overload, the thread would otherwise spend its time
+  // on connections that have timed out.
+  static constexpr Duration kMaxWait = std::chrono::seconds(5);
 
   // `thread` must stop before this object is destroyed.
-  explicit CheckQueue(Executor& thread) : thread_(thread) {}
+  CheckQueue(Executor& thread, size_t max_queued) : thread_(thread), max_queued_(max_queued) {}
 
-  // Called once: on the thread with true, or on any thread with false if the queue had no room. A
-  // full queue drops the newest check of the address that has the most.
+  // Called once: on the thread with true, or on any thread with false if the queue had no room or
+  // the check has waited for kMaxWait. A full queue drops the newest check of the address that has
+  // the most.
   using Check = absl::AnyInvocable<void(bool run)>;
   void add(const std::string& address, Check check);
 
@@ -30,6 +33,7 @@ class CheckQueue {
   void run_next();
 
   Executor& thread_;
+  const size_t max_queued_;
   Mutex mutex_;
   std::map<std::string, std::deque<Check>> by_address_ GUARDED_BY(mutex_);  // none is empty
   std::string last_served_ GUARDED_BY(mutex_);

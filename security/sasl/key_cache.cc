@@ -20,8 +20,11 @@ void keep_grants(const KeySet& old, KeySet& next) {
 
 }  // namespace
 
-KeyCache::KeyCache(Fetch fetch, Duration refresh_interval, Executor& thread)
-    : fetch_(std::move(fetch)), refresh_interval_(refresh_interval), thread_(thread) {
+KeyCache::KeyCache(Fetch fetch, Duration refresh_interval, size_t max_waiters, Executor& thread)
+    : fetch_(std::move(fetch)),
+      refresh_interval_(refresh_interval),
+      max_waiters_(max_waiters),
+      thread_(thread) {
   thread_.post([this] { fetch_now(); });
 }
 
@@ -38,7 +41,7 @@ std::string KeyCache::trouble() const {
 void KeyCache::refresh(Refreshed done) {
   {
     MutexLock lock(mutex_);
-    if (waiters_.size() < kMaxWaiters) {
+    if (waiters_.size() < max_waiters_) {
       if (waiters_.empty()) thread_.post([this] { fetch_at(fetched_at_ + kMinFetchInterval); });
       waiters_.push_back(std::move(done));
       return;

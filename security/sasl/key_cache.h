@@ -24,11 +24,10 @@ class KeyCache {
   // Tokens with invented key ids cannot cause more fetches than this allows.
   static constexpr Duration kMinFetchInterval = std::chrono::seconds(2);
   static constexpr Duration kRetryInterval = std::chrono::seconds(10);
-  static constexpr size_t kMaxWaiters = 256;
 
   using Fetch = std::function<absl::StatusOr<std::string>()>;
   // `thread` must stop before this object is destroyed.
-  KeyCache(Fetch fetch, Duration refresh_interval, Executor& thread);
+  KeyCache(Fetch fetch, Duration refresh_interval, size_t max_waiters, Executor& thread);
 
   // Never nullptr; empty before the first successful fetch.
   std::shared_ptr<const KeySet> keys() const;
@@ -45,6 +44,7 @@ class KeyCache {
 
   const Fetch fetch_;
   const Duration refresh_interval_;
+  const size_t max_waiters_;
   Executor& thread_;
   // On thread_.
   Timer timer_{thread_};

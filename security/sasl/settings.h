@@ -100,6 +100,8 @@ struct ServerSettings {
   SETTING(Duration, failure_delay, "connection.failed.authentication.delay.ms", kInt, "100",
           "Delay before a failed login gets its response.", .min = 0, .max = 60'000,
           .kafka_min = 0);
+  // Passwords and tokens that wait for a check, or for keys. A broker allows one for each login.
+  size_t max_checks = 256;
   DelegationSettings delegation = {};
   friend bool operator==(const ServerSettings&, const ServerSettings&) = default;
 };

@@ -32,7 +32,7 @@ namespace barnabas::storage {
 
 class TailBudget {
  public:
-  // Named limit: all tail caches of one disk together.
+  // Named limit: all tail caches together. A broker with much memory raises it.
   static constexpr size_t kDefaultBytes = size_t{64} << 20;
   explicit TailBudget(size_t bytes) : all_(bytes), left_(static_cast<int64_t>(bytes)) {}
 

@@ -22,7 +22,7 @@ namespace barnabas::storage {
 
 class FileCache {
  public:
-  static constexpr size_t kDefaultLimit = 4096;  // named limit: open segment files per disk
+  static constexpr size_t kDefaultLimit = 4096;  // named limit; a large broker raises it
 
   class Slot {
    public:

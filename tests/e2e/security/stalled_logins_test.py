@@ -1,6 +1,7 @@
 """5,000 connections that stall before they authenticate do not stop a broker or take its memory
-(CVE-2022-34917, CVE-2024-2511)."""
+(CVE-2022-34917, CVE-2024-2511). A burst of valid logins waits its turn."""
 
+import concurrent.futures
 import contextlib
 import re
 import resource
@@ -36,7 +37,7 @@ class StalledLogins(TlsTest):
         cls.cluster.settings.update({
             "listeners": f"SSL://{cls.cluster.bootstrap},SASL_PLAINTEXT://127.0.0.1:{cls.sasl_port},"
                          f"SASL_SSL://127.0.0.1:{cls.sasl_port + 1}",
-            "sasl.enabled.mechanisms": "SCRAM-SHA-256"})
+            "sasl.enabled.mechanisms": "SCRAM-SHA-256", "max.unauthenticated.connections": 1024})
 
     def test_the_broker_keeps_serving_within_256_mib(self):
         most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -74,6 +75,26 @@ class StalledLogins(TlsTest):
             peak = int(re.search(r"VmHWM:\s+(\d+) kB", status.read())[1]) << 10
         print(f"peak resident memory: {peak >> 20} MiB")
         self.assertLess(peak, MEMORY_CAP)
+
+
+class LoginBurst(TlsTest):
+    @classmethod
+    def prepare(cls):
+        cls.sasl_port = harness.free_ports(1)
+        cls.cluster.settings.update({
+            "listeners": f"SSL://{cls.cluster.bootstrap},SASL_PLAINTEXT://127.0.0.1:{cls.sasl_port}",
+            "sasl.enabled.mechanisms": "PLAIN", "max.unauthenticated.connections": 8,
+            "listener.name.sasl_plaintext.plain.sasl.jaas.config":
+                'org.apache.kafka.common.security.plain.PlainLoginModule required user_app="example";'})
+
+    def test_clients_beyond_the_limit_wait_and_log_in(self):
+        def is_served(connection):
+            connection.log_in("PLAIN", "\0app\0example")
+            return connection.ask(wire.metadata()) is not None
+
+        clients = [self.enterContext(wire.Connection(self.sasl_port)) for _ in range(100)]
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            self.assertEqual(sum(pool.map(is_served, clients)), len(clients))
 
 
 if __name__ == "__main__":
