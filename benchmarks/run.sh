@@ -4,6 +4,7 @@
 #   benchmarks/run.sh [compare]     Barnabas and Apache Kafka, or another build, in turn: JSON, a table and a chart
 #   benchmarks/run.sh publish FILE  writes such results into the performance page, and its chart
 #   benchmarks/run.sh sizing        real brokers with many partitions, producers and gigabytes
+#   benchmarks/run.sh scaling       how work grows with partitions and spreads over threads; estimates a larger broker
 #   benchmarks/run.sh main          start-up, idle cost and failover of Barnabas alone
 #   benchmarks/run.sh beside-build  this build against another one
 #   benchmarks/run.sh beside-kafka  CPU against Kafka at equal durability
@@ -22,7 +23,7 @@ case ${1:-} in
   *) name=${1//-/_} && shift ;;
 esac
 case $name in
-  compare | publish | sizing) script=suite/$name.py ;;
+  compare | publish | scaling | sizing) script=suite/$name.py ;;
   main) script=measure.py ;;
   beside_*) script=$name.py ;;
   *) script=measure_$name.py ;;

@@ -1,13 +1,15 @@
-// Many producers that each repeat one prebuilt request. They are plain sockets on one thread,
+// Many producers that each repeat prebuilt requests. They are plain sockets on one thread,
 // because librdkafka starts five threads per producer and would be all that is measured.
 
 #include <sys/epoll.h>
 
+#include <algorithm>
 #include <array>
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
 #include <deque>
+#include <span>
 
 #include "benchmarks/kload/client.h"
 #include "benchmarks/kload/modes.h"
@@ -20,18 +22,19 @@ namespace {
 
 struct Sender {
   int socket;
-  std::string request;
+  std::vector<std::string> requests;  // sent in turn
+  size_t sent = 0;
   std::deque<int64_t> sent_at{};  // of the requests in flight
 
   void send() {
     sent_at.push_back(now_ns());
-    send_frame(socket, request);
+    send_frame(socket, requests[sent++ % requests.size()]);
   }
 };
 
 // Produce version 3 with acks=all.
-std::string produce_frame(const std::string& topic, int32_t partition, int64_t records,
-                          size_t size) {
+std::string produce_frame(const std::string& topic, std::span<const Leader> partitions,
+                          int64_t records, size_t size) {
   kafka::BatchBuilder builder;
   for (int64_t i = 0; i < records; ++i) {
     builder.append(int64_t{std::time(nullptr)} * 1000, std::nullopt, std::string(size, 'x'));
@@ -41,16 +44,28 @@ std::string produce_frame(const std::string& topic, int32_t partition, int64_t r
   out.write_int16(-1);  // transactional id
   out.write_int16(-1);  // acks
   out.write_int32(30'000);
-  write_partition(out, topic, partition);
-  out.write_int32(static_cast<int32_t>(batch.size()));
-  out.write_bytes(batch);
+  out.write_int32(1);
+  out.write_int16(static_cast<int16_t>(topic.size()));
+  out.write_bytes(topic);
+  out.write_int32(static_cast<int32_t>(partitions.size()));
+  for (const Leader& leader : partitions) {
+    out.write_int32(leader.partition);
+    out.write_int32(static_cast<int32_t>(batch.size()));
+    out.write_bytes(batch);
+  }
   return finish_request(std::move(out));
 }
 
-bool is_acknowledged(const std::string& response, const std::string& topic) {
+void count_response(const std::string& response, const std::string& topic, uint64_t per_batch,
+                    Tally& tally) {
   ByteReader in(response);
-  in.read_bytes(18 + topic.size());  // up to the only partition's error code
-  return in.read_int16() == 0 && in.ok();
+  in.read_bytes(10 + topic.size());  // up to the number of partitions
+  for (int32_t left = in.read_int32(); left > 0 && in.ok(); --left) {
+    in.read_int32();  // index
+    (in.read_int16() == 0 ? tally.acked : tally.failed) += per_batch;
+    in.read_bytes(16);  // base offset and append time
+  }
+  if (!in.ok()) die("malformed Produce response");
 }
 
 }  // namespace
@@ -60,16 +75,22 @@ int crowd(const Options& options, const Servers& servers) {
   const int64_t per_batch = options.number("batch-records", 1);
   const int64_t in_flight = options.number("in-flight", 1);
   const int64_t size = options.number("size", 1024);
-  if (per_batch < 1 || in_flight < 1 || size < 0) {
-    die("--batch-records and --in-flight must be positive, and --size not negative");
+  const int64_t spread = options.number("spread", 0);
+  if (per_batch < 1 || in_flight < 1 || size < 0 || spread < 0) {
+    die("--batch-records and --in-flight must be positive, and --size and --spread not negative");
   }
   const std::vector<Leader> leaders = leaders_of(options, topic);
   std::vector<Sender> senders;
   for (int64_t i = 0; i < options.number("producers", 100); ++i) {
     const Leader& leader = leaders[static_cast<size_t>(i) % leaders.size()];
-    senders.push_back(
-        {connect_to(leader.host, leader.port),
-         produce_frame(topic, leader.partition, per_batch, static_cast<size_t>(size))});
+    Sender& sender = senders.emplace_back(Sender{connect_to(leader.host, leader.port), {}});
+    const auto own = spread == 0 ? std::span(&leader, 1) : std::span(leaders);
+    const auto step = static_cast<size_t>(std::max<int64_t>(spread, 1));
+    for (size_t first = 0; first < own.size(); first += step) {
+      sender.requests.push_back(
+          produce_frame(topic, own.subspan(first, std::min(step, own.size() - first)), per_batch,
+                        static_cast<size_t>(size)));
+    }
   }
   const int poller = epoll_create1(0);
   const double cpu_before = servers.cpu_seconds(), own_before = own_cpu_seconds();
@@ -87,8 +108,7 @@ int crowd(const Options& options, const Servers& servers) {
     if (count == 0) die("no response within 60 s");
     for (int i = 0; i < count; ++i) {
       auto& sender = *static_cast<Sender*>(events[static_cast<size_t>(i)].data.ptr);
-      (is_acknowledged(read_frame(sender.socket), topic) ? tally.acked : tally.failed) +=
-          static_cast<uint64_t>(per_batch);
+      count_response(read_frame(sender.socket), topic, static_cast<uint64_t>(per_batch), tally);
       const int64_t now = now_ns();
       tally.ack.add(now - sender.sent_at.front());
       sender.sent_at.pop_front();

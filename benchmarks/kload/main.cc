@@ -17,6 +17,7 @@ modes
   txn       --producers (1) producers commit transactions of --records (2) records, after --warmup (1) seconds;
             --rate limits the transactions per second of all together
   crowd     --producers (100) connections repeat one request of --batch-records (1) records, --in-flight (1) at a time
+            --spread N: each goes round all partitions, which need one leader, with a batch for N of them in a request
   reread    fetch the topic from offset 0 to its end and discard the records, which have --size bytes
   delay     relay the loopback --ports FROM:TO[,FROM:TO] with a delay of --one-way-us (500), until stdin ends
   delete    delete the topic

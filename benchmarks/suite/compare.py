@@ -1,9 +1,13 @@
 """Measures Barnabas and Apache Kafka in turn, each at its defaults, and writes JSON, a table and a chart.
 
-    benchmarks/run.sh                              every workload in its setups
+    benchmarks/run.sh                              the twelve published workloads
+    benchmarks/run.sh compare --all                every workload in its setups, which takes hours
     benchmarks/run.sh compare java --setup cloud   some of them
     benchmarks/run.sh compare --other DIRECTORY    against another build of Barnabas, in place of Kafka
     benchmarks/run.sh compare --without-kafka      Barnabas alone, for profiling
+    benchmarks/run.sh compare --barnabas HOST:PORT --kafka HOST:PORT
+                                                   running clusters, each of three or more brokers with a plaintext
+                                                   listener. It creates and deletes topics named load-*. CPU is unknown
 
 local    loopback, and the machine's disk
 tmpfs    no disk
@@ -11,7 +15,8 @@ cloud    1 ms more for a round trip between brokers, and 1.5 ms more for each sy
 secured  SASL_SSL with ACLs for clients, and mutual TLS between nodes
 
 Both clusters have three controllers and three brokers. Topics have three replicas, and producers use acks=all.
-Barnabas syncs every replica before it acknowledges; Kafka does not, except in the flush.messages=1 column.
+Barnabas syncs every replica before it acknowledges, except in the column with acks.durability=replicated.
+Kafka does not, except in the column that --kafka-fsync adds.
 Needs java, Maven, 25 GB of disk, and 12 GB of tmpfs.
 """
 
@@ -32,9 +37,9 @@ import report
 from bench import ClusterError, main
 from kafka_cluster import VERSION
 from setups import SETUPS, Local
-from systems import APART, Figures, System, add_options, start_barnabas, start_kafka, with_fsync
-from turns import Turns
-from workloads import MEMORY_MEASURES, MEMORY_TITLE, WORKLOADS, Measure, Workload
+from systems import APART, Figures, System, add_options, reach, start_barnabas, start_kafka, with_fsync, without_fsync
+from turns import Turns, stayed_warm
+from workloads import MEMORY_MEASURES, MEMORY_TITLE, PUBLISHED, WORKLOADS, Measure, Workload
 
 
 class Comparison(Turns):  # type: ignore[misc, unused-ignore]
@@ -42,24 +47,56 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
         super().__init__(args)
         self.results: dict[str, Any] = {"date": time.strftime("%Y-%m-%d"), "machine": machine.describe(),
                                         "kafka": VERSION, "seconds": args.seconds, "warm_up": args.warm_up,
-                                        "disk": [], "workloads": [], "failed": []}
+                                        "disk": [], "workloads": [], "failed": [], "remote": bool(args.barnabas)}
 
     def run_sections(self, names: list[str]) -> None:
+        if self.args.barnabas or self.args.kafka:
+            self.run_remotely(names)
+        else:
+            self.run_locally(names)
+        if self.results["failed"]:
+            raise ClusterError("measure every workload", "; ".join(self.results["failed"]))
+
+    def chosen(self, names: list[str], setup: str) -> list[Workload]:
+        found = {each.name: each for each in WORKLOADS if each.name in names and setup in each.setups}
+        if self.args.all or self.args.sections or self.args.setup:
+            return list(found.values())
+        return [found[name] for name in PUBLISHED.get(setup, ())]
+
+    def run_remotely(self, names: list[str]) -> None:
+        args = self.args
+        if not args.barnabas or args.other or args.setup or bool(args.kafka) == args.without_kafka:
+            raise ClusterError("measure running clusters", "these options do not fit together", "",
+                               "give --barnabas with either --kafka or --without-kafka, and no --other or --setup")
+        chosen = self.chosen(names, Local.name)
+        if args.sections and (refused := [workload.name for workload in chosen if workload.interferes]):
+            raise ClusterError("measure running clusters", f"{refused[0]} needs the brokers' files or processes")
+        with contextlib.ExitStack() as stack:
+            systems = [stack.enter_context(reach(self, name, address))
+                       for name, address in ((report.BARNABAS, args.barnabas), (report.KAFKA, args.kafka)) if address]
+            self.warm_any_kafka(systems)
+            for workload in (each for each in chosen if not each.interferes):
+                self.measure(workload, workload.title, systems)
+
+    def run_locally(self, names: list[str]) -> None:
         self.probe_disk()
         for setup in self.args.setup or SETUPS:
-            chosen = [workload for workload in WORKLOADS if workload.name in names and setup in workload.setups]
+            chosen = self.chosen(names, setup)
             if not chosen or (setup == "tmpfs" and not self.args.tmpfs):
                 continue
             with self.systems(setup) as systems:
                 if setup == Local.name:
                     self.measure_with_memory(chosen, systems)
                     continue
+                self.warm_any_kafka(systems)
                 for workload in chosen:
                     self.measure(workload, f"{workload.title} ({setup})", systems)
         machine.settle(self.args.settle)
         self.probe_disk()
-        if self.results["failed"]:
-            raise ClusterError("measure every workload", "; ".join(self.results["failed"]))
+
+    def warm_any_kafka(self, systems: list[System]) -> None:
+        if systems[-1].name == report.KAFKA:
+            self.warm_new_kafka(systems[-1])
 
     def probe_disk(self) -> None:
         self.results["disk"].append(machine.probe_disk(self.args.dir, self.args.probe_seconds))
@@ -68,8 +105,9 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
     def measure_with_memory(self, workloads: list[Workload], systems: list[System]) -> None:
         """Memory is read before the workloads that interfere, because some of them restart the brokers."""
         idle = {system.name: system.memory_mib() for system in systems}
+        self.warm_any_kafka(systems)
         for workload in (each for each in workloads if not each.interferes):
-            self.measure(workload, workload.title, systems, with_synced=workload.writes)
+            self.measure(workload, workload.title, systems)
         memory = {each.name: [{"idle_mib": idle[each.name], "loaded_mib": each.memory_mib()}] for each in systems}
         for workload in (each for each in workloads if each.interferes):
             self.measure(workload, workload.title, systems)
@@ -88,7 +126,6 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
                 elif not self.args.without_kafka:
                     systems.append(start_kafka(self, setup))
                 machine.settle(self.args.settle)
-                self.kafka_is_new = True
                 yield systems
         finally:
             for cluster in list(self.clusters):
@@ -96,24 +133,34 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
             shutil.rmtree(self.args.dir)
             self.args.dir = disk
 
-    def measure(self, workload: Workload, title: str, systems: list[System], with_synced: bool = False) -> None:
-        """A workload that fails does not end the run, which takes an hour or more."""
+    def measure(self, workload: Workload, title: str, systems: list[System]) -> None:
+        """A workload that fails does not end the run."""
         print(title, flush=True)
         try:
-            self.measure_in_turns(workload, title, systems, with_synced)
+            self.measure_in_turns(workload, title, systems)
         except ClusterError as error:
             print(error, flush=True)
             self.results["failed"].append(title)
 
-    def measure_in_turns(self, workload: Workload, title: str, systems: list[System], with_synced: bool) -> None:
-        runs = self.collect(self.turns(workload.session, systems,
-                                       None if workload.interferes else workload.measures[0].key))
-        warm_up = self.warm_up
-        if workload.interferes and report.KAFKA in runs:
-            warm_up = {"warm": False, "runs": []}
+    def measure_in_turns(self, workload: Workload, title: str, systems: list[System]) -> None:
+        has_kafka = systems[-1].name == report.KAFKA
+        taking_turns = [*systems, without_fsync(systems[0])] if has_kafka and workload.writes else systems
+        has_p99 = any(measure.key == "p99_ms" for measure in workload.measures)
+        samples = self.args.samples if has_p99 else 0
+        warm_by = None if workload.interferes else workload.measures[0].key
+        deadline = time.monotonic() + self.args.warm_up
+        while True:
+            runs = self.collect(self.turns(workload.session, taking_turns, warm_by, samples))
+            warm_up = (self.warm_up or {"warm": False, "runs": []}) if has_kafka else None
+            if warm_up is None or not warm_up["warm"] or stayed_warm(runs[report.KAFKA]):
+                break
+            warm_up["warm"] = False
+            if time.monotonic() > deadline:
+                break
+            print("  Kafka was compiling again, so the turns are repeated", flush=True)
         # Afterwards, because it takes Kafka through other code, which its JIT then compiles.
-        if with_synced and warm_up is not None:
-            runs |= self.collect(self.turns(workload.session, [with_fsync(systems[1])]))
+        if has_kafka and workload.writes and self.args.kafka_fsync:
+            runs |= self.collect(self.turns(workload.session, [with_fsync(systems[1])], samples=samples))
         self.keep(title, workload.measures, runs, warm_up)
 
     @staticmethod
@@ -139,19 +186,28 @@ class Comparison(Turns):  # type: ignore[misc, unused-ignore]
         if self.args.other:
             return
         out.with_suffix(".svg").write_text(report.chart(self.results), encoding="utf-8")
-        print(f"Wrote {out} and {out.with_suffix('.svg')}. To update the docs: benchmarks/run.sh publish {out}")
+        advice = "" if self.args.barnabas else f" To update the docs: benchmarks/run.sh publish {out}"
+        print(f"Wrote {out} and {out.with_suffix('.svg')}.{advice}")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--warm-up", type=int, default=120, metavar="SECONDS",
-                        help="the longest time to warm Kafka on each workload but the first (default: 120)")
+                        help="the longest time to warm Kafka on each workload; a new Kafka first gets up to 2.5 times "
+                             "that (default: 120)")
+    parser.add_argument("--all", action="store_true", help="also the workloads that are not published")
+    parser.add_argument("--samples", type=int, default=1000,
+                        help="a run that reports a p99 lasts until it has this many latencies (default: 1000)")
+    parser.add_argument("--kafka-fsync", action="store_true", help="add a column for Kafka with flush.messages=1")
+    parser.add_argument("--barnabas", metavar="HOST:PORT", help="the bootstrap address of a running Barnabas cluster")
+    parser.add_argument("--kafka", metavar="HOST:PORT", help="the bootstrap address of a running Kafka cluster")
     parser.add_argument("--tmpfs", default="/dev/shm", metavar="DIRECTORY",
                         help="the directory of the setup tmpfs; '' skips it (default: /dev/shm)")
     parser.add_argument("--setup", action="append", choices=list(SETUPS), help="repeatable (default: all)")
     parser.add_argument("--other", metavar="DIRECTORY", help="the daemons of another build")
     parser.add_argument("--without-kafka", action="store_true", help="measure Barnabas alone")
     parser.add_argument("--probe-seconds", type=float, default=3, help="of each disk probe (default: 3)")
-    add_options(parser, runs=3, seconds=3, dir="/var/tmp", out=os.path.join(tempfile.gettempdir(), "comparison.json"))
+    add_options(parser, runs=3, seconds=3, settle=2, dir="/var/tmp",
+                out=os.path.join(tempfile.gettempdir(), "comparison.json"))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Measures the machine itself: the disk's limits, its counters, and the CPU time of processes."""
 
+import contextlib
 import mmap
 import os
 import platform
@@ -19,6 +20,20 @@ QUIET_SHARE = 0.15  # of the machine's CPU
 def cpu_seconds(pid: int) -> float:
     """Reads the process's CPU clock, as clock_getcpuclockid(3) names it. /proc only has steps of 10 ms."""
     return time.clock_gettime((~pid << 3) | 2)
+
+
+def thread_seconds(pid: int) -> dict[str, float]:
+    """CPU time of each thread that is running, by its id."""
+    seconds = {}
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # the thread has ended
+            seconds[task.name] = int((task / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
+
+
+def bytes_read(pid: int) -> int:
+    """By read(2) and its relatives and by sendfile(2), also from the page cache. Mapped pages do not count."""
+    return int(Path(f"/proc/{pid}/io").read_text().split()[1])
 
 
 def jit_seconds(pid: int) -> float:

@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 BARNABAS, KAFKA, KAFKA_SYNCED = "Barnabas", "Kafka", "Kafka, flush.messages=1"
-OTHER_BUILD = "Other build"
+REPLICATED, OTHER_BUILD = "Barnabas, replicated", "Other build"
+HEADINGS = {KAFKA_SYNCED: "Kafka with fsync"}
 DEVICE_KEYS = ("device_writes_per_record", "device_bytes_per_byte")
 Results = dict[str, Any]
 
@@ -18,20 +19,23 @@ class Row:
     workload: str
     label: str
     higher_is_better: bool
-    values: dict[str, list[float]]  # by system, in the order of the turns
+    values: dict[str, list[float]]  # by system, in the order of the turns; empty: unknown
     warm: bool
 
     def median(self, system: str) -> float | None:
-        return statistics.median(self.values[system]) if system in self.values else None
+        return statistics.median(self.values[system]) if self.values.get(system) else None
 
-    def ratios(self) -> list[float]:
+    def cell(self, system: str) -> str:
+        return "unknown" if self.values.get(system) == [] else number(self.median(system))
+
+    def ratios(self, system: str = BARNABAS) -> list[float]:
         """Barnabas / the other system within each turn, so that a change in the machine's speed cancels out."""
         other = self.values.get(KAFKA) or self.values.get(OTHER_BUILD, [])
-        return [ours / theirs for ours, theirs in zip(self.values[BARNABAS], other, strict=False)]
+        return [ours / theirs for ours, theirs in zip(self.values.get(system, []), other, strict=False)]
 
-    def advantage(self) -> float:
+    def advantage(self, system: str = BARNABAS) -> float:
         """Above 1 where Barnabas is better."""
-        ratio = statistics.median(self.ratios())
+        ratio = statistics.median(self.ratios(system))
         return ratio if self.higher_is_better else 1 / ratio
 
 
@@ -39,7 +43,8 @@ def rows(results: Results) -> Iterator[Row]:
     for workload in results["workloads"]:
         warm = workload["warm_up"] is None or workload["warm_up"]["warm"]
         for measure in workload["measures"]:
-            values = {system: [run[measure["key"]] for run in runs] for system, runs in workload["runs"].items()}
+            values = {system: [run[measure["key"]] for run in runs if measure["key"] in run]
+                      for system, runs in workload["runs"].items()}
             yield Row(workload["title"], measure["label"], measure["higher_is_better"], values, warm)
 
 
@@ -58,35 +63,42 @@ def markdown(header: list[str], lines: list[list[str]]) -> str:
     return "".join(f"| {' | '.join(line)} |\n" for line in [header, ["---"] * len(header), *lines])
 
 
-def ratio_cell(row: Row) -> str:
-    ratios = row.ratios()
+def ratio_cell(row: Row, system: str) -> str:
+    ratios = row.ratios(system)
     if not ratios:
         return ""
     middle = number(statistics.median(ratios), 2)
     spread = f" ({number(min(ratios), 2)}-{number(max(ratios), 2)})" if len(ratios) > 1 else ""
-    return (f"*{middle}*" if row.advantage() < 1 else middle) + spread
+    return (f"*{middle}*" if row.advantage(system) < 1 else middle) + spread
+
+
+def measured(results: Results, *systems: str) -> list[str]:
+    return [name for name in systems if any(name in workload["runs"] for workload in results["workloads"])]
 
 
 def table(results: Results) -> str:
-    other = OTHER_BUILD if any(OTHER_BUILD in row.values for row in rows(results)) else KAFKA
+    other = OTHER_BUILD if measured(results, OTHER_BUILD) else KAFKA
+    ours = [BARNABAS, *measured(results, REPLICATED)]
+    systems = [*ours, other, *measured(results, KAFKA_SYNCED)]
     lines, last = [], ""
     for row in rows(results):
         title = "" if row.workload == last else row.workload + ("" if row.warm else " †")
         last = row.workload
-        lines.append([title, row.label, *(number(row.median(name)) for name in (BARNABAS, other, KAFKA_SYNCED)),
-                      ratio_cell(row)])
-    return markdown(["Workload", "Measure", BARNABAS, other, "Kafka with fsync", f"Barnabas / {other}"], lines)
+        lines.append([title, row.label, *map(row.cell, systems), *(ratio_cell(row, name) for name in ours)])
+    return markdown(["Workload", "Measure", *(HEADINGS.get(name, name) for name in systems),
+                     *(f"{name} / {other}" for name in ours)], lines)
 
 
 def writes_table(results: Results) -> str:
     def cell(runs: list[dict[str, float]]) -> str:
-        keys = [key for key in DEVICE_KEYS if key in runs[0]]
+        keys = [key for key in DEVICE_KEYS if runs and key in runs[0]]
         return "; ".join(number(statistics.median(run[key] for run in runs), 2) for key in keys)
 
-    lines = [[workload["title"], *(cell(workload["runs"][name]) for name in (BARNABAS, KAFKA, KAFKA_SYNCED))]
-             for workload in results["workloads"] if KAFKA_SYNCED in workload["runs"]]
+    systems = measured(results, BARNABAS, REPLICATED, KAFKA, KAFKA_SYNCED)
+    lines = [[workload["title"], *(cell(workload["runs"].get(name, [])) for name in systems)]
+             for workload in results["workloads"] if workload["runs"].keys() & {REPLICATED, KAFKA_SYNCED}]
     title = "Device writes per record; bytes per uncompressed value byte and replica"
-    return markdown([title, BARNABAS, KAFKA, "Kafka with fsync"], [line for line in lines if line[1]])
+    return markdown([title, *(HEADINGS.get(name, name) for name in systems)], [line for line in lines if line[1]])
 
 
 def conditions(results: Results) -> str:
@@ -94,11 +106,14 @@ def conditions(results: Results) -> str:
         return " and ".join(number(probe[key]) for probe in results["disk"])
 
     machine = results["machine"]
+    samples = [run["samples"] for workload in results["workloads"] for runs in workload["runs"].values() for run in runs
+               if "samples" in run and any(measure["key"] == "p99_ms" for measure in workload["measures"])]
     return (f"Measured on {results['date']} against Kafka {results['kafka']}, with `--seconds {results['seconds']} "
             f"--warm-up {results['warm_up']}`:\n"
             f"{machine['cores']} cores of an {machine['cpu']}, {machine['memory_gib']} GiB, Linux {machine['linux']}.\n"
             f"Before and after, the disk wrote {probed('mb_s')} MB/s, which three replicas share. A synced 4 KiB write "
             f"took {probed('sync_write_p50_us')} µs at p50, and {probed('sync_write_p99_us')} µs at p99.\n"
+            + (f"Each turn of a row with a p99 has at least {min(samples):,.0f} samples.\n" if samples else "")
             + "".join(f"Not measured, because it failed: {title}.\n" for title in results.get("failed", [])))
 
 

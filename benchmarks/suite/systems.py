@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import json
 import os
+import secrets
 import subprocess
 import time
 import unittest.mock
@@ -16,9 +17,11 @@ from typing import Any, ClassVar
 import machine
 from bench import FAST, Cluster, ClusterError, each, processes, wait_until
 from kafka_cluster import START_SECONDS_MAX, Kafka, fetch_jars
-from report import BARNABAS, KAFKA, KAFKA_SYNCED, OTHER_BUILD
+from report import BARNABAS, KAFKA, KAFKA_SYNCED, OTHER_BUILD, REPLICATED
 from setups import TOPIC_PREFIX, Local
 
+# A cluster on other machines may have topics of its own, or of another run.
+TOPIC_STEM = f"{TOPIC_PREFIX}{secrets.token_hex(3)}-"
 TOPIC_NUMBERS = itertools.count()
 APART = 20  # the ports of the second cluster, as in Bench.fresh()
 # For both systems: a compaction starts soon after it is asked for, and deleted segments do not fill the disk.
@@ -28,6 +31,13 @@ PATIENCE_MS = 300_000  # with many partitions, Kafka can take a minute to acknow
 
 Figures = dict[str, float]
 Run = Callable[[int], Figures]  # takes seconds
+
+
+def client_figures(result: dict[str, Any]) -> Figures:
+    figures: Figures = {key: result[key] for key in ("mb_s", "records_s") if key in result}
+    if latency := result.get("e2e_us") or result.get("ack_us") or result.get("commit_us"):
+        figures |= {"p50_ms": latency["p50"] / 1000, "p99_ms": latency["p99"] / 1000, "samples": latency["n"]}
+    return figures
 
 
 @dataclass
@@ -91,7 +101,7 @@ class System:
 
     def create(self, partitions: int, replicas: int = REPLICAS, config: str = "") -> tuple[str, float]:
         """The new topic's name, and the seconds until a client saw all its leaders."""
-        name = f"{TOPIC_PREFIX}{next(TOPIC_NUMBERS)}"
+        name = f"{TOPIC_STEM}{next(TOPIC_NUMBERS)}"
         result = self.kload("create", name, "--partitions", partitions, "--rf", replicas,
                             "--config", ",".join(filter(None, (self.topic_config, config))))
         return name, result["leaders_s"]
@@ -127,6 +137,13 @@ class System:
     def jit_seconds(self) -> float:
         return sum(machine.jit_seconds(node.pid) for node in self.cluster.nodes)
 
+    def with_jit_share(self, load: Callable[[], Figures]) -> Figures:
+        """Adds the compilers' share of the CPU, for a load that is not metered."""
+        jit, cpu = self.jit_seconds(), self.cpu_seconds()
+        figures = load()
+        cpu = self.cpu_seconds() - cpu
+        return figures | {"jit_share": max(0, self.jit_seconds() - jit) / cpu} if cpu > 0 else figures
+
     def memory_mib(self) -> float:
         return float(sum(processes.memory_kib(node.pid)[0] for node in self.cluster.nodes) / 1024)
 
@@ -140,11 +157,9 @@ class System:
         result = self.last_metered = load()
         cpu, jit = self.cpu_seconds() - cpu, max(0, self.jit_seconds() - jit)
         records = result["records"]
-        figures: Figures = {key: result[key] for key in ("mb_s", "records_s") if key in result}
+        figures = client_figures(result)
         figures |= {"cpu_s_per_gb": (cpu - jit) / (records * record_bytes / 1e9),
                     "cpu_us_per_record": (cpu - jit) / records * 1e6, "jit_share": jit / cpu}
-        if latency := result.get("e2e_us") or result.get("ack_us"):
-            figures |= {"p50_ms": latency["p50"] / 1000, "p99_ms": latency["p99"] / 1000}
         if writes is not None:
             if self.bench.args.settle:
                 os.sync()  # counts the writeback that a system has put off
@@ -156,7 +171,7 @@ class System:
 
 def add_options(parser: argparse.ArgumentParser, **defaults: object) -> None:
     parser.add_argument("--settle", type=float, default=5, metavar="SECONDS",
-                        help="the longest wait for a quiet machine before a run (default: 5)")
+                        help="the longest wait for a quiet machine before a run (default: %(default)s)")
     parser.set_defaults(**defaults)
 
 
@@ -187,6 +202,41 @@ class KafkaSystem(System):
         self.cluster.nodes[broker].start(self.cluster.files[broker])
 
 
+@dataclass
+class RemoteCluster:
+    bootstrap: str
+    topics: set[str] = field(default_factory=set)  # that this run has created and not deleted
+    nodes: tuple[()] = ()
+
+
+class RemoteSystem(System):
+    """A cluster on other machines. Its CPU, memory and files are unknown."""
+
+    def create(self, partitions: int, replicas: int = REPLICAS, config: str = "") -> tuple[str, float]:
+        name, seconds = super().create(partitions, replicas, config)
+        self.cluster.topics.add(name)
+        return name, seconds
+
+    def delete(self, topic: str) -> None:
+        self.cluster.topics.discard(topic)
+        self.kload("delete", topic)
+
+    def metered(self, load: Callable[[], dict[str, Any]], record_bytes: int = 1024) -> Figures:
+        self.settle()
+        self.last_metered = load()
+        return client_figures(self.last_metered)
+
+
+@contextlib.contextmanager
+def reach(bench: Any, name: str, bootstrap: str) -> Iterator[System]:
+    system = RemoteSystem(name, bench, RemoteCluster(bootstrap), Local(bench.binaries, bench.args.dir))
+    try:
+        yield system.with_config("file.delete.delay.ms=100")
+    finally:
+        for topic in sorted(system.cluster.topics):
+            system.delete(topic)
+
+
 def once_serving(system: System) -> System:
     deadline = time.monotonic() + START_SECONDS_MAX
     while True:
@@ -200,9 +250,10 @@ def once_serving(system: System) -> System:
             time.sleep(0.5)
 
 
-def start_barnabas(bench: Any, setup: Local | None = None, other: str | None = None) -> System:
+def start_barnabas(bench: Any, setup: Local | None = None, other: str | None = None,
+                   settings: dict[str, int] | None = None) -> System:
     """`other`: the binaries of another build."""
-    cluster = bench.fresh(QUICK_CLEANUP, OwnCluster)
+    cluster = bench.fresh(QUICK_CLEANUP | (settings or {}), OwnCluster)
     cluster.setup = setup or Local(bench.binaries, bench.args.dir)
     cluster.bin = os.path.abspath(other or cluster.bin)
     cluster.patience = START_SECONDS_MAX
@@ -218,6 +269,10 @@ def start_kafka(bench: Any, setup: Local) -> System:
                     os.environ | setup.node_environment())
     bench.clusters.append(cluster)
     return once_serving(KafkaSystem(KAFKA, bench, cluster, setup))
+
+
+def without_fsync(barnabas: System) -> System:
+    return barnabas.with_config("acks.durability=replicated", REPLICATED)
 
 
 def with_fsync(kafka: System) -> System:

@@ -15,12 +15,15 @@ from typing import Any
 import interference
 from bench import ClusterError, each
 from kafka_cluster import JARS, fetch_jars
-from systems import PATIENCE_MS, Figures, Run, System
+from systems import PATIENCE_MS, Figures, Run, System, client_figures
 
 PARTITIONS = 6
 MANY_PARTITIONS = 1000
+FEW_PARTITIONS = 300  # Kafka takes minutes to get warm at creating 1,000
 MANY_RATE = 25  # at 100 records/s, Kafka can run out of two cores, and the row would measure its backlog
 CATCH_UP_RECORDS = 1_000_000
+READERS = 5
+FAN_OUT_RECORDS = 50_000  # for each of --seconds
 # They undo the short waits that the other workloads use.
 LIBRDKAFKA_DEFAULTS = ("retry.backoff.ms=100", "reconnect.backoff.ms=100", "reconnect.backoff.max.ms=10000",
                        "topic.metadata.refresh.fast.interval.ms=250")
@@ -45,7 +48,7 @@ class Workload:
     session: Callable[[System], Session]
     measures: tuple[Measure, ...]  # the first one decides when Kafka is warm
     setups: tuple[str, ...] = ("local",)
-    writes: bool = True  # repeated with flush.messages=1
+    writes: bool = True  # also measured with acks.durability=replicated, and on request with flush.messages=1
     interferes: bool = False  # Kafka gets one run to warm up, because its tails never agree, and counts as cold
 
 
@@ -91,9 +94,8 @@ def transactions(system: System) -> Iterator[Run]:
             system.settle()
             result = system.kload("txn", topic, "--producers", TRANSACTIONAL_PRODUCERS, "--partitions", PARTITIONS,
                                   "--rate", TRANSACTIONS_PER_SECOND, "--seconds", 3 * seconds, "--warmup", 2)
-            return {"p50_ms": result["commit_us"]["p50"] / 1000, "p99_ms": result["commit_us"]["p99"] / 1000,
-                    "transactions_s": result["transactions_s"]}
-        yield run
+            return client_figures(result) | {"transactions_s": result["transactions_s"]}
+        yield lambda seconds: system.with_jit_share(lambda: run(seconds))
 
 
 @contextlib.contextmanager
@@ -103,17 +105,47 @@ def catch_up(system: System, mode: str = "consume") -> Iterator[Run]:
         yield lambda seconds: system.metered(lambda: system.kload(mode, topic, "--count", CATCH_UP_RECORDS))
 
 
+def write_to_readers(system: System, topic: str, records: int) -> dict[str, Any]:
+    """The rate is that of the slowest reader."""
+    with contextlib.ExitStack() as stack:
+        readers = []
+        for _ in range(READERS):
+            readers.append(stack.enter_context(system.start_kload("consume", topic, "--count", PARTITIONS + records)))
+            stack.callback(readers[-1].kill)  # it would wait for ever if the writer fails
+        system.kload("produce", topic, "--count", records)
+        return {"records": records, "mb_s": min(system.result_of(reader)["mb_s"] for reader in readers)}
+
+
 @contextlib.contextmanager
-def create(system: System) -> Iterator[Run]:
+def fan_out(system: System) -> Iterator[Run]:
     def run(seconds: int) -> Figures:
+        with system.topic(PARTITIONS) as topic:
+            return system.metered(lambda: write_to_readers(system, topic, seconds * FAN_OUT_RECORDS))
+    yield run
+
+
+@contextlib.contextmanager
+def create(system: System, partitions: int = MANY_PARTITIONS) -> Iterator[Run]:
+    def run() -> Figures:
         system.settle()
-        topic, led = system.create(MANY_PARTITIONS)
+        topic, led = system.create(partitions)
         try:
-            written = system.touch(topic, MANY_PARTITIONS)
+            written = system.touch(topic, partitions)
         finally:
             system.delete(topic)
         return {"led_s": led, "written_s": led + written}
-    yield run
+    yield lambda seconds: system.with_jit_share(run)
+
+
+def exercise(system: System, seconds: int) -> Figures:
+    """Writes and reads in many small requests, and then in large ones. It works in every setup."""
+    with system.topic(PARTITIONS) as topic:
+        small = system.kload("e2e", topic, "--batch-records", 4, "--queue", 400, "--linger-ms", 0,
+                             "--seconds", 3 * seconds)
+        system.kload("sync", topic, "--seconds", seconds)
+        system.kload("produce", topic, "--queue", 20_000, "--seconds", seconds)
+        system.kload("consume", topic, "--set", "consumer.max.partition.fetch.bytes=65536")
+    return {"records_s": small["records_s"]}
 
 
 @functools.cache
@@ -171,6 +203,7 @@ CPU_PER_GB = Measure("cpu_s_per_gb", "CPU-s per GB")
 RATE_AND_CPU = (THROUGHPUT, CPU_PER_GB)
 RECORDS_AND_CPU = (Measure("records_s", "records/s", higher_is_better=True), CPU_PER_GB)
 LATENCY = (Measure("p50_ms", "p50, ms"), Measure("p99_ms", "p99, ms"))
+CREATION = (Measure("written_s", "s until each has a record"), Measure("led_s", "s until all have leaders"))
 TAILS = (LATENCY[1], Measure("p999_ms", "p99.9, ms"), Measure("work_s", "s that it took"))
 
 
@@ -193,14 +226,15 @@ WORKLOADS = (
              (*LATENCY, Measure("cpu_us_per_record", "CPU µs per record")), ("local", "tmpfs", "cloud")),
     Workload("paced", "200 records/s, end to end", lambda system: paced(system, 200, PARTITIONS), LATENCY,
              ("local", "cloud", "secured")),
+    Workload("fan_out", "One writer, five reading groups", fan_out, (CPU_PER_GB, THROUGHPUT)),
     Workload("catch_up", "Catch-up read", catch_up, RATE_AND_CPU, ("local", "tmpfs", "secured"), writes=False),
     Workload("reread", "Catch-up read that discards the records", lambda system: catch_up(system, "reread"),
              RATE_AND_CPU, writes=False),
     Workload("transactions", "Commits of 50 transactional producers, 50 per second", transactions, LATENCY,
              writes=False),
-    Workload("create", "Create 1,000 partitions", create,
-             (Measure("written_s", "s until each has a record"), Measure("led_s", "s until all have leaders")),
-             writes=False),
+    Workload("create_few", f"Create {FEW_PARTITIONS} partitions", lambda system: create(system, FEW_PARTITIONS),
+             CREATION, writes=False),
+    Workload("create", "Create 1,000 partitions", create, CREATION, writes=False),
     Workload("many", "1,000 partitions, full rate",
              lambda system: full_rate(system, 1024, MANY_PARTITIONS, "--timeout-ms", PATIENCE_MS), RATE_AND_CPU),
     Workload("many_java", "1,000 partitions, Java producer", lambda system: java_defaults(system, MANY_PARTITIONS),
@@ -216,5 +250,10 @@ WORKLOADS = (
              interferes=True),
     interfering("restart", "a rolling restart", interference.rolling_restart),
 )
+# By setup, in the order of the run: a JVM that has served many small requests is warm for large ones too. Every
+# workload in which Kafka wins a row belongs here.
+PUBLISHED = {"local": ("replay", "java", "single", "paced", "bulk", "lz4", "fan_out", "catch_up", "reread",
+                       "create_few"),
+             "cloud": ("single", "paced")}
 MEMORY_TITLE = "Memory of six processes"
 MEMORY_MEASURES = (Measure("idle_mib", "MiB, idle"), Measure("loaded_mib", "MiB, after load"))

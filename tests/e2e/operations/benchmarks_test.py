@@ -17,7 +17,9 @@ sys.path[:0] = FOLDERS
 
 import publish  # noqa: E402
 import report  # noqa: E402
+import scaling  # noqa: E402
 import turns  # noqa: E402
+import workloads  # noqa: E402
 
 
 def results(ours, theirs, higher_is_better, warm=True):
@@ -29,11 +31,41 @@ def results(ours, theirs, higher_is_better, warm=True):
 class Figures(unittest.TestCase):
     def test_a_ratio_is_the_median_of_the_turns(self):
         table = report.table(results([10, 40, 90], [10, 10, 30], True))
-        self.assertIn("| w | <unit> | 40 | 10 |  | 3 (1-4) |\n", table)
+        self.assertIn("| w | <unit> | 40 | 10 | 3 (1-4) |\n", table)
 
     def test_a_lost_row_and_a_cold_kafka_are_marked(self):
-        self.assertIn("| w † | <unit> | 2 | 1 |  | *2* |", report.table(results([2], [1], False, False)))
+        self.assertIn("| w † | <unit> | 2 | 1 | *2* |", report.table(results([2], [1], False, False)))
         self.assertIn("*0.5*", report.table(results([1], [2], True)))
+
+    def test_replicated_topics_have_a_column_and_a_ratio(self):
+        measured = results([2], [1], False)
+        measured["workloads"][0]["runs"][report.REPLICATED] = [{"x": 0.5}]
+        self.assertIn("| w | <unit> | 2 | 0.5 | 1 | *2* | 0.5 |\n", report.table(measured))
+
+    def test_a_run_is_lengthened_until_it_has_enough_samples(self):
+        lengths = []
+
+        def run(seconds):
+            lengths.append(seconds)
+            return {"samples": 200 * seconds}
+
+        sampled = turns.Sampled(run, 1000)
+        self.assertEqual([sampled.measure(3)["samples"] for _ in range(2)], [1200, 1200])
+        self.assertEqual(lengths, [3, 6, 6])
+        with self.assertRaises(turns.ClusterError):
+            turns.Sampled(run, 10**6).measure(3)
+
+    def test_a_later_file_replaces_a_cold_workload(self):
+        again = results([3], [1], False)
+        self.assertEqual(publish.merged([results([2], [1], False, False), again])["workloads"], again["workloads"])
+
+    def test_each_published_workload_exists_in_its_setup(self):
+        known = {(setup, each.name) for each in workloads.WORKLOADS for setup in each.setups}
+        self.assertLessEqual({(setup, name) for setup, names in workloads.PUBLISHED.items() for name in names}, known)
+
+    def test_the_estimate_is_bound_by_the_cores_or_by_the_busiest_thread(self):
+        self.assertEqual(scaling.estimate_mb_s(scaling.Use(2, 1 / 32), 16), 8000)
+        self.assertEqual(scaling.estimate_mb_s(scaling.Use(2, 1 / 4), 16), 2000)
 
     def test_the_chart_shows_a_lost_row_left_of_the_axis(self):
         def bar(ours, theirs):
@@ -54,6 +86,7 @@ class Figures(unittest.TestCase):
         self.assertFalse(warm([100, 100]))
         self.assertFalse(warm([100, 116, 107]))
         self.assertFalse(warm([100, 100, 100], jit_share=0.4))
+        self.assertFalse(turns.stayed_warm([{"jit_share": share} for share in (0.1, 0.4, 0.4)]))
 
     def test_the_page_and_the_chart_show_the_stored_results(self):
         stored = json.loads(publish.RESULTS.read_text())
@@ -85,7 +118,7 @@ class Runs(unittest.TestCase):
             return json.load(file)
 
     def compare(self, *words):
-        measured = self.measure("compare", *words, "--settle", "0", "--probe-seconds", "0.05")
+        measured = self.measure("compare", *words, "--settle", "0", "--probe-seconds", "0.05", "--samples", "0")
         return {workload["title"]: workload["runs"] for workload in measured["workloads"]}
 
     def test_another_build_is_measured_on_a_secured_cluster(self):
@@ -108,10 +141,31 @@ class Runs(unittest.TestCase):
         program = ("import runpy, setups; setups.ONE_WAY_US, setups.SYNC_US = 10_000, 20_000; "
                    "runpy.run_module('compare', run_name='__main__')")
         subprocess.run([sys.executable, "-B", "-c", program, "single", "--without-kafka", "--setup", "cloud",
-                        "--settle", "0", "--probe-seconds", "0.05", *self.options()], check=True, timeout=150,
-                       env={**os.environ, "PYTHONPATH": os.pathsep.join(FOLDERS)})
+                        "--settle", "0", "--probe-seconds", "0.05", "--samples", "0", *self.options()],
+                       check=True, timeout=150, env={**os.environ, "PYTHONPATH": os.pathsep.join(FOLDERS)})
         with open(self.out, encoding="utf-8") as file:
             self.assertGreater(json.load(file)["workloads"][0]["runs"][report.BARNABAS][0]["p50_ms"], 39)
+
+    def test_running_clusters_are_measured_without_their_cpu_and_keep_no_topic(self):
+        cluster = harness.Barnabas(1, 3)
+        self.addCleanup(lambda: [cluster.kill(node) for node in cluster.nodes])
+        cluster.up()
+        runs, = self.compare("fan_out", "--barnabas", cluster.bootstrap, "--kafka", cluster.bootstrap,
+                             "--warm-up", "0").values()
+        self.assertEqual(sorted(runs), [report.BARNABAS, report.REPLICATED, report.KAFKA])
+        self.assertGreater(runs[report.REPLICATED][0]["mb_s"], 0)
+        self.assertIn("| CPU-s per GB | unknown | unknown | unknown |",
+                      report.table(json.loads(Path(self.out).read_text())))
+        self.assertIn("on one machine", self.run_sh("publish", self.out).stderr)
+        self.assertNotIn("load-", cluster.barnabas("topic", "list").stdout)
+
+    def test_the_scaling_figures_are_measured(self):
+        runs = self.measure("scaling", "--partitions", "6", "--batches", "12", "--batch-kib", "16", "--settle", "0")
+        figures = {run["figure"]: run["value"] for run in runs["runs"]}
+        self.assertIn("catch-up over 6 partitions, follower: bytes read per byte sent", figures)
+        self.assertGreater(figures["60 / 6 active partitions: CPU per batch"], 0)
+        self.assertTrue(0 < figures["16 KiB batches, follower: busiest thread's share, %"] <= 100)
+        self.assertGreater(figures["16 KiB batches: estimate for 16 cores, MB/s stored"], 0)
 
     def test_many_producers_get_their_records_acknowledged(self):
         runs = self.measure("sizing", "producers", "--producers", "20", "--settle", "0")["runs"]
