@@ -1,5 +1,5 @@
 // Runs a coordinator on a broker: one state machine (state_machine.h) for each partition of its
-// internal topic that this broker leads, on the I/O loop that the partition's number selects.
+// internal topic that this broker leads, on one of the I/O loops (shard_placement.h).
 //
 //   handler (a connection's loop) --ask()--> post --> shard's loop --response--> post --> handler
 //
@@ -21,6 +21,7 @@
 
 #include "broker/coordinator/internal_topic.h"
 #include "broker/coordinator/loop_shards.h"
+#include "broker/coordinator/shard_placement.h"
 #include "broker/partition/partitions.h"
 #include "broker/session/controller_session.h"
 #include "common/executor.h"
@@ -97,9 +98,7 @@ class Runtime {
     std::optional<Instant> taken GUARDED_BY(mutex);
   };
 
-  const Shards& shards_of(int32_t partition) const {
-    return loops_[static_cast<size_t>(partition) % loops_.size()];
-  }
+  const Shards& shards_of(int32_t partition) const { return loops_[placement_.loop_of(partition)]; }
   void topic_deleted(const std::string& name);
   void follow(const metadata::Image& image, const metadata::TopicImage& topic, int32_t partition);
 
@@ -107,6 +106,7 @@ class Runtime {
   broker::ControllerSession& session_;
   const partition::Partitions& partitions_;
   const std::unique_ptr<Random> random_;
+  ShardPlacement placement_;
   InternalTopic topic_;
   std::vector<Shards> loops_;
   const std::shared_ptr<Snapshots> snapshots_ = std::make_shared<Snapshots>();
@@ -122,6 +122,7 @@ Runtime<Machine>::Runtime(const Options& options, broker::ControllerSession& ses
       session_(session),
       partitions_(partitions),
       random_(random.fork(Machine::kNames.subject)),
+      placement_(loops.size(), random_->fork("placement")),
       topic_(Machine::kNames, options_.topic, session) {
   CHECK(!loops.empty()) << "a coordinator needs a loop";
   for (Executor* loop : loops) loops_.push_back(std::make_shared<LoopShards<Machine>>(*loop));
@@ -169,6 +170,7 @@ template <class Machine>
 void Runtime<Machine>::follow(const metadata::Image& image, const metadata::TopicImage& topic,
                               int32_t partition) {
   const metadata::PartitionImage& state = topic.partitions[static_cast<size_t>(partition)];
+  if (state.leader == options_.self) placement_.place(partition, state.replicas.front());
   const Shards& shards = shards_of(partition);
   std::shared_ptr<partition::Partition> replica;
   if (state.leader == options_.self) {
