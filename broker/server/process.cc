@@ -47,6 +47,7 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
   tcp.reserved_connections = others / 8;
   tcp.max_connections_per_ip = config.max_connections_per_ip;
   tcp.max_unauthenticated = config.max_unauthenticated_connections;
+  tcp.handshake_threads = static_cast<size_t>(config.network_threads);
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;
   tcp.receive_buffer_bytes = config.receive_buffer_bytes;
@@ -119,7 +120,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   if (status.ok() &&
       (!config.sasl.listeners.empty() || config.metrics_tls.has_value() ||
        config.registry.reads_logins() || !config.sasl.delegation.secret_key.empty())) {
-    status = logins_.start(config.sasl, *audit_);
+    status = logins_.start(config.sasl, *audit_, config.network_threads);
   }
   if (status.ok() && config.tier.enabled()) status = open_store(config.tier);
   if (status.ok()) status = open_port(config);

@@ -26,13 +26,17 @@ struct TcpTransport::Shared {
   explicit Shared(TcpOptions o)
       : options(std::move(o)), admission(std::make_shared<Admission>(options)) {
     if (options.accept_tls.empty()) return;
-    handshakes = std::make_unique<TlsAcceptor>(std::max<size_t>(options.max_unauthenticated / 4, 1),
-                                               options.handshake_timeout);
+    const size_t slots = std::max<size_t>(options.max_unauthenticated / 4, 1);
+    const size_t threads = std::clamp<size_t>(options.handshake_threads, 1, slots);
+    for (size_t i = 0; i < threads; ++i) {
+      handshakes.push_back(std::make_unique<TlsAcceptor>(
+          "tls-" + std::to_string(i), slots / threads, options.handshake_timeout));
+    }
   }
   const TcpOptions options;
   const std::shared_ptr<Admission> admission;
   Resolver resolver;
-  std::unique_ptr<TlsAcceptor> handshakes;
+  std::vector<std::unique_ptr<TlsAcceptor>> handshakes;
 };
 
 TcpTransport::TcpTransport(TcpOptions options)
@@ -64,7 +68,8 @@ absl::StatusOr<std::unique_ptr<Listening>> TcpTransport::listen_as(const std::st
   const auto& contexts = shared_->options.accept_tls;
   if (const auto found = contexts.find(name); found != contexts.end()) {
     CHECK(found->second != nullptr);
-    security = {found->second, shared_->handshakes.get()};
+    security.context = found->second;
+    for (const auto& acceptor : shared_->handshakes) security.handshakes.push_back(acceptor.get());
   }
   return listen_tcp(at, channels.front(), std::move(event_loops), shared_->options,
                     shared_->admission, std::move(security), std::move(accept));

@@ -61,6 +61,7 @@ struct TcpOptions {
   std::map<std::string, std::shared_ptr<tls::Context>> accept_tls = {};
   std::shared_ptr<tls::Context> dial_tls;  // nullptr: dials in plaintext
   Duration handshake_timeout = std::chrono::seconds(10);
+  size_t handshake_threads = 1;  // for accepted links
   // Links whose frames are limited (Link::limit_frames) are waiting for a login. Beyond this many,
   // the oldest is closed. A quarter as many TLS handshakes run at once, and others wait.
   size_t max_unauthenticated = 1024;

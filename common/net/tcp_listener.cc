@@ -101,13 +101,15 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
     EventLoop* const loop = loops_[next_loop_++ % loops_.size()];
     AcceptedSocket accepted{std::move(socket), *std::move(ticket)};
     if (security_.context != nullptr) {
-      return security_.handshakes->accept(
-          std::move(accepted), security_.context,
-          [self = shared_from_this(), loop](AcceptedSocket secured) {
-            // The loops may be gone once the Listening is.
-            const std::lock_guard lock(self->mutex_);
-            if (!self->ended_) self->hand_over_later(*loop, std::move(secured));
-          });
+      TlsAcceptor& handshakes =
+          *security_.handshakes[next_handshake_++ % security_.handshakes.size()];
+      return handshakes.accept(std::move(accepted), security_.context,
+                               [self = shared_from_this(), loop](AcceptedSocket secured) {
+                                 // The loops may be gone once the Listening is.
+                                 const std::lock_guard lock(self->mutex_);
+                                 if (!self->ended_)
+                                   self->hand_over_later(*loop, std::move(secured));
+                               });
     }
     if (loop == loops_[0]) return hand_over(*loop, std::move(accepted));
     hand_over_later(*loop, std::move(accepted));
@@ -146,6 +148,7 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
   const std::shared_ptr<Admission> admission_;
   const ListenerTls security_;
   size_t next_loop_ = 0;
+  size_t next_handshake_ = 0;
   EventLoop::Watch* watch_ = nullptr;
   Timer pause_{*loops_[0]};
 

@@ -21,7 +21,7 @@ namespace barnabas {
 
 struct ListenerTls {
   std::shared_ptr<const tls::Context> context = nullptr;  // nullptr: plaintext
-  TlsAcceptor* handshakes = nullptr;                      // must outlive the Listening
+  std::vector<TlsAcceptor*> handshakes = {};  // used in turn; must outlive the Listening
 };
 
 // `options` must outlive all links. Errors name the address and, for a port in use, its holder.

@@ -54,8 +54,8 @@ struct TlsAcceptor::Pending final : EventLoop::Watcher {
   Timer timer{owner.loop_};
 };
 
-TlsAcceptor::TlsAcceptor(size_t max_active, Duration timeout)
-    : max_active_(max_active), timeout_(timeout) {}
+TlsAcceptor::TlsAcceptor(const std::string& thread_name, size_t max_active, Duration timeout)
+    : max_active_(max_active), timeout_(timeout), thread_(thread_name) {}
 
 TlsAcceptor::~TlsAcceptor() { thread_.stop(); }
 

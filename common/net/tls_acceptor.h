@@ -1,5 +1,5 @@
-// Runs the TLS handshakes of accepted connections on its own thread, so that a flood of them costs
-// at most one core and never delays a network loop.
+// Runs the TLS handshakes of accepted connections on its own thread, so that a flood of them
+// never blocks a network loop. A transport may have several acceptors, which share nothing.
 //
 //   hello --first record is complete--> queued --a slot is free--> active --> handed over
 //      \________________________________\_________________________\--> closing
@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 
 #include "common/net/admission.h"
 #include "common/net/event_loop.h"
@@ -38,7 +39,7 @@ class TlsAcceptor {
  public:
   using Done = absl::AnyInvocable<void(AcceptedSocket)>;
 
-  TlsAcceptor(size_t max_active, Duration timeout);
+  TlsAcceptor(const std::string& thread_name, size_t max_active, Duration timeout);
   ~TlsAcceptor();
 
   // Thread-safe. `done` runs on the acceptor's thread, and only if the handshake succeeds.
@@ -61,7 +62,7 @@ class TlsAcceptor {
 
   const size_t max_active_;
   const Duration timeout_;
-  LoopThread thread_{"tls-handshakes"};
+  LoopThread thread_;
   EventLoop& loop_ = thread_.loop();
   uint64_t last_id_ = 0;
   std::map<uint64_t, std::unique_ptr<Pending>> pending_;

@@ -38,7 +38,7 @@ Authenticator::Authenticator(ServerSettings settings, Seams seams)
     : settings_(std::move(settings)),
       seams_(std::move(seams)),
       digest_key_(random_text()),
-      queue_(seams_.checks) {
+      queue_(seams_.checks, seams_.more_checks) {
   for (const auto& [name, listener] : settings_.listeners) add_key_cache(listener.tokens);
   add_key_cache(settings_.header.tokens);
 }

@@ -1,5 +1,5 @@
 // Checks the passwords and tokens that one node receives, over SASL or in an `authorization`
-// header. Hashing and signature checks run on a thread of their own, never on the caller's loop.
+// header. Hashing and signature checks run on threads of their own, never on the caller's loop.
 // Thread-safe.
 
 #pragma once
@@ -15,6 +15,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "common/audit_log.h"
 #include "common/caller.h"
@@ -31,12 +32,13 @@ namespace barnabas::sasl {
 
 class Authenticator {
  public:
-  // Both threads must stop before this object is destroyed.
+  // The threads must stop before this object is destroyed.
   struct Seams {
-    Executor& checks;
+    Executor& checks;   // also runs the timers
     Executor& fetches;  // blocks in `fetch_keys`
     std::function<absl::StatusOr<std::string>(const TokenSettings&)> fetch_keys;
     AuditLog& audit;
+    std::vector<Executor*> more_checks = {};
   };
   Authenticator(ServerSettings settings, Seams seams);
 
@@ -54,7 +56,7 @@ class Authenticator {
   // For a user that has logged in with a stored credential.
   Grant grant_of(const std::string& user) const;
   void raise_conditions(Conditions::Raise raise) const;
-  // On the thread for checks. Reads the keytabs now and periodically, for raise_conditions().
+  // On Seams::checks. Reads the keytabs now and periodically, for raise_conditions().
   void watch_keytabs();
 
   // A decoy if the user has none.

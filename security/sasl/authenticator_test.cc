@@ -166,6 +166,19 @@ TEST_F(AuthenticatorTest, AnUnknownKeyCausesOneFetchAndAFailedFetchKeepsTheKeys)
   EXPECT_TRUE(accepts("STORED", {true, "", second.sign(claims())}));
 }
 
+TEST_F(AuthenticatorTest, ChecksAreSpreadOverTheThreads) {
+  Executor& second = simulation_.start_node("second");
+  CheckQueue queue(thread_, {&second});
+  int on_first = 0;
+  int on_second = 0;
+  for (int i = 0; i < 10; ++i) {
+    queue.add("a", [&](bool) { ++(second.here() ? on_second : on_first); });
+  }
+  simulation_.run_for(std::chrono::seconds(1));
+  EXPECT_EQ(on_first, 5);
+  EXPECT_EQ(on_second, 5);
+}
+
 TEST_F(AuthenticatorTest, AFloodFromOneAddressDoesNotShutOutAnother) {
   CheckQueue queue(thread_);
   std::string order;

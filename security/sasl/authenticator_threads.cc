@@ -21,7 +21,8 @@ absl::Status check_jwks(const std::string& text) {
 
 }  // namespace
 
-absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLog& audit) {
+absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLog& audit,
+                                         int check_threads) {
   for (const std::string& url : jwks_urls(settings)) {
     if (!is_file_url(url)) continue;
     const absl::StatusOr<std::string> text = fetch_url(url, {});
@@ -32,23 +33,27 @@ absl::Status AuthenticatorThreads::start(const ServerSettings& settings, AuditLo
     if (listener.kerberos.keytab.empty()) continue;
     RETURN_IF_ERROR(annotate(check_keytab(listener.kerberos), "GSSAPI on the listener " + name));
   }
-  checks_.emplace("logins");
+  EventLoop& checks = checks_.emplace_back("logins-0").loop();
+  std::vector<Executor*> more_checks;
+  for (int i = 1; i < check_threads; ++i) {
+    more_checks.push_back(&checks_.emplace_back("logins-" + std::to_string(i)).loop());
+  }
   if (!jwks_urls(settings).empty()) fetches_.emplace("jwks");
   const auto fetch_keys = [this](const TokenSettings& tokens) {
     return fetch_url(tokens.jwks_url, {.tls = {.truststore = {.location = tokens.jwks_ca_file}},
                                        .cancelled = &stopping_});
   };
-  LoopThread& fetches = fetches_.has_value() ? *fetches_ : *checks_;
-  authenticator_.emplace(settings,
-                         Authenticator::Seams{checks_->loop(), fetches.loop(), fetch_keys, audit});
-  checks_->loop().post([this] { authenticator_->watch_keytabs(); });
+  EventLoop& fetches = fetches_.has_value() ? fetches_->loop() : checks;
+  authenticator_.emplace(
+      settings, Authenticator::Seams{checks, fetches, fetch_keys, audit, std::move(more_checks)});
+  checks.post([this] { authenticator_->watch_keytabs(); });
   return absl::OkStatus();
 }
 
 void AuthenticatorThreads::stop() {
   stopping_ = true;
   if (fetches_.has_value()) fetches_->stop();
-  if (checks_.has_value()) checks_->stop();
+  for (LoopThread& thread : checks_) thread.stop();
 }
 
 }  // namespace barnabas::sasl

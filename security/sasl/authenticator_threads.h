@@ -5,6 +5,7 @@
 #include <absl/status/status.h>
 
 #include <atomic>
+#include <deque>
 #include <optional>
 
 #include "common/net/event_loop.h"
@@ -18,7 +19,7 @@ class AuthenticatorThreads {
 
   // Fails if a keytab or a JWKS file is not usable. A JWKS server that does not respond is tried
   // again later.
-  absl::Status start(const ServerSettings& settings, AuditLog& audit);
+  absl::Status start(const ServerSettings& settings, AuditLog& audit, int check_threads = 1);
   // Call it before the loops that get results are destroyed. Pending checks never complete.
   void stop();
   // nullptr before start().
@@ -26,7 +27,7 @@ class AuthenticatorThreads {
 
  private:
   std::atomic<bool> stopping_{false};
-  std::optional<LoopThread> checks_;
+  std::deque<LoopThread> checks_;
   std::optional<LoopThread> fetches_;  // only with a JWKS
   std::optional<Authenticator> authenticator_;
 };

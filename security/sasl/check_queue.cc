@@ -14,7 +14,7 @@ void CheckQueue::add(const std::string& address, Check check) {
     by_address_[address].push_back(std::move(check));
     if (queued_ < kMaxQueued) {
       ++queued_;
-      return thread_.post([this] { run_next(); });
+      return threads_[next_thread_++ % threads_.size()]->post([this] { run_next(); });
     }
     const auto longest = std::max_element(
         by_address_.begin(), by_address_.end(),

@@ -1,5 +1,5 @@
-// Runs slow login checks on one thread. Client addresses take turns, so that a flood from one
-// address delays the others by one check each. Thread-safe.
+// Runs slow login checks on threads that share one queue. Client addresses take turns, so that a
+// flood from one address delays the others by one check each. Thread-safe.
 
 #pragma once
 
@@ -8,6 +8,8 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "common/executor.h"
 #include "common/mutex.h"
@@ -18,19 +20,23 @@ class CheckQueue {
  public:
   static constexpr size_t kMaxQueued = 256;
 
-  // `thread` must stop before this object is destroyed.
-  explicit CheckQueue(Executor& thread) : thread_(thread) {}
+  // The threads must stop before this object is destroyed.
+  explicit CheckQueue(Executor& thread, std::vector<Executor*> more_threads = {})
+      : threads_(std::move(more_threads)) {
+    threads_.push_back(&thread);
+  }
 
-  // Called once: on the thread with true, or on any thread with false if the queue had no room. A
-  // full queue drops the newest check of the address that has the most.
+  // Called once: on one of the threads with true, or on any thread with false if the queue had no
+  // room. A full queue drops the newest check of the address that has the most.
   using Check = absl::AnyInvocable<void(bool run)>;
   void add(const std::string& address, Check check);
 
  private:
   void run_next();
 
-  Executor& thread_;
+  std::vector<Executor*> threads_;  // never changes
   Mutex mutex_;
+  size_t next_thread_ GUARDED_BY(mutex_) = 0;
   std::map<std::string, std::deque<Check>> by_address_ GUARDED_BY(mutex_);  // none is empty
   std::string last_served_ GUARDED_BY(mutex_);
   size_t queued_ GUARDED_BY(mutex_) = 0;
