@@ -77,8 +77,13 @@ struct BrokerSettings {
   // Connections and requests.
   SETTING(int, network_threads, "num.network.threads", kInt, "1",
           "Number of network threads; if unset, half the usable cores (CPU affinity and cgroup "
-          "quota), at most 8.",
+          "quota). TLS handshakes and logins each get as many threads of their own.",
           .min = 1, .max = 64, .kafka_min = 1, .ignored_at_runtime = kFixedThreads);
+  SETTING(size_t, worker_threads, "num.io.threads", kInt, "1",
+          "Threads for recompression, strict schema validation and large requests; if unset, "
+          "num.network.threads. At most 64 run, and at most one for each 512 MiB of "
+          "client.memory.max.bytes.",
+          .min = 1, .max = INT32_MAX, .ignored_at_runtime = kFixedThreads);
   SETTING(bool, auto_create_topics, "auto.create.topics.enable", kBool, "true",
           "Creates a missing topic when a client requests it.");
   SETTING(bool, delete_topics, "delete.topic.enable", kBool, "true",

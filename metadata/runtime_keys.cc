@@ -32,7 +32,6 @@ constexpr ConfigKey kIgnoredAtRuntime[] = {
     ignored("log.cleaner.io.buffer.size", KeyType::kInt, kNotNeededHere, 0),
     ignored("log.cleaner.threads", KeyType::kInt, kNotNeededHere, 0),
     ignored("metric.reporters", KeyType::kList, kNoJava),
-    ignored("num.io.threads", KeyType::kInt, kNotNeededHere, 1),
     ignored("num.recovery.threads.per.data.dir", KeyType::kInt, kNotNeededHere, 1),
     ignored("num.replica.fetchers", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.fetch.max.wait.ms", KeyType::kInt, kNotNeededHere, 1),

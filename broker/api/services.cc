@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 
 namespace barnabas::api {
 
 std::vector<Executor*> handler_loops(const Services& services,
                                      std::vector<Executor*> network_loops) {
-  if (services.worker != nullptr &&
-      std::ranges::count(network_loops, &services.worker->loop()) == 0) {
-    network_loops.push_back(&services.worker->loop());
+  if (services.workers == nullptr) return network_loops;
+  for (Executor* loop : services.workers->loops()) {
+    if (std::ranges::count(network_loops, loop) == 0) network_loops.push_back(loop);
   }
   return network_loops;
 }

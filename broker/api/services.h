@@ -30,8 +30,8 @@
 #include "metadata/image.h"
 
 namespace barnabas {
-class FairRunner;
 class MemoryBudget;
+class WorkerPool;
 }  // namespace barnabas
 
 namespace barnabas::acl {
@@ -138,14 +138,14 @@ struct Services {
   acl::Authorizer* authorizer = nullptr;                 // nullptr: every request is allowed
   AuditLog* audit = &no_audit_log();                     // never null
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
-  FairRunner* worker = nullptr;  // for long work; nullptr: network threads do it themselves
+  WorkerPool* workers = nullptr;  // for long work; nullptr: network threads do it themselves
   std::shared_ptr<LogLevels> log_levels = std::make_shared<LogLevels>();
   // Whether this broker could use these metadata::runtime_values(). It may read key stores.
   std::function<absl::Status(const metadata::ConfigMap&)> check_runtime_values =
       [](const metadata::ConfigMap&) { return absl::OkStatus(); };
 };
 
-// The loops on which handlers run: `network_loops`, and the worker's.
+// The loops on which handlers run: `network_loops`, and the workers'.
 std::vector<Executor*> handler_loops(const Services& services,
                                      std::vector<Executor*> network_loops);
 

@@ -139,8 +139,10 @@ void read_selector(ConfigReader& reader, BrokerConfig& out) {
 // Values that depend on the machine or on other settings.
 void derive_values(const ConfigReader& reader, int cores, BrokerConfig& out) {
   if (!reader.has(BrokerConfig::network_threads_row.name)) {
-    out.network_threads = cores <= 2 ? 1 : std::min(cores / 2, 8);
+    out.network_threads = std::clamp<int>(cores / 2, 1, BrokerConfig::network_threads_row.max);
   }
+  const auto network_threads = static_cast<size_t>(out.network_threads);
+  if (!reader.has(BrokerConfig::worker_threads_row.name)) out.worker_threads = network_threads;
   out.quota_burst = (out.quota_windows - 1) * out.quota_window;
   if (!out.controlled_shutdown) out.controlled_shutdown_limit = Duration::zero();
   out.transactions.skip_bad_records = out.shares.skip_bad_records = out.skip_bad_records;

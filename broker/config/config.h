@@ -98,7 +98,7 @@ struct BrokerConfig : metadata::BrokerSettings {
   friend bool operator==(const BrokerConfig&, const BrokerConfig&) = default;
 };
 
-// `cores` determines the default of num.network.threads. The status lists all errors, one per line,
+// `cores` determines the default numbers of threads. The status lists all errors, one per line,
 // each with its file, line number and fix.
 absl::StatusOr<BrokerConfig> parse_config(const Properties& properties, int cores);
 

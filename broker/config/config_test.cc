@@ -38,7 +38,15 @@ TEST(BrokerConfig, ThreeLinesAreEnough) {
   EXPECT_TRUE(config->remarks.empty());
   EXPECT_TRUE(config->compaction);
   EXPECT_EQ(config->network_threads, 1);
-  EXPECT_EQ(parse(kMinimal, 16)->network_threads, 8);
+}
+
+TEST(BrokerConfig, TheNumbersOfThreadsFollowTheCores) {
+  for (const auto& [cores, threads] : {std::pair(1, 1), {3, 1}, {16, 8}, {64, 32}, {500, 64}}) {
+    const BrokerConfig config = parse(kMinimal, cores).value();
+    EXPECT_EQ(config.network_threads, threads);
+    EXPECT_EQ(config.worker_threads, static_cast<size_t>(threads));
+  }
+  EXPECT_EQ(with("num.network.threads=6\n")->worker_threads, 6u);
 }
 
 // `barnabas config explain` and DescribeConfigs show them.
@@ -104,6 +112,7 @@ TEST(BrokerConfig, ReadsTheKeysOfAnOrdinaryServerProperties) {
   EXPECT_EQ(config->advertised[1].host, "kafka.example.com");
   EXPECT_EQ(config->advertised[1].port, 19092);
   EXPECT_EQ(config->network_threads, 3);
+  EXPECT_EQ(config->worker_threads, 8u);
   EXPECT_FALSE(config->auto_create_topics);
   EXPECT_EQ(config->topic_defaults, (metadata::ConfigMap{{"log.retention.ms", "604800000"},
                                                          {"log.roll.jitter.ms", "3600000"},
@@ -111,7 +120,7 @@ TEST(BrokerConfig, ReadsTheKeysOfAnOrdinaryServerProperties) {
   EXPECT_FALSE(config->compaction);
   EXPECT_EQ(config->send_buffer_bytes, 102400);
   ASSERT_EQ(config->remarks.size(), 2u);
-  EXPECT_EQ(config->remarks[0], "ignored, not needed here: num.io.threads, zookeeper.connect");
+  EXPECT_EQ(config->remarks[0], "ignored, not needed here: zookeeper.connect");
 }
 
 TEST(BrokerConfig, GroupsHaveKafkasNamesDefaultsAndRanges) {
@@ -344,7 +353,8 @@ TEST(BrokerConfig, AllThatIsWrongIsSaidAtOnce) {
     EXPECT_NE(message.find(said), std::string::npos) << message;
   }
   std::vector<ConfigFinding> findings;
-  check_config(*Properties::parse("node.id=x\nlog.dirs=/d\nnum.io.threads=8\n", "f"), 2, findings);
+  check_config(*Properties::parse("node.id=x\nlog.dirs=/d\nbackground.threads=8\n", "f"), 2,
+               findings);
   ASSERT_EQ(findings.size(), 3u);  // node.id, no controllers, and the remark
   EXPECT_EQ(findings[0].line, 1);
   EXPECT_EQ(findings[0].key, "node.id");

@@ -74,7 +74,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"metrics.num.samples", kInt, "2"},
     {"metrics.recording.level", kString, "INFO"},
     {"metrics.sample.window.ms", kLong, "30000"},
-    {"num.io.threads", kInt, "8"},
     {"num.recovery.threads.per.data.dir", kInt, "2"},
     {"num.replica.alter.log.dirs.threads", kInt},
     {"num.replica.fetchers", kInt, "1"},

@@ -89,10 +89,10 @@ void Connection::dispatch_delayed_after(Duration wait) {
 void Connection::dispatch(api::Request request, uint64_t slot, Instant now) {
   MemoryCharge* const frame_charge = memory_->attach_charge(request.frame);
   const Buffer frame = frame_charge == nullptr ? Buffer() : request.frame;
-  if (services_.worker != nullptr && request.frame.size() > limits_.inline_request_bytes &&
+  if (services_.workers != nullptr && request.frame.size() > limits_.inline_request_bytes &&
       may_run_on_worker(request.api_key)) {
     reached("network: a request was handled on the worker");
-    handle_on_worker(*services_.worker, shared_from_this(), slot, std::move(request),
+    handle_on_worker(services_.workers->least_busy(), shared_from_this(), slot, std::move(request),
                      std::bind_front(call_handler, std::ref(services_)), pause());
   } else {
     api::Responder responder(weak_from_this(), slot, request);

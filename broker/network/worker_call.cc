@@ -96,7 +96,7 @@ bool may_run_on_worker(int16_t api_key) {
          key != ApiKey::kShareAcknowledge;
 }
 
-void handle_on_worker(FairRunner& worker, const std::shared_ptr<api::ResponseSink>& connection,
+void handle_on_worker(Worker& worker, const std::shared_ptr<api::ResponseSink>& connection,
                       uint64_t slot, api::Request request, HandleRequest handle, Task handled) {
   Executor& home = *request.connection->loop;
   auto call = std::make_shared<WorkerCall>(connection, *request.connection, worker.loop());

@@ -1,4 +1,4 @@
-// Runs the handler of a large request on the worker thread, so that its network thread keeps
+// Runs the handler of a large request on a worker thread, so that its network thread keeps
 // serving others. To the handler, the worker's loop is the connection's loop.
 
 #pragma once
@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "broker/api/request.h"
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 
 namespace barnabas::network {
 
@@ -20,7 +20,7 @@ bool may_run_on_worker(int16_t api_key);
 
 // On the connection's loop, where `handled` runs once the handler has returned. The handler runs
 // even if the connection closes before its turn.
-void handle_on_worker(FairRunner& worker, const std::shared_ptr<api::ResponseSink>& connection,
+void handle_on_worker(Worker& worker, const std::shared_ptr<api::ResponseSink>& connection,
                       uint64_t slot, api::Request request, HandleRequest handle, Task handled);
 
 }  // namespace barnabas::network

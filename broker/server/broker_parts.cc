@@ -19,7 +19,7 @@
 #include "broker/server/log_reporter.h"
 #include "broker/share/service/service.h"
 #include "broker/transaction/service/service.h"
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 #include "common/status.h"
 #include "common/task_scope.h"
 #include "common/version.h"
@@ -81,6 +81,7 @@ api::Options api_options(const BrokerConfig& config) {
   out.file = config.file;
   out.topic_defaults = config.topic_defaults;
   out.chosen = {{"num.network.threads", std::to_string(config.network_threads)},
+                {"num.io.threads", std::to_string(config.worker_threads)},
                 {"broker.id", std::to_string(config.node.value())},
                 {"node.id", std::to_string(config.node.value())},
                 {"inter.broker.listener.name", config.inter_broker_listener},
@@ -379,9 +380,7 @@ void add_request_services(BrokerParts& broker) {
   services.memory = seams.memory;
   services.check_runtime_values = std::bind_front(&RuntimeSettings::check, broker.runtime);
   if (!seams.read_loops.empty()) services.readers = &list.make<api::ReaderPool>(seams.read_loops);
-  if (seams.worker_loop != nullptr) {
-    services.worker = &list.make<FairRunner>(*seams.worker_loop, FairRunner::Pace::kAllOfTheLoop);
-  }
+  if (!seams.worker_loops.empty()) services.workers = &list.make<WorkerPool>(seams.worker_loops);
 }
 
 void add_transactions(BrokerParts& broker) {

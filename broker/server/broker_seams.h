@@ -33,7 +33,7 @@ struct BrokerSeams {
   acl::Authorizer* authorizer = nullptr;         // needed if the config has one
   AuditLog* audit = &no_audit_log();
   std::shared_ptr<Conditions> conditions = std::make_shared<Conditions>();
-  Executor* worker_loop = nullptr;  // for long requests; nullptr: the network threads
+  std::vector<Executor*> worker_loops{};  // for long requests; empty: the network threads
   std::shared_ptr<const MemoryBudget> memory = nullptr;  // nullptr: nothing is charged
   // Called once a second: whether work, and not the disk, has held up a loop since the last call.
   std::function<bool()> was_busy = [] { return false; };

@@ -10,6 +10,7 @@
 #include "broker/server/mirror_access.h"
 #include "broker/server/tcp_limits.h"
 #include "common/limits/memory_report.h"
+#include "common/limits/worker_pool.h"
 #include "common/net/busy_loops.h"
 #include "common/process/process.h"
 #include "common/status.h"
@@ -95,6 +96,12 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   for (int i = 0; i < kReadThreads; ++i) {
     readers_.push_back(std::make_unique<LoopThread>("read-" + std::to_string(i)));
   }
+  const size_t workers = WorkerPool::allowed_workers(config.worker_threads, memory_->bytes());
+  LOG_IF(INFO, workers < config.worker_threads)
+      << "starting " << workers << " of the " << config.worker_threads
+      << " threads of num.io.threads: each needs " << (WorkerPool::kBudgetPerWorker >> 20)
+      << " MiB of client.memory.max.bytes, and the limit is " << WorkerPool::kMaxWorkers;
+  for (size_t i = 0; i < workers; ++i) workers_.emplace_back("worker-" + std::to_string(i));
   for (int i = 0; i < config.network_threads; ++i) {
     io_.push_back(
         std::make_unique<LoopThread>("io-" + std::to_string(i), [this, guarded](EventLoop& loop) {
@@ -141,7 +148,7 @@ BrokerProcess::~BrokerProcess() {
   port_.reset();
   registry_port_.reset();
   for (auto& thread : io_) thread->stop();
-  worker_.stop();
+  for (LoopThread& thread : workers_) thread.stop();
   for (auto& thread : readers_) thread->stop();
   if (store_ != nullptr) store_->cancel();
   for (auto& thread : store_threads_) thread->stop();
@@ -244,7 +251,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   seams.authenticator = logins_.authenticator();
   seams.audit = audit_.get();
   seams.conditions = conditions_;
-  seams.worker_loop = &worker_.loop();
+  for (LoopThread& thread : workers_) seams.worker_loops.push_back(&thread.loop());
   seams.memory = memory_;
   seams.tier = tier_;
   seams.start_registry_loop = [this]() -> Executor& {
@@ -269,8 +276,8 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   };
   seams.network.use_stores = std::bind_front(&BrokerTls::use_stores, &tls_);
   seams.network.limit_connections = [this](const BrokerConfig& changed) {
-    // Not on the metadata loop, because it looks up host names.
-    worker_.loop().post([this, changed] {
+    // Not on the metadata loop, because it looks up host names. One thread keeps the order.
+    workers_.front().loop().post([this, changed] {
       transport_.tcp().set_connection_limits(tcp_options(changed, *memory_, *conditions_));
     });
   };

@@ -104,7 +104,7 @@ class BrokerProcess {
   std::unique_ptr<tier::OpenedStore> store_;                // null without tiered storage
   tier::TierSeams tier_;
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
-  LoopThread worker_{"worker"};
+  std::deque<LoopThread> workers_;
   std::vector<std::unique_ptr<LoopThread>> readers_;
   std::vector<std::unique_ptr<LoopThread>> store_threads_;
   std::unique_ptr<LoopThread> registry_thread_;  // the metadata loop starts it on first use

@@ -27,7 +27,6 @@ constexpr std::string_view kNotNeeded[] = {
     "metrics.num.samples",
     "metrics.recording.level",
     "metrics.sample.window.ms",
-    "num.io.threads",
     "num.recovery.threads.per.data.dir",
     "num.replica.alter.log.dirs.threads",
     "num.replica.fetchers",

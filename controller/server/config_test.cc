@@ -114,10 +114,10 @@ TEST(ControllerConfig, AllThatIsWrongIsSaidAtOnce) {
 
 TEST(ControllerConfig, WhatABrokerReadsIsNamedOnceAndDoesNothing) {
   const auto config =
-      parse("broker.rack=a\nnum.io.threads=8\ncontroller.quorum.fetch.timeout.ms=1\n");
+      parse("broker.rack=a\nbackground.threads=8\ncontroller.quorum.fetch.timeout.ms=1\n");
   ASSERT_TRUE(config.ok()) << config.status();
   ASSERT_EQ(config->remarks.size(), 3u);
-  EXPECT_TRUE(says(config->remarks[0], "not needed here: num.io.threads"));
+  EXPECT_TRUE(says(config->remarks[0], "not needed here: background.threads"));
   EXPECT_TRUE(says(config->remarks[1], ":4: broker.rack: has no effect in a controller's file"));
   EXPECT_TRUE(says(config->remarks[2], ":6: controller.quorum.fetch.timeout.ms: has no effect"));
   EXPECT_FALSE(says(error("ssl.keystore.password=hunter2\n"), "hunter2"));

@@ -13,7 +13,7 @@
 #include "broker/api/share/testing/share_port.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/registry.h"
 #include "kafka/messages/streams_group_heartbeat.h"
@@ -30,7 +30,7 @@ class FuzzedBroker : public testing_support::SharePort {
  public:
   FuzzedBroker() {
     services.memory = std::make_shared<MemoryBudget>(size_t{1} << 20, size_t{1} << 16);
-    services.worker = worker_.get();
+    services.workers = &workers_;
     add_topic("__consumer_offsets");
     add_topic("__transaction_state");
     metadata::Delta everything;
@@ -54,8 +54,7 @@ class FuzzedBroker : public testing_support::SharePort {
   }
 
  private:
-  std::shared_ptr<FairRunner> worker_ =
-      std::make_shared<FairRunner>(broker, FairRunner::Pace::kAllOfTheLoop);
+  WorkerPool workers_{std::vector<Executor*>{&broker}};
   transaction::Service transactions_{{},          services,  broker_transport,
                                      "PLAINTEXT", {&broker}, *random};
   int64_t blocks_ = 0;

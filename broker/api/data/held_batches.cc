@@ -9,7 +9,7 @@
 
 #include "broker/api/request_time.h"
 #include "broker/registry/service/service.h"
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 #include "common/probe.h"
 #include "kafka/records/batch.h"
 
@@ -53,7 +53,7 @@ ProduceResult failed_verification(ErrorCode error, int16_t version) {
 
 partition::WorkAllowance HeldBatches::inline_allowance(const Services& services,
                                                        const Request& request) {
-  if (services.worker == nullptr) return {};
+  if (services.workers == nullptr) return {};
   return {
       std::min(kInlineWorkBytes + kInlineWorkPerByte * request.frame.size(), kMaxInlineWorkBytes)};
 }
@@ -217,7 +217,7 @@ bool HeldBatches::append_all() {
 bool HeldBatches::append_here(Batch& batch) {
   if (allowance_.left() == 0) return false;
   if (batch.schemas != nullptr && (batch.schemas->is_undecided() ||
-                                   (batch.schemas->decodes() && services_.worker != nullptr))) {
+                                   (batch.schemas->decodes() && services_.workers != nullptr))) {
     return false;
   }
   std::optional<ProduceResult> answer = batch.replica->produce_within(
@@ -228,10 +228,12 @@ bool HeldBatches::append_here(Batch& batch) {
   return true;
 }
 
-// Nothing else touches the batch meanwhile.
+// Nothing else touches the batch meanwhile. The connection's next batch waits for this one, so they
+// keep their order on any workers.
 void HeldBatches::append_on_worker() {
   charge_memory();
-  services_.worker->run(connection_->user(), [self = shared_from_this()]() mutable {
+  Worker& worker = services_.workers->least_busy();
+  worker.run(connection_->user(), [self = shared_from_this()]() mutable {
     const Batch& batch = self->batches_[self->next_batch_];
     Executor& loop = *self->connection_->loop;
     const Instant begun = loop.now();

@@ -1,5 +1,5 @@
 // The batches of one Produce request that may have to wait: for a transaction coordinator, for the
-// schemas that their records name, or for the worker, which appends those that would take a network
+// schemas that their records name, or for a worker, which appends those that would take a network
 // thread too long.
 //
 //   add() each: take a guard --> start(): verify those that need it --> append, in request order

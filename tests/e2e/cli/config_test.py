@@ -58,19 +58,19 @@ class ConfigCheck(unittest.TestCase):
         self.assertIn("7 errors", ran.stdout)
 
     def test_the_json_word_for_word(self):
-        self.write(GOOD + "num.network.threads=0\nnum.io.threads=8\n")
+        self.write(GOOD + "num.network.threads=0\nbackground.threads=8\n")
         self.assertEqual(json.loads(self.check("--format", "json").stdout), {
             "file": self.path, "role": "broker", "ok": False, "settings": 5, "errors": 1, "remarks": 1,
             "findings": [
                 {"severity": "error", "line": 4, "key": "num.network.threads",
                  "text": f"{self.path}:4: num.network.threads=0: must be between 1 and 64"},
                 {"severity": "remark", "line": None, "key": None,
-                 "text": "ignored, not needed here: num.io.threads"}]})
+                 "text": "ignored, not needed here: background.threads"}]})
 
     def test_what_is_not_needed_is_a_remark(self):
-        findings = self.findings(GOOD + "num.io.threads=8\nzookeeper.connect=localhost:2181\n")
+        findings = self.findings(GOOD + "background.threads=8\nzookeeper.connect=localhost:2181\n")
         self.assertEqual([f["severity"] for f in findings], ["remark"])
-        self.assertIn("num.io.threads, zookeeper.connect", findings[0]["text"])
+        self.assertIn("background.threads, zookeeper.connect", findings[0]["text"])
 
     def test_a_line_without_effect_is_a_warning_with_its_line(self):
         findings = self.findings(GOOD + "create.topic.policy.class.name=a.B\nnode.id=2\n"

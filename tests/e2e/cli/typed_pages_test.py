@@ -181,9 +181,9 @@ class ComingFromKafka(Page):
         self.write("server.properties", "process.roles=broker,controller\nnode.id=1\n"
                    f"controller.quorum.bootstrap.servers=localhost:{port + 1}\n"
                    f"listeners=PLAINTEXT://:{port},CONTROLLER://:{port + 1}\n"
-                   "controller.listener.names=CONTROLLER\nnum.io.threads=8\nlog.dirs=data\n")
+                   "controller.listener.names=CONTROLLER\nbackground.threads=8\nlog.dirs=data\n")
         printed = self.type_page("docs/guide/coming-from-kafka.md")
-        for words in ("write allow.insecure.listener=true", "not needed here: num.io.threads"):
+        for words in ("write allow.insecure.listener=true", "not needed here: background.threads"):
             self.assertIn(words, printed["barnabas config check server.properties --role server"])
         self.assertIn("node 1 starts as broker,controller",
                       printed["barnabas start server.properties --override allow.insecure.listener=true"])

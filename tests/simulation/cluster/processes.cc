@@ -131,7 +131,7 @@ absl::StatusOr<std::unique_ptr<BrokerProcess>> BrokerProcess::start(
   broker::BrokerSeams seams{process->transport_, *process->random_, loop, {&loop}, disk_seams};
   seams.read_loops = {&process->reader_};
   process->conditions_ = seams.conditions;
-  seams.worker_loop = &loop;
+  seams.worker_loops = {&loop};
   if (objects != nullptr) {
     process->objects_ = objects->connect(loop.name());
     seams.tier.objects = process->objects_.get();
