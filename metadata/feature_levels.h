@@ -52,6 +52,8 @@ enum class Level : int32_t {
   kCheckedClocks = 10,
   // The controllers enforce the guards against deletion, and internal topics grow.
   kDeletionGuards = 10,
+  // A leader keeps a fetch session for each of a follower's fetchers.
+  kSeveralFetchers = 10,
   // A deleted topic stays in the trash for a grace period.
   kUndelete = 10,
   // A manifest marks unreadable objects, and may use only a part of an object. A follower may

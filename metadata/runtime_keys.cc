@@ -33,7 +33,6 @@ constexpr ConfigKey kIgnoredAtRuntime[] = {
     ignored("log.cleaner.threads", KeyType::kInt, kNotNeededHere, 0),
     ignored("metric.reporters", KeyType::kList, kNoJava),
     ignored("num.recovery.threads.per.data.dir", KeyType::kInt, kNotNeededHere, 1),
-    ignored("num.replica.fetchers", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.fetch.max.wait.ms", KeyType::kInt, kNotNeededHere, 1),
     ignored("remote.list.offsets.request.timeout.ms", KeyType::kLong, kNotNeededHere, 1),
     ignored("remote.log.index.file.cache.total.size.bytes", KeyType::kLong, kNotNeededHere, 1),

@@ -151,12 +151,14 @@ bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant no
 }
 
 std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replica, Instant now,
-                                                  const std::string& user, const Uuid& directory) {
+                                                  const std::string& user, const Uuid& directory,
+                                                  uint8_t fetcher) {
   MutexLock lock(mutex_);
-  // Each log directory of a follower has one session, so a new one means that it has lost the old.
+  // Each fetcher of a follower has one session, so a new one means that it has lost the old.
   if (replica.has_value()) {
     absl::erase_if(sessions_, [&](const auto& known) {
-      return known.second->owner_ == *replica && known.second->directory_ == directory;
+      return known.second->owner_ == *replica && known.second->directory_ == directory &&
+             known.second->fetcher_ == fetcher;
     });
   }
   if (sessions_.size() >= slots_ && !make_slot(replica.has_value(), user, now)) return nullptr;
@@ -168,6 +170,7 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   session->is_replica_ = replica.has_value();
   session->owner_ = replica.value_or(kNoBroker);
   session->directory_ = directory;
+  session->fetcher_ = fetcher;
   session->used_ = now;
   session->user_ = user;
   if (!replica.has_value()) session->charge_ = {memory_.get(), MemoryUse::kSessions, user};

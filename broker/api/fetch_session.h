@@ -10,10 +10,10 @@
 // with nothing to return is `quiet` and skipped until its watcher is woken. Twice a second the
 // session rechecks a few quiet partitions, and all whose fetching replica is outside the ISR.
 //
-// A follower keeps only its newest session. When all slots are taken, a new session evicts an idle
-// one, or one of the user with the most sessions; a follower may also evict any consumer's. A
-// consumer's session counts toward its user's memory. One request at a time holds a session, from
-// begin() to finish(). A concurrent request is out of order and is rejected.
+// A follower's fetcher keeps only its newest session. When all slots are taken, a new session
+// evicts an idle one, or one of the user with the most sessions; a follower may also evict any
+// consumer's. A consumer's session counts toward its user's memory. One request at a time holds a
+// session, from begin() to finish(). A concurrent request is out of order and is rejected.
 
 #pragma once
 
@@ -117,7 +117,8 @@ class FetchSession {
   int32_t next_epoch_ = 1;
   bool busy_ = true;
   bool is_replica_ = false;
-  Uuid directory_;  // the follower's log directory
+  Uuid directory_;       // the follower's log directory
+  uint8_t fetcher_ = 0;  // among those of that directory
   BrokerId owner_ = kNoBroker;
   Instant used_{};
 };
@@ -137,7 +138,8 @@ class FetchSessions {
 
   // A new session, held by the caller, or nullptr: no slot.
   std::shared_ptr<FetchSession> open(std::optional<BrokerId> replica, Instant now,
-                                     const std::string& user = "", const Uuid& directory = {});
+                                     const std::string& user = "", const Uuid& directory = {},
+                                     uint8_t fetcher = 0);
   // For the caller that holds `session`. False: there is no memory for so many partitions.
   bool reserve(FetchSession& session, size_t partitions, Instant now);
   struct Held {

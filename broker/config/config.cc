@@ -143,6 +143,11 @@ void derive_values(const ConfigReader& reader, int cores, BrokerConfig& out) {
   }
   const auto network_threads = static_cast<size_t>(out.network_threads);
   if (!reader.has(BrokerConfig::worker_threads_row.name)) out.worker_threads = network_threads;
+  if (!reader.has(BrokerConfig::replica_fetchers_row.name)) {
+    // The fetchers of two leaders then use all network threads. More make each fetch smaller.
+    constexpr size_t kMaxDefaultFetchers = 8;
+    out.replica_fetchers = std::clamp<size_t>(network_threads / 2, 1, kMaxDefaultFetchers);
+  }
   out.quota_burst = (out.quota_windows - 1) * out.quota_window;
   if (!out.controlled_shutdown) out.controlled_shutdown_limit = Duration::zero();
   out.transactions.skip_bad_records = out.shares.skip_bad_records = out.skip_bad_records;

@@ -47,6 +47,8 @@ TEST(BrokerConfig, TheNumbersOfThreadsFollowTheCores) {
     EXPECT_EQ(config.worker_threads, static_cast<size_t>(threads));
   }
   EXPECT_EQ(with("num.network.threads=6\n")->worker_threads, 6u);
+  EXPECT_EQ(with("num.network.threads=6\n")->replica_fetchers, 3u);
+  EXPECT_EQ(with("num.network.threads=64\n")->replica_fetchers, 8u);
 }
 
 // `barnabas config explain` and DescribeConfigs show them.

@@ -76,7 +76,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"metrics.sample.window.ms", kLong, "30000"},
     {"num.recovery.threads.per.data.dir", kInt, "2"},
     {"num.replica.alter.log.dirs.threads", kInt},
-    {"num.replica.fetchers", kInt, "1"},
     {"offsets.load.buffer.size", kInt, "5242880"},
     {"offsets.topic.compression.codec", kInt, "0"},
     {"principal.builder.class", kClass,

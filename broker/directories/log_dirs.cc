@@ -96,12 +96,14 @@ void LogDirs::make_replicas(const ReplicaWiring& wiring, std::function<bool()> a
   sizes_ = std::make_shared<partition::SizeReporter>(static_cast<int>(online_.size()));
   // The limits on descriptors and memory hold for all directories together.
   const auto resources = std::make_shared<storage::LogResources>();
+  const auto fetcher_spread = std::make_shared<ThreadSpread>(wiring.io_loops.size());
   ReplicaWiring shared = wiring;
   shared.options = [&](storage::FlushScheduler& flusher, partition::Proposer& proposer) {
     partition::PartitionsOptions options = wiring.options(flusher, proposer);
     options.environment.log_options.resources = resources;
     options.throttles = throttles_;
     options.sizes = sizes_;
+    options.fetcher_spread = fetcher_spread;
     return options;
   };
   for (LogDir* dir : online_) dir->make_replicas(shared, *random.fork(dir->path()));

@@ -16,6 +16,7 @@
 #include "broker/partition/replica/partition.h"
 #include "broker/peer/dialer.h"
 #include "broker/replication/follower.h"
+#include "common/thread_spread.h"
 #include "metadata/broker_settings.h"
 #include "metadata/image.h"
 #include "storage/directory/data_directory.h"
@@ -56,6 +57,8 @@ struct RecoveryProgress {
 struct PartitionsOptions {
   PartitionEnvironment environment;   // for each partition
   std::string inter_broker_listener;  // which listener name of another broker to dial
+  // On the metadata loop: how many fetchers this directory should have for each leader.
+  std::function<size_t()> fetchers = [] { return size_t{1}; };
   Duration fetch_wait = metadata::BrokerSettings().replica_fetch_wait;
   size_t fetch_bytes = metadata::BrokerSettings().replica_fetch_bytes;  // per partition
   size_t fetch_response_bytes = metadata::BrokerSettings().replica_fetch_response_bytes;
@@ -78,6 +81,7 @@ struct PartitionsOptions {
   // Shared by a broker's log directories; nullptr: the directory has its own.
   std::shared_ptr<Throttles> throttles = nullptr;
   std::shared_ptr<SizeReporter> sizes = nullptr;
+  std::shared_ptr<ThreadSpread> fetcher_spread = nullptr;  // on the metadata loop
 };
 
 // Logs a failed job and raises its upkeep_failing condition; a success clears it. Thread-safe.

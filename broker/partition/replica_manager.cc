@@ -33,7 +33,8 @@ ReplicaManager::ReplicaManager(PartitionsOptions options, LogDirStorage& directo
       leaders_(
           {options_.environment.self, directory.id(), options_.fetch_wait, options_.fetch_bytes,
            options_.fetch_response_bytes, options_.lost_leaders, options_.quiet_rechecks},
-          options_.inter_broker_listener, dialer, std::move(fetch_loops), *random_,
+          options_.inter_broker_listener, dialer,
+          {std::move(fetch_loops), options_.fetcher_spread, options_.fetchers}, *random_,
           throttles_.incoming()),
       lifecycle_(options_, directory, table_, files_, worker_,
                  {.starting = std::bind_front(&ReplicaManager::update, this),

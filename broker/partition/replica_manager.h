@@ -25,7 +25,7 @@ namespace barnabas::partition {
 
 class ReplicaManager final : public Partitions {
  public:
-  // `loop`: the broker's metadata loop. Fetchers are spread over `fetch_loops` round-robin.
+  // `loop`: the broker's metadata loop. Fetchers are spread over `fetch_loops`.
   ReplicaManager(PartitionsOptions options, LogDirStorage& directory, const peer::Dialer& dialer,
                  Executor& loop, std::vector<Executor*> fetch_loops, Random& random);
   ~ReplicaManager() override;

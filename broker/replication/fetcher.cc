@@ -8,6 +8,7 @@
 
 #include "common/invariant.h"
 #include "common/probe.h"
+#include "kafka/extensions/fetcher_number.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/messages/fetch.h"
 
@@ -252,6 +253,7 @@ void Fetcher::poll() {
   request.max_bytes = static_cast<int32_t>(response_bytes());
   request.session_id = session_id_;
   request.session_epoch = options_.lane == Lane::kLive ? session_epoch_ : -1;
+  if (request.session_epoch == 0) kafka::set_fetcher_number(request.unknown_tags, options_.number);
 
   sent_at_ = now;
   unasked_ = false;

@@ -1,4 +1,4 @@
-// Fetches the partitions that this broker follows on one leader broker.
+// Fetches some of the partitions that this broker follows on one leader broker.
 //
 // It uses one connection and one incremental fetch session (KIP-227), with exactly one fetch
 // outstanding (S16). The leader parks that fetch until there is new data. A request lists only the
@@ -40,8 +40,8 @@
 
 namespace barnabas::replication {
 
-// Bulk copies have fetchers of their own, so that they do not delay in-sync replicas. A leader
-// keeps one fetch session per broker, which the live lane uses.
+// Bulk copies have fetchers of their own, so that they do not delay in-sync replicas. Only the
+// live lane uses fetch sessions.
 enum class Lane { kLive, kCopy, kThrottled };
 
 struct FetcherOptions {
@@ -54,6 +54,7 @@ struct FetcherOptions {
   size_t quiet_rechecks = kQuietRechecks;
   Lane lane = Lane::kLive;
   std::shared_ptr<RateLimit> limit = nullptr;  // set for Lane::kThrottled only
+  uint8_t number = 0;  // among the fetchers of this directory, leader and lane
 };
 
 class Fetcher final : private peer::RequestLinkEvents {

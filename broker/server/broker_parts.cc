@@ -82,6 +82,7 @@ api::Options api_options(const BrokerConfig& config) {
   out.topic_defaults = config.topic_defaults;
   out.chosen = {{"num.network.threads", std::to_string(config.network_threads)},
                 {"num.io.threads", std::to_string(config.worker_threads)},
+                {"num.replica.fetchers", std::to_string(config.replica_fetchers)},
                 {"broker.id", std::to_string(config.node.value())},
                 {"node.id", std::to_string(config.node.value())},
                 {"inter.broker.listener.name", config.inter_broker_listener},
@@ -258,6 +259,9 @@ partition::PartitionsOptions replica_options(BrokerParts& broker, storage::Flush
   partitions.environment.rescan_bytes =
       config.rescan_bytes.value_or(partitions.environment.rescan_bytes);
   partitions.quiet_rechecks = config.quiet_rechecks.value_or(partitions.quiet_rechecks);
+  partitions.fetchers = [&broker, directories = broker.log_dirs->online().size()] {
+    return (broker.runtime->current().replica_fetchers + directories - 1) / directories;
+  };
   partitions.fetch_wait = config.replica_fetch_wait;
   partitions.fetch_bytes = config.replica_fetch_bytes;
   partitions.fetch_response_bytes = config.replica_fetch_response_bytes;

@@ -29,7 +29,6 @@ constexpr std::string_view kNotNeeded[] = {
     "metrics.sample.window.ms",
     "num.recovery.threads.per.data.dir",
     "num.replica.alter.log.dirs.threads",
-    "num.replica.fetchers",
     "offsets.load.buffer.size",
     "producer.purgatory.purge.interval.requests",
     "zookeeper.clientCnxnSocket",

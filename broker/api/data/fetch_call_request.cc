@@ -6,6 +6,7 @@
 #include "broker/api/addresses.h"
 #include "broker/api/brokers_only.h"
 #include "broker/api/data/fetch_call.h"
+#include "kafka/extensions/fetcher_number.h"
 #include "kafka/extensions/on_disk.h"
 
 namespace barnabas::api {
@@ -72,7 +73,8 @@ ErrorCode FetchCall::open_session(const FetchRequest& message) {
     const bool names_any = !message.topics.empty() && !message.topics[0].partitions.empty();
     session_ = services_.fetch_sessions.open(
         owner, now, connection_->user(),
-        names_any ? message.topics[0].partitions[0].replica_directory_id : Uuid());
+        names_any ? message.topics[0].partitions[0].replica_directory_id : Uuid(),
+        kafka::fetcher_number(message.unknown_tags));
     return ErrorCode::kNone;
   }
   if (version_ < 13) return ErrorCode::kFetchSessionIdNotFound;

@@ -638,6 +638,14 @@ TEST_F(Fetch, WithoutAFreeSlotAConsumerGoesWithoutASessionAndAReplicaTakesOne) {
   EXPECT_EQ(port.sessions.size(), 3u);
 }
 
+TEST(FollowerSessions, EachFetcherKeepsItsOwn) {
+  const std::unique_ptr<Random> random = seeded_random(1);
+  api::FetchSessions sessions(10, std::chrono::minutes(1), 10, *random, nullptr);
+  for (const uint8_t fetcher : {uint8_t{0}, uint8_t{1}, uint8_t{2}, uint8_t{1}})
+    sessions.open(BrokerId{2}, {}, "", Uuid(), fetcher);
+  EXPECT_EQ(sessions.size(), 3u);
+}
+
 TEST(FollowerSessions, EachLogDirectoryKeepsItsOwn) {
   const std::unique_ptr<Random> random = seeded_random(1);
   api::FetchSessions sessions(10, std::chrono::minutes(1), 10, *random, nullptr);

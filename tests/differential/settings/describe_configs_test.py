@@ -21,7 +21,7 @@ CHANGES = [*((NODE, rate, "5000") for rate in RATES), (CLUSTER, RATES[0], "7000"
 OWN_DEFAULTS = {
     "broker.session.timeout.ms", "controller.quorum.election.timeout.ms",
     "inter.broker.listener.name", "listener.security.protocol.map", "listeners", "log.dir", "num.network.threads",
-    "num.io.threads",
+    "num.io.threads", "num.replica.fetchers",
     "queued.max.request.bytes", "remote.log.manager.copier.thread.pool.size", "remote.log.reader.threads",
     "sasl.enabled.mechanisms", "sasl.mechanism.controller.protocol",
     "sasl.mechanism.inter.broker.protocol", "sasl.server.max.receive.size", "socket.receive.buffer.bytes",

@@ -333,6 +333,9 @@ SwarmOptions draw(uint64_t seed) {
   draw_damage(*seeded_random(seed)->fork("damage"), out);
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);
   cluster.relay = seeded_random(seed)->fork("admin relay")->chance(40);
+  if (const auto fetchers = seeded_random(seed)->fork("fetchers"); fetchers->chance(40)) {
+    cluster.broker.replica_fetchers = 2 + fetchers->below(5);
+  }
   work.churn_undeletes = seeded_random(seed)->fork("undeletes")->chance(40);
   if (!work.operators.operations.empty() && seeded_random(seed)->fork("protection")->chance(40)) {
     work.operators.operations.push_back(Operation::kDeleteProtected);
@@ -420,9 +423,10 @@ std::string to_string(const SwarmOptions& options) {
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,
       options.cluster.secure ? ", secure" : "", options.cluster.relay ? ", relay" : "",
       options.cluster.broker.registry.listener ? ", schemas" : "",
-      options.has_mirror ? ", mirror" : "", ", sync ", options.cluster.sync_latency.count(),
-      " us, latency to ", network.max_latency.count(), " us, slow ", network.slow_percent,
-      " %, breaks ", network.breaks_per_million_frames, " per million, replica lag ",
+      options.has_mirror ? ", mirror" : "", ", fetchers ", options.cluster.broker.replica_fetchers,
+      ", sync ", options.cluster.sync_latency.count(), " us, latency to ",
+      network.max_latency.count(), " us, slow ", network.slow_percent, " %, breaks ",
+      network.breaks_per_million_frames, " per million, replica lag ",
       in_ms(options.cluster.broker.replica_lag_max), " ms, flush lag ",
       in_ms(options.cluster.broker.flush_lag_max), " ms, snapshot after ",
       options.cluster.snapshot_after_bytes, " bytes; topics ", options.workload.topics, " x ",

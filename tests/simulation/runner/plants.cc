@@ -4,7 +4,8 @@ namespace barnabas::simulation {
 namespace {
 
 // What needs none of the clients' coming and going, nor the calm.
-#define PLAIN "churn=0,groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0"
+#define PLAIN \
+  "churn=0,groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0,fetchers=1"
 
 // From level 8, the comparison of logs after a crash (S30) hides some bugs that lose a log's tail.
 #define UNCOMPARED ",level=7"

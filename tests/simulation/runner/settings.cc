@@ -80,6 +80,10 @@ const std::vector<Setting>& settings() {
       {"directories", "of each broker",
        number([](int64_t v, SwarmOptions& o) { o.cluster.directories = static_cast<size_t>(v); },
               1)},
+      {"fetchers", "num.replica.fetchers",
+       number([](int64_t v,
+                 SwarmOptions& o) { o.cluster.broker.replica_fetchers = static_cast<size_t>(v); },
+              1)},
       {"directory_moves_ms", "between moves among them, about; 0: none",
        number(
            [](int64_t v, SwarmOptions& o) { o.workload.directory_moves_every = milliseconds(v); })},

@@ -78,7 +78,8 @@ class Shrinker {
         {"slow_percent", "0"},    {"brokers", "3"},       {"controllers", "1"},
         {"partitions", "1"},      {"trims", "0"},         {"spares", "0"},
         {"majority", "0"},        {"damaged_voter", "0"}, {"tier", "0"},
-        {"directories", "1"},     {"streams", "0"},       {"rollback", "0"}};
+        {"directories", "1"},     {"streams", "0"},       {"rollback", "0"},
+        {"fetchers", "1"}};
     for (const auto& [name, value] : kSmaller) {
       const auto set = chosen_.find(name);
       if (set == chosen_.end()) also_with(name, value);
