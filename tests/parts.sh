@@ -30,7 +30,7 @@ tsan=(
   //{common,security,monitoring}/... //storage/disk/... //storage/kv/... //storage/remote/... //tests/s3:web_client_test
   //raft/node/... //broker/partition:partition_test
   //tests/e2e:{admin,compaction,controller_kill,group_faults,retention,tiered_reads}_test //tests/chaos:restarts_test
-  //tests/e2e:{mirror,registry_faults,validation}_test //tests/e2e:registry_faults_test_clients
+  //tests/e2e:{many_threads,mirror,registry_faults,validation}_test //tests/e2e:registry_faults_test_clients
 )
 
 is_part() { [[ " ${all_parts[*]} ${core_parts[*]} " == *" $1 "* ]]; }

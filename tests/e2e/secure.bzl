@@ -19,6 +19,7 @@ SECURE_CORE = [
 NOT_SECURED = [
     # They set up their own security.
     "e2e/cli/one_address_test.py",
+    "e2e/clients/many_threads_test.py",
     "e2e/clients/round_trip_test.py",
     "e2e/clients/streams_groups_test.py",
     "e2e/clients/telemetry_test.py",

@@ -6,6 +6,7 @@ polls a condition and fails, with what it last saw, when the deadline passes.
 """
 
 import argparse
+import contextlib
 import faulthandler
 import json
 import os
@@ -275,6 +276,11 @@ class ClusterTest(unittest.TestCase):
     def _end(cls):
         for node in cls.cluster.nodes:
             cls.cluster.kill(node)
+        # ThreadSanitizer reports a race and continues, and a killed daemon has no exit code.
+        for node in cls.cluster.nodes:
+            with contextlib.suppress(FileNotFoundError), open(cls.cluster.output_of(node), "rb") as output:
+                _, found, report = output.read().partition(b"WARNING: ThreadSanitizer")
+                assert not found, f"{node.name}: {(found + report)[:20_000].decode(errors='replace')}"
 
     def ledger(self):
         return os.path.join(self.cluster.directory, self._testMethodName + ".ledger")
