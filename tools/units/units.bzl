@@ -25,15 +25,16 @@ def _tests(folders):
 _PROTOC = {"join": False, "copts": ["-w"]}
 
 PRODUCT = {
-    "base": _hot("common common/limits common/metrics kafka kafka/wire kafka/records security/acl"),
+    "base": _hot("common common/limits common/metrics kafka kafka/wire kafka/records kafka/extensions security/acl"),
     "transports": _hot("common/tls common/net common/grpc"),
     "settings": _cold("common/config"),
-    "services": _cold("common/process common/http security/web security/audit security/sasl monitoring"),
+    "services": _cold("common/process common/http security/web security/audit monitoring"),
+    "sasl": _hot("security/sasl"),
     "protos": _hot("proto:metadata proto:session proto:tier proto:raft", **_PROTOC),
     "admin_protos": _cold("proto:admin proto:admin_service proto:clients", **_PROTOC),
     "grpc_protos": _cold("common/grpc:grpc_tools_proto", **_PROTOC),
     "codecs": _hot("kafka/messages:data_path"),
-    "admin_codecs": _cold("kafka/messages kafka/messages:record_visitors kafka/extensions"),
+    "admin_codecs": _cold("kafka/messages kafka/messages:record_visitors"),
     "schema": _hot("schema schema/avro schema/protobuf schema/json schema/formats"),
     "storage": _hot("""
         storage/disk storage/directory storage/journal storage/log/segment storage/log/state storage/log
@@ -70,13 +71,14 @@ PRODUCT = {
     "broker": _hot("""
         broker/directories broker/guard broker/session broker/quota broker/clients broker/registry/state
         broker/registry/validation broker/mirror/core broker/mirror/source broker/mirror broker/network
+        broker/metrics
     """),
     "broker_admin": _cold("""
         broker/registry/decide broker/registry/rest broker/registry/log broker/registry/service broker/api/cluster
         broker/api/clients broker/api/configs broker/api/topics broker/api/quotas broker/api/users
     """),
     "broker_server": _cold("""
-        broker/config broker/tier/open broker/scrub broker/tier broker/metrics broker/server broker/server:daemon
+        broker/config broker/tier/open broker/scrub broker/tier broker/server broker/server:daemon
     """),
     "client": _cold("""
         client/connection client/kafka_admin client client/share client/text client/registry client/clients
