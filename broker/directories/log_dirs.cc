@@ -99,12 +99,14 @@ void LogDirs::make_replicas(const ReplicaWiring& wiring, std::function<bool()> a
   limits.open_files = config_.open_segment_files.value_or(limits.open_files);
   limits.tail_cache_bytes = config_.tail_cache_bytes.value_or(limits.tail_cache_bytes);
   const auto resources = std::make_shared<storage::LogResources>(limits);
+  const auto fetcher_spread = std::make_shared<ThreadSpread>(wiring.io_loops.size());
   ReplicaWiring shared = wiring;
   shared.options = [&](storage::FlushScheduler& flusher, partition::Proposer& proposer) {
     partition::PartitionsOptions options = wiring.options(flusher, proposer);
     options.environment.log_options.resources = resources;
     options.throttles = throttles_;
     options.sizes = sizes_;
+    options.fetcher_spread = fetcher_spread;
     return options;
   };
   for (LogDir* dir : online_) dir->make_replicas(shared, *random.fork(dir->path()));

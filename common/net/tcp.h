@@ -61,7 +61,8 @@ struct TcpOptions {
   std::map<std::string, std::shared_ptr<tls::Context>> accept_tls = {};
   std::shared_ptr<tls::Context> dial_tls;  // nullptr: dials in plaintext
   Duration handshake_timeout = std::chrono::seconds(10);
-  size_t max_handshakes = 256;  // that run at once; others wait
+  size_t handshake_threads = 1;  // for accepted links
+  size_t max_handshakes = 256;   // that run at once; others wait
   // Links whose frames are limited (Link::limit_frames) have yet to log in. This many are read, and
   // further ones wait (login_queue.h).
   size_t max_unauthenticated = 1024;

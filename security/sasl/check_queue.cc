@@ -8,7 +8,7 @@
 namespace barnabas::sasl {
 
 void CheckQueue::add(const std::string& address, Check check) {
-  check = [&clock = thread_.clock(), due = thread_.now() + kMaxWait,
+  check = [&clock = threads_.back()->clock(), due = threads_.back()->now() + kMaxWait,
            inner = std::move(check)](bool run) mutable { inner(run && clock.now() < due); };
   Check dropped;
   {
@@ -16,7 +16,7 @@ void CheckQueue::add(const std::string& address, Check check) {
     by_address_[address].push_back(std::move(check));
     if (queued_ < max_queued_) {
       ++queued_;
-      return thread_.post([this] { run_next(); });
+      return threads_[next_thread_++ % threads_.size()]->post([this] { run_next(); });
     }
     const auto longest = std::max_element(
         by_address_.begin(), by_address_.end(),
