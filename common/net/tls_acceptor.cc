@@ -3,6 +3,7 @@
 #include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <utility>
@@ -12,7 +13,7 @@
 namespace barnabas {
 namespace {
 
-constexpr Duration kHandshakeGrace = std::chrono::seconds(1);
+constexpr Duration kFloodedHandshakeGrace = std::chrono::seconds(1);
 // Closing a socket with unread input resets it, and the peer might lose the alert.
 constexpr Duration kAlertLinger = std::chrono::seconds(1);
 constexpr char kHandshakeRecord = 0x16;
@@ -128,6 +129,7 @@ void TlsAcceptor::step(Pending& pending) {
       break;
   }
   loop_.unwatch(std::exchange(pending.watch, nullptr));
+  if (stalls_ > 0) --stalls_;
   pending.done(std::move(pending.accepted));
   remove(pending);
 }
@@ -176,7 +178,10 @@ void TlsAcceptor::activate() {
   if (queued_.empty()) return;
   if (active_.size() >= max_active_) {
     const auto [since, oldest] = *active_.begin();
-    if (loop_.now() < since + kHandshakeGrace) return schedule_activation(since + kHandshakeGrace);
+    const Instant due =
+        since + (stalls_ >= max_active_ ? kFloodedHandshakeGrace : LoginQueue::kGrace);
+    if (loop_.now() < due) return schedule_activation(due);
+    stalls_ = std::min(stalls_ + 1, 2 * max_active_);
     Pending& stalled = *pending_.at(oldest);
     stalled.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
     time_out(stalled);

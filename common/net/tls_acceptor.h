@@ -5,8 +5,9 @@
 //      \________________________________\_________________________\--> closing
 //
 // Only active connections have OpenSSL state, and their number is limited. While others wait, an
-// active one is closed after a second. The newest waiting connection goes first, so a client gets
-// past any number of older, stalled ones.
+// active one is closed after LoginQueue::kGrace, or after a second once as many have stalled as
+// there are slots. The newest waiting connection goes first, so a client gets past any number of
+// older, stalled ones.
 
 #pragma once
 
@@ -68,6 +69,7 @@ class TlsAcceptor {
   std::map<uint64_t, std::unique_ptr<Pending>> pending_;
   std::set<uint64_t> queued_;
   std::set<std::pair<Instant, uint64_t>> active_;  // by the time of activation
+  size_t stalls_ = 0;  // handshakes that were closed for others, less the completed ones since
   Timer activation_timer_{loop_};
 };
 
