@@ -77,8 +77,13 @@ struct BrokerSettings {
   // Connections and requests.
   SETTING(int, network_threads, "num.network.threads", kInt, "1",
           "Number of network threads; if unset, half the usable cores (CPU affinity and cgroup "
-          "quota), at most 8.",
+          "quota). TLS handshakes and logins each get as many threads of their own.",
           .min = 1, .max = 64, .kafka_min = 1, .ignored_at_runtime = kFixedThreads);
+  SETTING(size_t, worker_threads, "num.io.threads", kInt, "1",
+          "Threads for recompression, strict schema validation and large requests; if unset, "
+          "num.network.threads. At most 64 run, and at most one for each 512 MiB of "
+          "client.memory.max.bytes.",
+          .min = 1, .max = INT32_MAX, .ignored_at_runtime = kFixedThreads);
   SETTING(bool, auto_create_topics, "auto.create.topics.enable", kBool, "true",
           "Creates a missing topic when a client requests it.");
   SETTING(bool, delete_topics, "delete.topic.enable", kBool, "true",
@@ -100,8 +105,9 @@ struct BrokerSettings {
           "Maximum number of connections from one address.", .min = 0, .max = INT32_MAX,
           .change = KeyChange::kRuntime);
   SETTING(size_t, max_unauthenticated_connections, "max.unauthenticated.connections", kInt, "1024",
-          "Connections that may wait for a SASL login; beyond it the oldest is closed. A quarter "
-          "as many TLS handshakes run at once.",
+          "Connections that may be in a SASL login; further ones wait, and replace those that "
+          "stall. A quarter as many TLS handshakes run at once. If unset, logins grow with the "
+          "memory: one per MiB, up to 16384.",
           .min = 4, .max = INT32_MAX);
   SETTING(int, quota_windows, "quota.window.num", kInt, "11",
           "A client can save up its quota for this many windows, less one.", .min = 2, .max = 1000,
@@ -130,6 +136,11 @@ struct BrokerSettings {
   SETTING(Duration, replica_lag_max, "replica.lag.time.max.ms", kLong, "30000",
           "How long a follower may lag before it leaves the ISR.", .min = 100, .max = kYearInMs,
           .kafka_min = 0);
+  SETTING(size_t, replica_fetchers, "num.replica.fetchers", kInt, "1",
+          "Fetchers for each leader broker, divided among the log directories; if unset, half of "
+          "num.network.threads, from 1 to 8. At most 64 run for one directory, and one before "
+          "metadata.version 10.",
+          .min = 1, .max = INT32_MAX, .change = KeyChange::kRuntime, .kafka_min = 0);
   SETTING(Duration, replica_fetch_wait, "replica.fetch.wait.max.ms", kInt, "500",
           "How long a follower's fetch waits for records.", .min = 1, .max = 60'000,
           .kafka_min = kAnyNumber);

@@ -91,6 +91,9 @@ struct BrokerConfig : metadata::BrokerSettings {
 
   // For advertised.listeners=auto. The daemon fills it in; it does not come from the file.
   HostFacts host;
+  // Likewise, from the size of the machine. For all log directories together.
+  std::optional<size_t> tail_cache_bytes;
+  std::optional<size_t> open_segment_files;
 
   // Logged once at startup: keys without effect, and the risks of insecure listeners.
   std::vector<std::string> remarks;
@@ -98,7 +101,7 @@ struct BrokerConfig : metadata::BrokerSettings {
   friend bool operator==(const BrokerConfig&, const BrokerConfig&) = default;
 };
 
-// `cores` determines the default of num.network.threads. The status lists all errors, one per line,
+// `cores` determines the default numbers of threads. The status lists all errors, one per line,
 // each with its file, line number and fix.
 absl::StatusOr<BrokerConfig> parse_config(const Properties& properties, int cores);
 

@@ -89,10 +89,10 @@ void Connection::dispatch_delayed_after(Duration wait) {
 void Connection::dispatch(api::Request request, uint64_t slot, Instant now) {
   MemoryCharge* const frame_charge = memory_->attach_charge(request.frame);
   const Buffer frame = frame_charge == nullptr ? Buffer() : request.frame;
-  if (services_.worker != nullptr && request.frame.size() > limits_.inline_request_bytes &&
+  if (services_.workers != nullptr && request.frame.size() > limits_.inline_request_bytes &&
       may_run_on_worker(request.api_key)) {
     reached("network: a request was handled on the worker");
-    handle_on_worker(*services_.worker, shared_from_this(), slot, std::move(request),
+    handle_on_worker(services_.workers->least_busy(), shared_from_this(), slot, std::move(request),
                      std::bind_front(call_handler, std::ref(services_)), pause());
   } else {
     api::Responder responder(weak_from_this(), slot, request);
@@ -144,6 +144,18 @@ api::RecordsRoom Connection::records_room(uint64_t slot) {
                                                       : kLeastRecordsBytes;
   return {std::min(of_connection, std::max(least, charge.room() / 2 + own / 2)),
           of_connection > 0 && !is_nearly_full};
+}
+
+// A waiting fetch holds memory for each partition. Without this, enough idle consumers would exceed
+// their user's share, and be closed.
+bool Connection::rests_instead(uint64_t slot, Duration wait) {
+  const Slot* entry = find(slot);
+  if (entry == nullptr || closing_ || entry->decoded_bytes < MemoryGate::kUnchargedBytes ||
+      memory_->charge().room() > 0) {
+    return false;
+  }
+  rest_timer_.after(std::min(wait, limits_.max_rest), [this] { set_mute(); });
+  return true;
 }
 
 void Connection::mark_answered(Slot& slot) {

@@ -19,7 +19,7 @@
 #include "broker/server/log_reporter.h"
 #include "broker/share/service/service.h"
 #include "broker/transaction/service/service.h"
-#include "common/limits/fair_runner.h"
+#include "common/limits/worker_pool.h"
 #include "common/status.h"
 #include "common/task_scope.h"
 #include "common/version.h"
@@ -81,6 +81,8 @@ api::Options api_options(const BrokerConfig& config) {
   out.file = config.file;
   out.topic_defaults = config.topic_defaults;
   out.chosen = {{"num.network.threads", std::to_string(config.network_threads)},
+                {"num.io.threads", std::to_string(config.worker_threads)},
+                {"num.replica.fetchers", std::to_string(config.replica_fetchers)},
                 {"broker.id", std::to_string(config.node.value())},
                 {"node.id", std::to_string(config.node.value())},
                 {"inter.broker.listener.name", config.inter_broker_listener},
@@ -257,6 +259,9 @@ partition::PartitionsOptions replica_options(BrokerParts& broker, storage::Flush
   partitions.environment.rescan_bytes =
       config.rescan_bytes.value_or(partitions.environment.rescan_bytes);
   partitions.quiet_rechecks = config.quiet_rechecks.value_or(partitions.quiet_rechecks);
+  partitions.fetchers = [&broker, directories = broker.log_dirs->online().size()] {
+    return (broker.runtime->current().replica_fetchers + directories - 1) / directories;
+  };
   partitions.fetch_wait = config.replica_fetch_wait;
   partitions.fetch_bytes = config.replica_fetch_bytes;
   partitions.fetch_response_bytes = config.replica_fetch_response_bytes;
@@ -379,9 +384,7 @@ void add_request_services(BrokerParts& broker) {
   services.memory = seams.memory;
   services.check_runtime_values = std::bind_front(&RuntimeSettings::check, broker.runtime);
   if (!seams.read_loops.empty()) services.readers = &list.make<api::ReaderPool>(seams.read_loops);
-  if (seams.worker_loop != nullptr) {
-    services.worker = &list.make<FairRunner>(*seams.worker_loop, FairRunner::Pace::kAllOfTheLoop);
-  }
+  if (!seams.worker_loops.empty()) services.workers = &list.make<WorkerPool>(seams.worker_loops);
 }
 
 void add_transactions(BrokerParts& broker) {

@@ -1,12 +1,13 @@
-// Runs the TLS handshakes of accepted connections on its own thread, so that a flood of them costs
-// at most one core and never delays a network loop.
+// Runs the TLS handshakes of accepted connections on its own thread, so that a flood of them
+// never blocks a network loop. A transport may have several acceptors, which share nothing.
 //
 //   hello --first record is complete--> queued --a slot is free--> active --> handed over
 //      \________________________________\_________________________\--> closing
 //
 // Only active connections have OpenSSL state, and their number is limited. While others wait, an
-// active one is closed after a second. The newest waiting connection goes first, so a client gets
-// past any number of older, stalled ones.
+// active one is closed after LoginQueue::kGrace, or after a second once as many have stalled as
+// there are slots. The newest waiting connection goes first, so a client gets past any number of
+// older, stalled ones.
 
 #pragma once
 
@@ -16,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 
 #include "common/net/admission.h"
 #include "common/net/event_loop.h"
@@ -38,7 +40,7 @@ class TlsAcceptor {
  public:
   using Done = absl::AnyInvocable<void(AcceptedSocket)>;
 
-  TlsAcceptor(size_t max_active, Duration timeout);
+  TlsAcceptor(const std::string& thread_name, size_t max_active, Duration timeout);
   ~TlsAcceptor();
 
   // Thread-safe. `done` runs on the acceptor's thread, and only if the handshake succeeds.
@@ -61,12 +63,13 @@ class TlsAcceptor {
 
   const size_t max_active_;
   const Duration timeout_;
-  LoopThread thread_{"tls-handshakes"};
+  LoopThread thread_;
   EventLoop& loop_ = thread_.loop();
   uint64_t last_id_ = 0;
   std::map<uint64_t, std::unique_ptr<Pending>> pending_;
   std::set<uint64_t> queued_;
   std::set<std::pair<Instant, uint64_t>> active_;  // by the time of activation
+  size_t stalls_ = 0;  // handshakes that were closed for others, less the completed ones since
   Timer activation_timer_{loop_};
 };
 

@@ -8,13 +8,15 @@
 namespace barnabas::sasl {
 
 void CheckQueue::add(const std::string& address, Check check) {
+  check = [&clock = threads_.back()->clock(), due = threads_.back()->now() + kMaxWait,
+           inner = std::move(check)](bool run) mutable { inner(run && clock.now() < due); };
   Check dropped;
   {
     MutexLock lock(mutex_);
     by_address_[address].push_back(std::move(check));
-    if (queued_ < kMaxQueued) {
+    if (queued_ < max_queued_) {
       ++queued_;
-      return thread_.post([this] { run_next(); });
+      return threads_[next_thread_++ % threads_.size()]->post([this] { run_next(); });
     }
     const auto longest = std::max_element(
         by_address_.begin(), by_address_.end(),
