@@ -5,9 +5,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
+
+#include "common/shared_map.h"
 
 namespace barnabas {
 
@@ -30,6 +31,6 @@ struct DelegationToken {
   friend bool operator==(const DelegationToken&, const DelegationToken&) = default;
 };
 
-using DelegationTokens = std::map<std::string, DelegationToken>;  // by token id
+using DelegationTokens = SharedMap<std::string, DelegationToken>;  // by token id
 
 }  // namespace barnabas

@@ -7,6 +7,8 @@
 #include <map>
 #include <string>
 
+#include "common/shared_map.h"
+
 namespace barnabas {
 
 // Numbered as in Kafka's credential APIs.
@@ -21,6 +23,6 @@ struct ScramCredential {
 };
 
 using ScramUser = std::map<ScramHash, ScramCredential>;
-using ScramUsers = std::map<std::string, ScramUser, std::less<>>;  // by user name
+using ScramUsers = SharedMap<std::string, ScramUser>;  // by user name
 
 }  // namespace barnabas

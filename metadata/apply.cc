@@ -2,6 +2,7 @@
 // was decided on exactly this image, so a mismatch means that two nodes have diverged, and
 // continuing would spread the damage.
 
+#include <absl/container/flat_hash_map.h>
 #include <glog/logging.h>
 
 #include "metadata/default_layers.h"
@@ -68,16 +69,17 @@ class Applier {
   // A client's newer request replaces its older one. Over the limit, the oldest client is evicted.
   void remember(const proto::RequestId& id, const std::string& outcome, LogIndex index) {
     const Uuid client = uuid_of(id.client());
-    auto [place, fresh] = image_.requests_.try_emplace(client);
-    if (!fresh) image_.requests_by_age_.erase(place->second.index);
-    place->second = {id.sequence(), outcome, index};
+    if (const RememberedRequest* older = image_.request(client)) {
+      image_.requests_by_age_.erase(older->index);
+    }
+    image_.requests_[client] = {id.sequence(), outcome, index};
     image_.requests_by_age_[index] = client;
     delta_.requests.push_back(client);
     while (image_.requests_.size() > Image::kMaxRememberedClients) {
-      const auto oldest = image_.requests_by_age_.begin();
-      delta_.requests.push_back(oldest->second);
-      image_.requests_.erase(oldest->second);
-      image_.requests_by_age_.erase(oldest);
+      const auto [age, oldest] = *image_.requests_by_age_.begin();
+      delta_.requests.push_back(oldest);
+      image_.requests_.erase(oldest);
+      image_.requests_by_age_.erase(age);
     }
   }
 
@@ -102,7 +104,7 @@ class Applier {
       case ResourceType::kDelegationToken:
         return update(image_.tokens_, parse_token);
       case ResourceType::kTieredStore:
-        return parse_tiered_store(name, values, image_.tiered_store_);
+        return parse_tiered_store(name, values, image_.tiered_store_.change());
       default:
         return;
     }
@@ -186,43 +188,43 @@ class Applier {
     topic.name = record.name();
     CHECK(!topic.id.is_none());
     if (record.has_trashed()) {
-      CHECK(snapshot_ && image_.trash_.emplace(topic.id, trashed_topic_of(record)).second);
+      CHECK(snapshot_ && image_.trash_.emplace(topic.id, trashed_topic_of(record)));
       return;
     }
-    CHECK_EQ(image_.trash_.erase(topic.id) > 0, record.undeleted()) << "entry " << index_;
+    CHECK_EQ(image_.trash_.erase(topic.id), record.undeleted()) << "entry " << index_;
     if (record.undeleted()) delta_.trash.insert(topic.id);
-    CHECK(image_.names_.emplace(topic.name, topic.id).second)
+    CHECK(image_.names_.emplace(topic.name, topic.id))
         << "entry " << index_ << " creates topic " << topic.name << ", which exists";
     delta_.new_topics[topic.id] = topic.name;
     const Uuid id = topic.id;
     topic_ = nullptr;
-    CHECK(image_.topics_.emplace(id, std::move(topic)).second)
+    CHECK(image_.topics_.emplace(id, std::move(topic)))
         << "entry " << index_ << " uses topic id " << id << " again";
   }
 
   void apply(const proto::RemoveTopic& record) {
     const Uuid id = uuid_of(record.id());
     if (record.purged()) {
-      const auto purged = image_.trash_.extract(id);
-      CHECK(!purged.empty()) << "entry " << index_ << ": no deleted topic " << id;
-      delta_.purged_topics[id] = purged.mapped().topic.name;
+      const TrashedTopic* purged = image_.trashed(id);
+      CHECK(purged != nullptr) << "entry " << index_ << ": no deleted topic " << id;
+      delta_.purged_topics[id] = purged->topic.name;
+      image_.trash_.erase(id);
       delta_.trash.insert(id);
       return;
     }
-    const auto found = image_.topics_.find(id);
-    CHECK(found != image_.topics_.end()) << "entry " << index_ << ": no topic " << id;
-    if (record.has_grace()) add_to_trash(found->second, record.grace());
-    const TopicImage& topic = found->second;
+    CHECK(image_.topics_.contains(id)) << "entry " << index_ << ": no topic " << id;
+    const TopicImage& topic = image_.topics_.at(id);
+    if (record.has_grace()) add_to_trash(topic, record.grace());
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       delta_.partitions.erase({id, PartitionIndex{static_cast<int32_t>(i)}});
       forget_replicas(id, topic.partitions[i]);
     }
     image_.partition_count_ -= topic.partitions.size();
     const auto resource = std::make_pair(ResourceType::kTopic, topic.name);
-    if (image_.configs_.erase(resource) > 0) delta_.configs.insert(resource);
+    if (image_.configs_.erase(resource)) delta_.configs.insert(resource);
     if (delta_.new_topics.erase(id) == 0) delta_.removed_topics[id] = topic.name;
     image_.names_.erase(topic.name);
-    image_.topics_.erase(found);
+    image_.topics_.erase(id);
     topic_ = nullptr;
   }
 
@@ -259,7 +261,7 @@ class Applier {
     const TopicPartition at = partition_id(record.topic_id(), record.index());
     TopicImage* topic = topic_of(at.topic);
     const bool is_live = topic != nullptr;
-    if (!is_live && image_.trash_.contains(at.topic)) topic = &image_.trash_.at(at.topic).topic;
+    if (!is_live && image_.trash_.contains(at.topic)) topic = &image_.trash_[at.topic].topic;
     const auto place = static_cast<size_t>(record.index());
     CHECK(topic != nullptr && record.index() >= 0 && place < topic->partitions.size())
         << "entry " << index_ << ": no partition " << at.topic << "-" << at.index;
@@ -317,9 +319,9 @@ class Applier {
     const auto resource = std::make_pair(static_cast<ResourceType>(record.type()), record.name());
     if (record.has_value()) {
       image_.configs_[resource][record.key()] = record.value();
-    } else if (const auto found = image_.configs_.find(resource); found != image_.configs_.end()) {
-      found->second.erase(record.key());
-      if (found->second.empty()) image_.configs_.erase(found);
+    } else if (ConfigMap* values = image_.configs_.change(resource)) {
+      values->erase(record.key());
+      if (values->empty()) image_.configs_.erase(resource);
     }
     delta_.configs.insert(resource);
   }
@@ -332,10 +334,9 @@ class Applier {
   }
 
   void apply(const proto::AccessControlEntry& record) {
-    std::shared_ptr<acl::AclSet>& acls = image_.acls_;
-    if (acls.use_count() != 1) acls = std::make_shared<acl::AclSet>(*image_.acls());
+    if (acls_ == nullptr) image_.acls_ = acls_ = std::make_shared<acl::AclSet>(*image_.acls());
     const acl::Acl acl = acl::acl_of(record);
-    CHECK(record.removed() ? acls->erase(acl) : acls->insert(acl))
+    CHECK(record.removed() ? acls_->erase(acl) : acls_->insert(acl))
         << "entry " << index_ << " does not change the ACL " << to_string(acl);
   }
 
@@ -343,8 +344,7 @@ class Applier {
   TopicImage* topic_of(const Uuid& id) {
     if (topic_ != nullptr && topic_->id == id) return topic_;
     held_.clear();
-    const auto found = image_.topics_.find(id);
-    topic_ = found == image_.topics_.end() ? nullptr : &found->second;
+    topic_ = image_.topics_.change(id);
     return topic_;
   }
 
@@ -360,8 +360,7 @@ class Applier {
     held_.clear();
     for (BrokerId replica : partition.replicas) {
       const auto held = image_.by_broker_.find(replica);
-      const auto count = held->second.find(topic);
-      if (--count->second == 0) held->second.erase(count);
+      if (--held->second[topic] == 0) held->second.erase(topic);
       if (held->second.empty()) image_.by_broker_.erase(held);
     }
   }
@@ -384,7 +383,8 @@ class Applier {
   const LogIndex index_;
   const bool snapshot_;
   Delta delta_;
-  TopicImage* topic_ = nullptr;  // the topic of the previous record
+  std::shared_ptr<acl::AclSet> acls_;  // the image's own set, once a record has changed it
+  TopicImage* topic_ = nullptr;        // the topic of the previous record
   // Pointers to topic_'s counts in by_broker_. Valid until by_broker_ gains or loses a topic.
   absl::flat_hash_map<BrokerId, size_t*> held_;
 };

@@ -18,8 +18,6 @@
 
 namespace barnabas::metadata {
 
-using ConfigResources = std::map<std::pair<ResourceType, std::string>, ConfigMap>;
-
 // Names of kBrokerFile resources, besides broker ids.
 inline constexpr char kControllerFile[] = "controller";  // of the active controller
 // Exists if the cluster was created with published files, and not upgraded to them.
@@ -32,7 +30,7 @@ bool is_shared_key(std::string_view key);
 const ConfigMap& configs_of(const ConfigResources& configs, ResourceType type,
                             std::string_view name);
 
-// The resources of one type, in the order of their names.
+// The resources of one type, in the order of their names. Its size() takes constant time.
 inline auto resources_of(const ConfigResources& configs, ResourceType type) {
   const auto next = static_cast<ResourceType>(static_cast<int>(type) + 1);
   return std::ranges::subrange(configs.lower_bound({type, ""}), configs.lower_bound({next, ""}));
@@ -41,6 +39,10 @@ inline auto resources_of(const ConfigResources& configs, ResourceType type) {
 inline bool affects(const Delta& delta, ResourceType type) {
   const auto first = delta.configs.lower_bound({type, ""});
   return delta.whole || (first != delta.configs.end() && first->first == type);
+}
+// Whether the defaults of topic settings may have changed.
+inline bool affects_defaults(const Delta& delta) {
+  return affects(delta, ResourceType::kBroker) || affects(delta, ResourceType::kBrokerFile);
 }
 
 // The shared keys that brokers' files set.

@@ -45,10 +45,10 @@ bool PartitionImage::is_in_sync(BrokerId broker) const {
 
 const BrokerImage* Image::broker(BrokerId id) const { return find_or_null(brokers_, id); }
 
-const TopicImage* Image::topic(const Uuid& id) const { return find_or_null(topics_, id); }
+const TopicImage* Image::topic(const Uuid& id) const { return topics_.get(id); }
 
 const TopicImage* Image::topic_by_name(std::string_view name) const {
-  const Uuid* id = find_or_null(names_, name);
+  const Uuid* id = names_.get(name);
   return id == nullptr ? nullptr : topic(*id);
 }
 
@@ -61,7 +61,7 @@ bool Image::is_leaderless(const PartitionImage& partition) const {
   return partition.leader == kNoBroker || (leader != nullptr && leader->fenced);
 }
 
-const TrashedTopic* Image::trashed(const Uuid& id) const { return find_or_null(trash_, id); }
+const TrashedTopic* Image::trashed(const Uuid& id) const { return trash_.get(id); }
 
 const PartitionImage* Image::trashed_partition(const TopicPartition& partition) const {
   const TrashedTopic* found = trashed(partition.topic);
@@ -92,12 +92,12 @@ std::vector<TopicPartition> Image::partitions_of(BrokerId broker) const {
 }
 
 const ConfigMap* Image::configs(ResourceType type, std::string_view name) const {
-  return find_or_null(configs_, std::make_pair(type, std::string(name)));
+  return configs_.get({type, std::string(name)});
 }
 
 const std::set<acl::Acl>& Image::mirror_acls(const std::string& mirror) const {
   static const auto& none = *new std::set<acl::Acl>();
-  const std::set<acl::Acl>* acls = find_or_null(mirror_acls_, mirror);
+  const std::set<acl::Acl>* acls = mirror_acls_.get(mirror);
   return acls == nullptr ? none : *acls;
 }
 
@@ -112,8 +112,6 @@ int32_t Image::feature_level(std::string_view name) const {
   return level == nullptr ? 0 : *level;
 }
 
-const RememberedRequest* Image::request(const Uuid& client) const {
-  return find_or_null(requests_, client);
-}
+const RememberedRequest* Image::request(const Uuid& client) const { return requests_.get(client); }
 
 }  // namespace barnabas::metadata

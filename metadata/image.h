@@ -4,15 +4,13 @@
 // apply() never returns an error. Invalid requests are rejected before their records are appended
 // (S2), so a record that does not fit the image is a broken invariant and aborts the process.
 //
-// The image is plain structs, changed in place, and has no lock. Its owner synchronizes access: a
-// controller uses one loop, and a broker holds a reader-writer lock around apply(). Copies are
-// cheap because they share partition blocks (partition_list.h).
+// An image has no lock, and belongs to one thread. Other threads get copies, which are cheap: they
+// share all topics, settings, ACLs and users (common/shared_map.h), and apply() copies only those
+// that it changes. Pointers into an image are valid until its next apply().
 
 #pragma once
 
-#include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
-#include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 
 #include <chrono>
@@ -26,9 +24,11 @@
 #include <utility>
 #include <vector>
 
+#include "common/copy_on_write.h"
 #include "common/delegation_token.h"
 #include "common/ids.h"
 #include "common/scram_credential.h"
+#include "common/shared_map.h"
 #include "common/uuid.h"
 #include "metadata/history.h"
 #include "metadata/mirror_link.h"
@@ -125,6 +125,7 @@ enum class ResourceType {
   kDelegationToken = 108
 };
 using ConfigMap = std::map<std::string, std::string>;
+using ConfigResources = SharedMap<std::pair<ResourceType, std::string>, ConfigMap>;
 
 // A deleted topic that can still be undeleted. See trash.h.
 struct TrashedTopic {
@@ -201,7 +202,7 @@ class Image {
 
   const TopicImage* topic(const Uuid& id) const;
   const TopicImage* topic_by_name(std::string_view name) const;
-  const std::map<std::string, Uuid, std::less<>>& topics_by_name() const { return names_; }
+  const SharedMap<std::string, Uuid>& topics_by_name() const { return names_; }
   const PartitionImage* partition(const TopicPartition& partition) const;
   size_t partition_count() const { return partition_count_; }
   // Partitions with a replica on this broker, sorted.
@@ -214,21 +215,19 @@ class Image {
   bool is_leaderless(const PartitionImage& partition) const;
 
   // No other accessor shows these topics.
-  const std::map<Uuid, TrashedTopic>& trash() const { return trash_; }
+  const SharedMap<Uuid, TrashedTopic>& trash() const { return trash_; }
   const TrashedTopic* trashed(const Uuid& id) const;
   const PartitionImage* trashed_partition(const TopicPartition& partition) const;
 
   // The settings of exactly this resource, without defaults; nullptr if it has none.
   const ConfigMap* configs(ResourceType type, std::string_view name) const;
-  const std::map<std::pair<ResourceType, std::string>, ConfigMap>& all_configs() const {
-    return configs_;
-  }
+  const ConfigResources& all_configs() const { return configs_; }
 
   // These are stored as config resources, and parsed when their records are applied.
-  const std::map<std::string, MirrorLink, std::less<>>& mirrors() const { return mirrors_; }
+  const SharedMap<std::string, MirrorLink>& mirrors() const { return mirrors_; }
   const std::set<acl::Acl>& mirror_acls(const std::string& mirror) const;  // those that it created
   const DelegationTokens& tokens() const { return tokens_; }
-  const TieredStore& tiered_store() const { return tiered_store_; }
+  const TieredStore& tiered_store() const { return *tiered_store_; }
 
   const ScramUsers& users() const { return users_; }
   // Never null. A set that a caller holds does not change: the image then changes a copy.
@@ -240,7 +239,7 @@ class Image {
 
   // The client's newest request, or nullptr. Older requests are rejected as too old.
   const RememberedRequest* request(const Uuid& client) const;
-  const std::map<Uuid, RememberedRequest>& requests() const { return requests_; }
+  const SharedMap<Uuid, RememberedRequest>& requests() const { return requests_; }
   static constexpr size_t kMaxRememberedClients = 10'000;  // the least recent is forgotten first
 
   // Conversions to and from records. Equal images give equal bytes. The record passed to `each` is
@@ -260,24 +259,24 @@ class Image {
   LogIndex index_{0};
   History history_;
   std::map<BrokerId, BrokerImage> brokers_;
-  absl::flat_hash_map<Uuid, TopicImage> topics_;
-  std::map<std::string, Uuid, std::less<>> names_;
+  SharedMap<Uuid, TopicImage> topics_;
+  SharedMap<std::string, Uuid> names_;
   // Broker -> topic -> number of the topic's partitions with a replica on that broker.
-  std::map<BrokerId, absl::btree_map<Uuid, size_t>> by_broker_;
+  std::map<BrokerId, SharedMap<Uuid, size_t>> by_broker_;
   size_t partition_count_ = 0;
-  std::map<Uuid, TrashedTopic> trash_;
-  std::map<std::pair<ResourceType, std::string>, ConfigMap> configs_;
+  SharedMap<Uuid, TrashedTopic> trash_;
+  ConfigResources configs_;
   // These four are derived from configs_, which snapshots store.
-  std::map<std::string, MirrorLink, std::less<>> mirrors_;
-  std::map<std::string, std::set<acl::Acl>> mirror_acls_;
+  SharedMap<std::string, MirrorLink> mirrors_;
+  SharedMap<std::string, std::set<acl::Acl>> mirror_acls_;
   DelegationTokens tokens_;
-  TieredStore tiered_store_;
+  CopyOnWrite<TieredStore> tiered_store_{TieredStore()};
   ScramUsers users_;
-  std::shared_ptr<acl::AclSet> acls_;  // null until the first ACL
+  std::shared_ptr<const acl::AclSet> acls_;  // null until the first ACL
   std::map<std::string, int32_t> features_;
   ProducerId next_producer_id_{0};
-  std::map<Uuid, RememberedRequest> requests_;
-  std::map<LogIndex, Uuid> requests_by_age_;  // a decision answers one request at most
+  SharedMap<Uuid, RememberedRequest> requests_;
+  SharedMap<LogIndex, Uuid> requests_by_age_;  // a decision answers one request at most
 };
 
 // Builds an image from a stream of records, in the order of for_each_record().

@@ -7,13 +7,12 @@
 
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <iterator>
-#include <memory>
 #include <utility>
 #include <vector>
 
+#include "common/copy_on_write.h"
 #include "metadata/partition_image.h"
 
 namespace barnabas::metadata {
@@ -64,19 +63,19 @@ class PartitionList {
   Iterator begin() const { return {*this, 0}; }
   Iterator end() const { return {*this, size()}; }
 
-  PartitionImage& change(size_t i) { return own(i / kBlock)[i % kBlock]; }
+  PartitionImage& change(size_t i) { return blocks_[i / kBlock].change()[i % kBlock]; }
 
   void push_back(PartitionImage partition) {
     if (blocks_.empty() || blocks_.back()->size() == kBlock) {
-      blocks_.push_back(std::make_shared<Block>());
+      blocks_.emplace_back(Block());
     }
-    own(blocks_.size() - 1).push_back(std::move(partition));
+    blocks_.back().change().push_back(std::move(partition));
   }
 
   friend bool operator==(const PartitionList& a, const PartitionList& b) {
     if (a.size() != b.size()) return false;
     for (size_t i = 0; i < a.blocks_.size(); ++i) {
-      if (a.blocks_[i] != b.blocks_[i] && *a.blocks_[i] != *b.blocks_[i]) return false;
+      if (!a.blocks_[i].shares_with(b.blocks_[i]) && *a.blocks_[i] != *b.blocks_[i]) return false;
     }
     return true;
   }
@@ -85,15 +84,7 @@ class PartitionList {
   static constexpr size_t kBlock = 32;
   using Block = std::vector<PartitionImage>;
 
-  Block& own(size_t block) {
-    std::shared_ptr<Block>& here = blocks_[block];
-    if (here.use_count() > 1) here = std::make_shared<Block>(*here);
-    // Orders our writes after the reads of a former co-owner, which may be on another thread.
-    std::atomic_thread_fence(std::memory_order_acquire);
-    return *here;
-  }
-
-  std::vector<std::shared_ptr<Block>> blocks_;  // all but the last are full
+  std::vector<CopyOnWrite<Block>> blocks_;  // all but the last are full
 };
 
 }  // namespace barnabas::metadata

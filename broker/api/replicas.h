@@ -1,4 +1,4 @@
-// Resolves a request's partitions to local replicas: first in the image, under one lock for the
+// Resolves a request's partitions to local replicas: first in one image for the
 // whole request, and then among this broker's replicas. Also identifies a requesting follower.
 
 #pragma once
@@ -20,7 +20,7 @@ struct ReplicaLookup {
   std::shared_ptr<partition::Partition> replica;
 };
 
-// Call with the image's reader lock held. `topic` is null if the topic does not exist.
+// `topic` is null if the topic does not exist.
 inline ReplicaLookup seek(const metadata::TopicImage* topic, int32_t index) {
   ReplicaLookup out;
   if (topic == nullptr || index < 0 || static_cast<size_t>(index) >= topic->partitions.size()) {
@@ -33,7 +33,7 @@ inline ReplicaLookup seek(const metadata::TopicImage* topic, int32_t index) {
   return out;
 }
 
-// Call without the image's lock. Sets `replica`, or NOT_LEADER_OR_FOLLOWER if it is not here.
+// Sets `replica`, or NOT_LEADER_OR_FOLLOWER if it is not here.
 inline void find_replica(Services& services, ReplicaLookup& lookup) {
   if (lookup.error != kafka::ErrorCode::kNone) return;
   lookup.replica = services.partitions.find(lookup.id);
@@ -42,7 +42,7 @@ inline void find_replica(Services& services, ReplicaLookup& lookup) {
 
 // Identifies the sending broker, if it is registered with the claimed epoch. A request from an
 // earlier incarnation may arrive after the next one has registered, and must not count for the new
-// one (P27). Call with the image's reader lock held.
+// one (P27).
 inline std::optional<partition::ReplicaIdentity> identify(const metadata::Image& image, BrokerId id,
                                                           BrokerEpoch claimed) {
   const metadata::BrokerImage* const broker = image.broker(id);

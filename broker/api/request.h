@@ -186,7 +186,7 @@ class Responder {
   }
 
   // Lets `amend` change the handler's response before it is sent. It returns the error code that it
-  // added, or 0. It may run under the image's reader lock, and the response may borrow from it.
+  // added, or 0. It may run inside with_image(), and the response may borrow from the image.
   template <class Response, class Function>
   void before_send(Function amend) {
     amend_ = std::make_shared<const Amend>([amend = std::move(amend)](void* response) -> int16_t {

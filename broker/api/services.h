@@ -149,7 +149,6 @@ struct Services {
 std::vector<Executor*> handler_loops(const Services& services,
                                      std::vector<Executor*> network_loops);
 
-// Takes the image's reader lock.
 bool is_finalized(const Services& services, metadata::Level level);
 
 }  // namespace barnabas::api

@@ -48,7 +48,6 @@ struct Place {
   LeaderEpoch epoch = kNoLeaderEpoch;
   bool topic_exists = false;
 };
-// Call with the image's reader lock held.
 Place place_of(const metadata::Image& image, std::string_view name, std::string_view key);
 
 class InternalTopic {

@@ -71,7 +71,7 @@ class Runtime {
   // Sends the command to every shard on this broker. `done` runs on `from`.
   void ask_each_shard(const Command& command, Executor& from, AllDone done);
 
-  // The key's partition and its leader. Takes the image's reader lock.
+  // The key's partition and its leader.
   Place locate(std::string_view key) const {
     Place place;
     session_.with_image(

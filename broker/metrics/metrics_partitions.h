@@ -29,7 +29,6 @@ struct PartitionFacts {
   partition::PartitionView view;
 };
 
-// Holds the image's lock only while it copies from the image.
 std::vector<PartitionFacts> collect_partition_facts(const ControllerSession& session,
                                                     const partition::Partitions& partitions,
                                                     BrokerId self);

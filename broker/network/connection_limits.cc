@@ -39,7 +39,7 @@ size_t Connection::max_entries(const api::Request& request) const {
   const bool is_data = request.api_key == kafka::ProduceRequest::kApiKey ||
                        request.api_key == kafka::FetchRequest::kApiKey;
   size_t entries = is_data ? limits_.data_request_entries : kMaxRequestEntries;
-  if (request.frame.size() < entries) return entries;  // spares most requests the image's lock
+  if (request.frame.size() < entries) return entries;  // spares most requests a look at the image
   services_.session.with_image([&](const metadata::Image& image) {
     entries += kEntriesPerPartition * image.partition_count();
   });

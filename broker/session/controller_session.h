@@ -42,7 +42,8 @@ class ControllerSession : public partition::Proposer {
   using BlockDone = absl::AnyInvocable<void(absl::StatusOr<ProducerIdBlock>)>;
   virtual void allocate_producer_ids(BlockDone done) = 0;
 
-  // Runs `read` with the image under a reader lock; any thread; keep it short.
+  // Runs `read` with the newest image, which does not change meanwhile and may be freed afterwards.
+  // Any thread. A slow reader delays no other thread.
   virtual void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const = 0;
   // Runs `then` on the session's loop once the image has reached `index` and its replicas are open,
   // or after `deadline`.

@@ -21,8 +21,7 @@ bool is_older_image(LogIndex index, LogIndex applied) {
 }  // namespace
 
 void MetadataFollower::with_image(absl::FunctionRef<void(const metadata::Image&)> read) const {
-  const ReaderLock lock(mutex_);
-  read(image_);
+  read(*published_.get());
 }
 
 void MetadataFollower::begin_stream() {
@@ -59,10 +58,8 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
   }
   RETURN_IF_ERROR(metadata::check_supported(message.records()));
   metadata::Image fresh = metadata::Image::from_proto(message);
-  {
-    const WriterLock lock(mutex_);
-    std::swap(image_, fresh);
-  }
+  std::swap(image_, fresh);
+  published_.set(image_);
   metadata::Delta delta;
   delta.index = index;
   delta.whole = true;
@@ -83,12 +80,12 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
   RETURN_IF_ERROR(metadata::check_supported(committed.decision().records()));
   metadata::Delta delta;
   delta.index = index;
-  const WriterLock lock(mutex_);
   if (committed.has_decision()) {
     delta = image_.apply(index, committed.decision());
   } else {
     image_.advance_to(index);
   }
+  published_.set(image_);
   return std::optional<metadata::Delta>(std::move(delta));
 }
 

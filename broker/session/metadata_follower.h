@@ -4,8 +4,8 @@
 //   ImageChunk* (last) -> the image is replaced as a whole     Committed -> one decision is applied
 //
 // An older snapshot or a malformed stream returns an error, and the caller drops the stream and
-// attaches again. Written on one loop; read from any thread under a reader lock that is held for
-// one lookup at a time. On the loop, image() needs no lock, because only that loop writes.
+// attaches again. One loop owns the image, and publishes an immutable copy after each change. Other
+// threads read those copies, so the loop never waits for a reader.
 
 #pragma once
 
@@ -16,7 +16,7 @@
 #include <optional>
 #include <string>
 
-#include "common/shared_mutex.h"
+#include "common/published.h"
 #include "metadata/image.h"
 
 namespace barnabas::proto {
@@ -34,7 +34,7 @@ class MetadataFollower {
   void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const;
 
   // ---- On the loop ----
-  const metadata::Image& image() const NO_THREAD_SAFETY_ANALYSIS { return image_; }
+  const metadata::Image& image() const { return image_; }
   LogIndex applied() const { return image().index(); }
   // Discards any partial snapshot from the previous stream.
   void begin_stream();
@@ -43,8 +43,8 @@ class MetadataFollower {
   absl::StatusOr<std::optional<metadata::Delta>> apply(const proto::Committed& committed);
 
  private:
-  mutable SharedMutex mutex_;
-  metadata::Image image_ GUARDED_BY(mutex_);  // written on the loop alone
+  metadata::Image image_;
+  Published<metadata::Image> published_;
   std::string snapshot_;
   LogIndex snapshot_index_{0};
 };

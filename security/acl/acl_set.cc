@@ -29,22 +29,18 @@ bool is_named_denial(const Acl& acl) {
 bool AclSet::contains(const Acl& acl) const {
   const Index& index = indexes_[static_cast<size_t>(acl.resource)];
   const ByName& names = acl.pattern == Pattern::kPrefixed ? index.prefixed : index.literal;
-  const auto found = names.find(acl.name);
-  return found != names.end() && found->second->contains(acl);
+  const Entries* entries = names.get(acl.name);
+  return entries != nullptr && entries->contains(acl);
 }
 
 bool AclSet::insert(const Acl& acl) {
   if (contains(acl)) return false;
   Index& index = indexes_[static_cast<size_t>(acl.resource)];
   const bool prefixed = acl.pattern == Pattern::kPrefixed;
-  std::shared_ptr<Entries>& entries = (prefixed ? index.prefixed : index.literal)[acl.name];
-  if (entries == nullptr) {
-    entries = std::make_shared<Entries>();
-    if (prefixed) ++index.prefix_lengths[acl.name.size()];
-  } else if (entries.use_count() > 1) {
-    entries = std::make_shared<Entries>(*entries);
-  }
-  entries->insert(acl);
+  Entries& entries = (prefixed ? index.prefixed : index.literal)[acl.name];
+  if (prefixed && entries.empty()) ++index.prefix_lengths[acl.name.size()];
+  entries.emplace(acl, {});
+  if (acl.effect == Effect::kAllow) ++index.allowed_names[{acl.principal, acl.name}];
   if (is_named_denial(acl)) ++named_denials_[{acl.principal, acl.host}];
   ++size_;
   return true;
@@ -52,29 +48,27 @@ bool AclSet::insert(const Acl& acl) {
 
 bool AclSet::erase(const Acl& acl) {
   if (!contains(acl)) return false;
-  if (is_named_denial(acl) && --named_denials_[{acl.principal, acl.host}] == 0) {
-    named_denials_.erase({acl.principal, acl.host});
-  }
+  const auto count_down = [](Counts& counts, const Counts::key_type& key) {
+    if (--counts[key] == 0) counts.erase(key);
+  };
   Index& index = indexes_[static_cast<size_t>(acl.resource)];
+  if (acl.effect == Effect::kAllow) count_down(index.allowed_names, {acl.principal, acl.name});
+  if (is_named_denial(acl)) count_down(named_denials_, {acl.principal, acl.host});
   const bool prefixed = acl.pattern == Pattern::kPrefixed;
   ByName& names = prefixed ? index.prefixed : index.literal;
-  const auto found = names.find(acl.name);
-  std::shared_ptr<Entries>& entries = found->second;
-  if (entries->size() == 1) {
+  if (names.at(acl.name).size() == 1) {
     const size_t length = acl.name.size();
     if (prefixed && --index.prefix_lengths[length] == 0) index.prefix_lengths.erase(length);
-    names.erase(found);
+    names.erase(acl.name);
   } else {
-    if (entries.use_count() > 1) entries = std::make_shared<Entries>(*entries);
-    entries->erase(acl);
+    names[acl.name].erase(acl);
   }
   --size_;
   return true;
 }
 
 void AclSet::visit_name(const ByName& names, std::string_view name, Visit visit) {
-  const auto found = names.find(absl::string_view(name.data(), name.size()));
-  if (found != names.end()) visit(*found->second);
+  if (const Entries* entries = names.get(name)) visit(*entries);
 }
 
 void AclSet::visit_prefixes(const Index& index, std::string_view name, Visit visit) {
@@ -89,16 +83,17 @@ std::vector<const Acl*> AclSet::select(const Filter& filter) const {
   const auto add = [&](const Entries& entries) {
     auto range = std::pair(entries.begin(), entries.end());
     if (filter.principal.has_value()) {
-      range = entries.equal_range(std::string_view(*filter.principal));
+      const std::string_view principal = *filter.principal;
+      range = {entries.lower_bound(principal), entries.upper_bound(principal)};
     }
-    for (auto acl = range.first; acl != range.second; ++acl) {
-      if (filter.matches(*acl)) out.push_back(&*acl);
+    for (auto at = range.first; at != range.second; ++at) {
+      if (filter.matches(at->first)) out.push_back(&at->first);
     }
   };
   for (const Index& index : indexes_) {
     if (!filter.name.has_value()) {
-      for (const auto& [name, entries] : index.literal) add(*entries);
-      for (const auto& [name, entries] : index.prefixed) add(*entries);
+      for (const auto& [name, entries] : index.literal) add(entries);
+      for (const auto& [name, entries] : index.prefixed) add(entries);
       continue;
     }
     visit_name(index.literal, *filter.name, add);
@@ -116,12 +111,13 @@ std::vector<const Acl*> AclSet::select(const Filter& filter) const {
 void AclSet::add_matches(const Entries& entries, const Action& action, Match& match) {
   match.covered = true;
   for (const std::string_view principal : {action.principal, kWildcardPrincipal}) {
-    for (auto acl = entries.lower_bound(principal);
-         acl != entries.end() && acl->principal == principal; ++acl) {
-      const Acl*& first = acl->effect == Effect::kDeny ? match.deny : match.allow;
-      if (first == nullptr && covers_operation(*acl, action.operation) &&
-          host_matches(acl->host, action.host)) {
-        first = &*acl;
+    for (auto at = entries.lower_bound(principal);
+         at != entries.end() && at->first.principal == principal; ++at) {
+      const Acl& acl = at->first;
+      const Acl*& first = acl.effect == Effect::kDeny ? match.deny : match.allow;
+      if (first == nullptr && covers_operation(acl, action.operation) &&
+          host_matches(acl.host, action.host)) {
+        first = &acl;
       }
     }
   }
@@ -150,15 +146,20 @@ Match AclSet::match_any_name(const Action& action) const {
   const Index& index = indexes_[static_cast<size_t>(action.resource)];
   visit_name(index.literal, kWildcard,
              [&](const Entries& entries) { add_matches(entries, action, out); });
-  for (const ByName* names : {&index.literal, &index.prefixed}) {
-    for (const auto& [name, entries] : *names) {
-      if (out.allow != nullptr || out.deny != nullptr) return out;
-      Match own;
-      add_matches(*entries, action, own);
-      if (own.allow == nullptr) continue;
-      // Only a Deny on a prefix of an allowed prefix covers all names that begin with it.
-      visit_prefixes(index, name, [&](const Entries& other) { add_matches(other, action, own); });
-      if (own.deny == nullptr) out.allow = own.allow;
+  for (const std::string_view principal : {action.principal, kWildcardPrincipal}) {
+    for (auto at = index.allowed_names.lower_bound({std::string(principal), ""});
+         at != index.allowed_names.end() && at->first.first == principal; ++at) {
+      const std::string& name = at->first.second;
+      for (const ByName* names : {&index.literal, &index.prefixed}) {
+        if (out.allow != nullptr || out.deny != nullptr) return out;
+        Match own;
+        const auto add = [&](const Entries& entries) { add_matches(entries, action, own); };
+        visit_name(*names, name, add);
+        if (own.allow == nullptr) continue;
+        // Only a Deny on a prefix of an allowed prefix covers all names that begin with it.
+        visit_prefixes(index, name, add);
+        if (own.deny == nullptr) out.allow = own.allow;
+      }
     }
   }
   return out;

@@ -1,22 +1,22 @@
 // The ACLs of a cluster, indexed for matching.
 //
-// A match costs one hash lookup for the name, one for the wildcard and one for each length that a
-// prefixed ACL has. Within a pattern, the ACLs are ordered by principal. A copy shares the ACLs of
-// each pattern until one side changes them.
+// A match costs one lookup for the name, one for the wildcard and one for each length that a
+// prefixed ACL has. Within a pattern, the ACLs are ordered by principal. A copy shares the ACLs
+// with its original, so a copy and one change do not cost more in a large set.
 
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 
 #include <array>
 #include <map>
-#include <memory>
-#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <variant>
 #include <vector>
 
+#include "common/shared_map.h"
 #include "security/acl/acl.h"
 
 namespace barnabas::acl {
@@ -49,7 +49,7 @@ class AclSet {
 
   Match match(const Action& action) const;
   // The same for any name: `allow` is an ACL that allows the action on some resource that no ACL
-  // denies. `deny` and `covered` refer to the wildcard.
+  // denies. `deny` and `covered` refer to the wildcard. It visits only the principal's own names.
   Match match_any_name(const Action& action) const;
   // Whether a Deny of All or ClusterAction, on the cluster or on the name "*", names this very
   // principal and applies to the host.
@@ -63,12 +63,14 @@ class AclSet {
     bool operator()(const Acl& a, std::string_view b) const { return a.principal < b; }
     bool operator()(std::string_view a, const Acl& b) const { return a < b.principal; }
   };
-  using Entries = std::set<Acl, ByPrincipal>;
-  using ByName = absl::flat_hash_map<std::string, std::shared_ptr<Entries>>;
+  using Entries = SharedMap<Acl, std::monostate, ByPrincipal>;
+  using ByName = SharedMap<std::string, Entries>;
+  using Counts = SharedMap<std::pair<std::string, std::string>, size_t>;
   struct Index {
     ByName literal;
     ByName prefixed;
     std::map<size_t, size_t> prefix_lengths;  // length -> number of names in `prefixed`
+    Counts allowed_names;                     // principal and name -> number of Allow ACLs
   };
   using Visit = absl::FunctionRef<void(const Entries&)>;
 
@@ -78,7 +80,7 @@ class AclSet {
 
   std::array<Index, static_cast<size_t>(Resource::kUser) + 1> indexes_;
   // Principal and host -> number of the ACLs that denies_by_name() looks for.
-  std::map<std::pair<std::string, std::string>, size_t> named_denials_;
+  Counts named_denials_;
   size_t size_ = 0;
 };
 

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
 
 #include "common/random.h"
 #include "security/acl/authorizer.h"
@@ -186,6 +187,27 @@ TEST(AclSet, SelectsLikeAScanAndACopyKeepsItsAcls) {
       ASSERT_EQ(copies(set.select(filter)), expected) << "seed " << seed << " step " << step;
     }
   }
+}
+
+// Half of the ACLs have names of their own, and the others share one.
+size_t acls_copied_by_a_change(int count) {
+  AclSet set;
+  for (int i = 0; i < count; ++i) {
+    const std::string number = std::to_string(i);
+    set.insert({Resource::kTopic, i % 2 == 0 ? "shared" : number, Pattern::kLiteral,
+                "User:" + number, "*", Operation::kRead});
+  }
+  AclSet copy = set;
+  copy.insert({Resource::kTopic, "shared", Pattern::kLiteral, "User:new", "*", Operation::kRead});
+  const std::vector<const Acl*> listed = set.select();
+  const std::set<const Acl*> before(listed.begin(), listed.end());
+  return static_cast<size_t>(
+      std::ranges::count_if(copy.select(), [&](const Acl* acl) { return !before.contains(acl); }));
+}
+
+TEST(AclSet, ACopyWithOneMoreAclSharesAllOthers) {
+  EXPECT_EQ(acls_copied_by_a_change(100), 1U);
+  EXPECT_EQ(acls_copied_by_a_change(1'000), 1U);
 }
 
 TEST(Authorizer, AllowsOnlySuperUsersAndNodesUntilTheAclsHaveLoaded) {

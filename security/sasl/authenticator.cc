@@ -86,7 +86,7 @@ void Authenticator::update_users(const ScramUsers& users, const std::set<std::st
   for (const std::string& name : changed) {
     users_.erase(name);
     if (const auto found = users.find(name); found != users.end()) {
-      users_.insert(*found);
+      users_.emplace(name, found->second);
       grants_.try_emplace(name, new_grant_source());
     } else {
       grants_.erase(name);

@@ -30,7 +30,7 @@ struct Denial {
   }
 };
 
-// The name of the topic with this id. Takes the image's reader lock.
+// The name of the topic with this id.
 std::optional<std::string> topic_name_of(const Services& services, const Uuid& id);
 
 class GuardedCall {
@@ -72,8 +72,7 @@ class GuardedCall {
     return api::decode(kept_->request, message, responder_);
   }
 
-  // `edit(Response&)` runs on the handler's response. It may take the image's lock only if the
-  // handler does not hold it.
+  // `edit(Response&)` runs on the handler's response.
   template <class Response, class Edit>
   void edit_response(Edit edit) {
     responder_.before_send<Response>([kept = kept_, edit = std::move(edit)](Response& response) {

@@ -97,7 +97,6 @@ void relay_allowed_part(Services& services, const Request& request, proto::Admin
   if (operation.has_describe_topics() && operation.describe_topics().names().empty()) {
     respond = without_hidden_topics(guard, operation, std::move(respond));
   }
-  // forward() takes the image's lock too, so it is called afterwards.
   std::optional<proto::AdminRequest> allowed;
   AdminGuard::Answered answered;
   services.session.with_image([&](const metadata::Image& image) {

@@ -1,5 +1,5 @@
 // Metadata (3): brokers, topics, leaders. The response borrows its strings from the image, so it
-// is encoded under the image's reader lock.
+// is encoded inside with_image().
 
 #include "kafka/messages/metadata.h"
 

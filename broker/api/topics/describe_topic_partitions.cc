@@ -1,7 +1,7 @@
 // DescribeTopicPartitions (75): topics in name order, with their eligible leader replicas
 // (KIP-966). A response has a limited number of partitions, and a cursor for the next request.
 //
-// The response borrows its strings from the image, so it is encoded under the image's reader lock.
+// The response borrows its strings from the image, so it is encoded inside with_image().
 
 #include "kafka/messages/describe_topic_partitions.h"
 

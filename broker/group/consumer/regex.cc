@@ -41,7 +41,6 @@ absl::StatusOr<ResolvedRegex> resolve_regex(const std::string& pattern, const Ca
   ResolvedRegex resolved;
   resolved.catalog_version = catalog.version();
   resolved.resolved_ms = now.wall.time_since_epoch().count();
-  // Copied first, so that matching does not hold the catalog's lock.
   catalog.each_topic([&](const std::string& name) { resolved.topics.push_back(name); });
   resolved.next_refresh =
       now.steady + std::chrono::milliseconds(

@@ -252,15 +252,11 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
 }
 
 ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>& changed) {
-  const metadata::ConfigResources& all = image.all_configs();
-  metadata::ConfigResources of_nodes(all.lower_bound({ResourceType::kBroker, ""}),
-                                     all.lower_bound({ResourceType::kClientMetrics, ""}));
-  const auto files = metadata::resources_of(all, ResourceType::kBrokerFile);
-  of_nodes.insert(files.begin(), files.end());
+  metadata::ConfigResources all = image.all_configs();
   for (const auto& [resource, values] : changed) {
-    if (resource.first != ResourceType::kTopic) of_nodes[resource] = values;
+    if (resource.first != ResourceType::kTopic) all[resource] = values;
   }
-  return metadata::cluster_defaults(of_nodes);
+  return metadata::cluster_defaults(all);
 }
 
 // Checks each dead letter topic as if it had set what it would inherit from `defaults`.
