@@ -12,6 +12,7 @@
 #include <cmath>
 
 #include "common/utf8.h"
+#include "metadata/default_layers.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -30,17 +31,6 @@ std::optional<std::string> standard_address(const std::string& text) {
     }
   }
   return std::nullopt;
-}
-
-QuotaEntity entity_named(const std::string& resource) {
-  QuotaEntity entity;
-  for (const absl::string_view part : absl::StrSplit(resource, '/')) {
-    const size_t equals = part.find('=');
-    std::optional<std::string>& name = entity[std::string(part.substr(0, equals))];
-    if (equals == absl::string_view::npos) continue;
-    name = absl::StrReplaceAll(part.substr(equals + 1), {{"%25", "%"}, {"%2F", "/"}});
-  }
-  return entity;
 }
 
 }  // namespace
@@ -94,18 +84,34 @@ std::string quota_resource_name(const QuotaEntity& entity) {
   });
 }
 
+QuotaEntity quota_entity_named(const std::string& resource) {
+  QuotaEntity entity;
+  for (const absl::string_view part : absl::StrSplit(resource, '/')) {
+    const size_t equals = part.find('=');
+    std::optional<std::string>& name = entity[std::string(part.substr(0, equals))];
+    if (equals == absl::string_view::npos) continue;
+    name = absl::StrReplaceAll(part.substr(equals + 1), {{"%25", "%"}, {"%2F", "/"}});
+  }
+  return entity;
+}
+
+std::optional<QuotaLimits> client_quota(const Image& image, const std::string& resource) {
+  const ConfigMap* values = image.configs(ResourceType::kClientQuota, resource);
+  if (values == nullptr) return std::nullopt;
+  QuotaLimits limits;
+  for (size_t kind = 0; kind < kQuotaKeys.size(); ++kind) {
+    const auto value = values->find(std::string(kQuotaKeys[kind]));
+    if (value == values->end()) continue;
+    CHECK(absl::SimpleAtod(value->second, &limits[kind].emplace())) << value->second;
+  }
+  return limits;
+}
+
 std::map<QuotaEntity, QuotaLimits> client_quotas(const Image& image) {
   std::map<QuotaEntity, QuotaLimits> quotas;
-  const auto& configs = image.all_configs();
-  for (auto resource = configs.lower_bound({ResourceType::kClientQuota, ""});
-       resource != configs.end() && resource->first.first == ResourceType::kClientQuota;
-       ++resource) {
-    QuotaLimits& limits = quotas[entity_named(resource->first.second)];
-    for (size_t kind = 0; kind < kQuotaKeys.size(); ++kind) {
-      const auto value = resource->second.find(std::string(kQuotaKeys[kind]));
-      if (value == resource->second.end()) continue;
-      CHECK(absl::SimpleAtod(value->second, &limits[kind].emplace())) << value->second;
-    }
+  for (const auto& [resource, values] :
+       resources_of(image.all_configs(), ResourceType::kClientQuota)) {
+    quotas[quota_entity_named(resource.second)] = *client_quota(image, resource.second);
   }
   return quotas;
 }

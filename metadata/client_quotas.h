@@ -39,7 +39,10 @@ absl::Status check_quota(const QuotaEntity& entity, std::string_view key,
 
 // "client-id/user=alice" is the default client id of alice. '%' and '/' in names are escaped.
 std::string quota_resource_name(const QuotaEntity& entity);
+QuotaEntity quota_entity_named(const std::string& resource);
 
+// The quotas of one resource; nullopt if it has none.
+std::optional<QuotaLimits> client_quota(const Image& image, const std::string& resource);
 std::map<QuotaEntity, QuotaLimits> client_quotas(const Image& image);
 
 }  // namespace barnabas::metadata

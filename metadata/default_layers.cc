@@ -53,6 +53,15 @@ const ConfigMap& configs_of(const ConfigResources& configs, ResourceType type,
   return found == configs.end() ? kNoConfigs : found->second;
 }
 
+std::vector<Uuid> reconfigured_topics(const Image& image, const Delta& delta) {
+  std::vector<Uuid> out;
+  for (const auto& [type, name] : delta.configs) {
+    if (type != ResourceType::kTopic) continue;
+    if (const TopicImage* topic = image.topic_by_name(name)) out.push_back(topic->id);
+  }
+  return out;
+}
+
 ConfigMap shared_file_values(const ConfigResources& configs) {
   ConfigMap out;
   for (auto file = configs.lower_bound({ResourceType::kBrokerFile, ""});

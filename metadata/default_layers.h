@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "metadata/image.h"
 
@@ -44,6 +45,8 @@ inline bool affects(const Delta& delta, ResourceType type) {
 inline bool affects_defaults(const Delta& delta) {
   return affects(delta, ResourceType::kBroker) || affects(delta, ResourceType::kBrokerFile);
 }
+// The existing topics whose own settings `delta` has changed.
+std::vector<Uuid> reconfigured_topics(const Image& image, const Delta& delta);
 
 // The shared keys that brokers' files set.
 ConfigMap shared_file_values(const ConfigResources& configs);

@@ -29,14 +29,14 @@ void TopicCatalog::load() {
     ++damaged_;
     return;
   }
-  index_ = stored.index();
+  contents_.index = stored.index();
   if (stored.records_deletion_settings()) {
-    Defaults& defaults = defaults_.emplace();
+    Defaults& defaults = contents_.defaults.emplace();
     for (const proto::Config& config : stored.defaults())
       defaults[config.name()][config.key()] = config.value();
   }
   for (const proto::TopicCatalog::Topic& topic : stored.topics()) {
-    Entry& entry = topics_[Uuid::from_bytes(topic.id()).value_or(Uuid())];
+    Entry& entry = contents_.topics[Uuid::from_bytes(topic.id()).value_or(Uuid())];
     entry.partitions = static_cast<size_t>(topic.partitions());
     if (topic.has_tier_folder()) entry.tier_folder = topic.tier_folder();
     for (const proto::Config& config : topic.configs())
@@ -46,11 +46,11 @@ void TopicCatalog::load() {
     }
   }
   for (const std::string& id : stored.deleted()) {
-    deleted_.push_back(Uuid::from_bytes(id).value_or(Uuid()));
+    contents_.deleted.push_back(Uuid::from_bytes(id).value_or(Uuid()));
   }
   for (const proto::TopicCatalog::Topic& topic : stored.trashed()) {
-    trashed_[Uuid::from_bytes(topic.id()).value_or(Uuid())] = {topic.partitions(),
-                                                               topic.tier_folder()};
+    contents_.trashed[Uuid::from_bytes(topic.id()).value_or(Uuid())] = {topic.partitions(),
+                                                                        topic.tier_folder()};
   }
 }
 
@@ -58,29 +58,32 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
   if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
   const bool records_tiers = metadata::is_finalized(image, metadata::Level::kTierRepairs);
   if (std::exchange(records_tiers_, records_tiers) != records_tiers) following_ = false;
-  if (defaults_.has_value() != metadata::is_finalized(image, metadata::Level::kDeletionGuards))
+  if (contents_.defaults.has_value() !=
+      metadata::is_finalized(image, metadata::Level::kDeletionGuards))
     following_ = false;
   if (!following_ || metadata::affects(delta, metadata::ResourceType::kBroker))
     record_defaults(image);
   if (!std::exchange(following_, true) || delta.whole) {
-    outdated_ = outdated_ || index_ == 0;
+    outdated_ = outdated_ || contents_.index == 0;
     std::vector<Uuid> missing;
-    for (const auto& [id, entry] : topics_) {
+    for (const auto& [id, entry] : contents_.topics) {
       if (image.topic(id) == nullptr) missing.push_back(id);
     }
     for (const Uuid& id : missing) record_deletion(image, id);
     // A disaster recovery can bring a topic back.
     const auto is_back = [&](const Uuid& id) { return image.topic(id) != nullptr; };
-    if (std::erase_if(deleted_, is_back) > 0) outdated_ = true;
-    std::erase_if(trashed_, [&](const auto& entry) { return is_back(entry.first); });
+    if (std::erase_if(contents_.deleted, is_back) > 0) outdated_ = true;
+    for (const auto trashed = contents_.trashed; const auto& [id, tier] : trashed) {
+      if (is_back(id)) contents_.trashed.erase(id);
+    }
     for (const auto& [name, id] : image.topics_by_name()) record_topic(image, *image.topic(id));
   } else {
     for (const auto& [id, name] : delta.removed_topics) record_deletion(image, id);
     for (const auto& [id, name] : delta.new_topics) {
       if (const metadata::TopicImage* topic = image.topic(id)) record_configs(image, *topic);
       if (!delta.trash.contains(id)) continue;
-      std::erase(deleted_, id);  // undeleted
-      trashed_.erase(id);
+      std::erase(contents_.deleted, id);  // undeleted
+      contents_.trashed.erase(id);
     }
     for (const metadata::TopicPartition& id : delta.partitions) {
       record_partition(*image.topic(id.topic), id.index.value());
@@ -92,7 +95,7 @@ void TopicCatalog::image_changed(const metadata::Image& image, const metadata::D
         record_configs(image, *topic);
     }
   }
-  index_ = image.index().value();
+  contents_.index = image.index().value();
   save();
 }
 
@@ -110,10 +113,10 @@ void TopicCatalog::record_configs(const metadata::Image& image, const metadata::
   metadata::ConfigMap configs;
   if (is_internal_topic(topic.name)) {
     configs = all;
-  } else if (defaults_.has_value()) {
+  } else if (contents_.defaults.has_value()) {
     configs = metadata::deletion_settings(kType, all);
   }
-  if (std::exchange(topics_[topic.id].configs, configs) != configs) outdated_ = true;
+  if (std::exchange(contents_.topics[topic.id].configs, configs) != configs) outdated_ = true;
 }
 
 void TopicCatalog::record_defaults(const metadata::Image& image) {
@@ -126,11 +129,11 @@ void TopicCatalog::record_defaults(const metadata::Image& image) {
       if (!values.empty()) defaults->emplace(resource.second, std::move(values));
     }
   }
-  if (std::exchange(defaults_, defaults) != defaults) outdated_ = true;
+  if (std::exchange(contents_.defaults, defaults) != defaults) outdated_ = true;
 }
 
 void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t index) {
-  Entry& entry = topics_[topic.id];
+  Entry& entry = contents_.topics[topic.id];
   const size_t count = topic.partitions.size();
   if (std::exchange(entry.partitions, count) != count) outdated_ = true;
   const metadata::PartitionImage& state = topic.partitions[static_cast<size_t>(index)];
@@ -144,29 +147,29 @@ void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t i
 void TopicCatalog::record_tier(const metadata::Image& image, const metadata::TopicImage& topic) {
   std::optional<std::string> folder;
   if (records_tiers_) folder = metadata::folder_to_recover(image, topic);
-  if (std::exchange(topics_[topic.id].tier_folder, folder) != folder) outdated_ = true;
+  if (std::exchange(contents_.topics[topic.id].tier_folder, folder) != folder) outdated_ = true;
 }
 
 void TopicCatalog::record_deletion(const metadata::Image& image, const Uuid& id) {
-  topics_.erase(id);
-  deleted_.push_back(id);
+  contents_.topics.erase(id);
+  contents_.deleted.push_back(id);
   if (const metadata::TrashedTopic* trashed = image.trashed(id); trashed && records_tiers_) {
     TrashedTier tier{static_cast<int32_t>(trashed->topic.partitions.size()),
                      metadata::folder_to_recover(image, trashed->topic)};
-    if (!tier.folder.empty()) trashed_[id] = std::move(tier);
+    if (!tier.folder.empty()) contents_.trashed[id] = std::move(tier);
   }
-  if (deleted_.size() > kMaxDeletedTopics) {
-    trashed_.erase(deleted_.front());
-    deleted_.pop_front();
+  if (contents_.deleted.size() > kMaxDeletedTopics) {
+    contents_.trashed.erase(contents_.deleted.front());
+    contents_.deleted.pop_front();
   }
   outdated_ = true;
 }
 
-proto::TopicCatalog TopicCatalog::to_proto() const {
+proto::TopicCatalog TopicCatalog::Contents::to_proto() const {
   proto::TopicCatalog out;
-  out.set_index(index_);
-  out.set_records_deletion_settings(defaults_.has_value());
-  for (const auto& [name, values] : defaults_.value_or(Defaults())) {
+  out.set_index(index);
+  out.set_records_deletion_settings(defaults.has_value());
+  for (const auto& [name, values] : defaults.value_or(Defaults())) {
     for (const auto& [key, value] : values) {
       proto::Config& config = *out.add_defaults();
       config.set_name(name);
@@ -174,7 +177,7 @@ proto::TopicCatalog TopicCatalog::to_proto() const {
       config.set_value(value);
     }
   }
-  for (const auto& [id, entry] : topics_) {
+  for (const auto& [id, entry] : topics) {
     proto::TopicCatalog::Topic& topic = *out.add_topics();
     topic.set_id(id.bytes());
     topic.set_partitions(static_cast<int32_t>(entry.partitions));
@@ -191,8 +194,8 @@ proto::TopicCatalog TopicCatalog::to_proto() const {
       one.set_leader_epoch(since.second.value());
     }
   }
-  for (const Uuid& id : deleted_) out.add_deleted(id.bytes());
-  for (const auto& [id, tier] : trashed_) {
+  for (const Uuid& id : deleted) out.add_deleted(id.bytes());
+  for (const auto& [id, tier] : trashed) {
     proto::TopicCatalog::Topic& topic = *out.add_trashed();
     topic.set_id(id.bytes());
     topic.set_partitions(tier.partitions);
@@ -205,9 +208,9 @@ proto::TopicCatalog TopicCatalog::to_proto() const {
 void TopicCatalog::save() {
   if (writing_ || !std::exchange(outdated_, false)) return;
   writing_ = true;
-  files_.run([this, catalog = to_proto()]() -> Task {
+  files_.run([this, contents = contents_]() -> Task {
     const absl::Status status = storage::replace_file(
-        disk_, path_, storage::seal_topic_catalog(catalog.SerializeAsString()));
+        disk_, path_, storage::seal_topic_catalog(contents.to_proto().SerializeAsString()));
     if (!status.ok()) {
       LOG_EVERY_N(WARNING, 60) << "cannot write " << path_ << ": " << status.message()
                                << "; retrying";
@@ -222,7 +225,7 @@ void TopicCatalog::save() {
 }
 
 void TopicCatalog::verify() {
-  if (index_ == 0 || outdated_ || writing_) return;
+  if (contents_.index == 0 || outdated_ || writing_) return;
   files_.run([this]() -> Task {
     absl::StatusOr<std::string> bytes = storage::read_file(disk_, path_);
     if (bytes.ok()) bytes = storage::unseal_topic_catalog(*bytes);
@@ -237,7 +240,8 @@ void TopicCatalog::verify() {
 }
 
 void TopicCatalog::add_to(proto::Inventory& inventory) const {
-  if (index_ > inventory.catalog().index()) *inventory.mutable_catalog() = to_proto();
+  if (contents_.index > inventory.catalog().index())
+    *inventory.mutable_catalog() = contents_.to_proto();
 }
 
 }  // namespace barnabas::directories

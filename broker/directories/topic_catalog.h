@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "broker/partition/file_worker.h"
+#include "common/shared_map.h"
 #include "metadata/image.h"
 #include "proto/session.pb.h"
 #include "storage/disk/disk.h"
@@ -58,23 +59,29 @@ class TopicCatalog {
     std::string folder;
   };
 
+  // A copy is cheap, so that the files thread can encode it.
+  struct Contents {
+    int64_t index = 0;                 // Raft index of the recorded image; 0: there is no catalog
+    std::optional<Defaults> defaults;  // nullopt: no settings that govern deletion are recorded
+    SharedMap<Uuid, Entry> topics;
+    std::deque<Uuid> deleted;  // oldest first
+    // Of `deleted`. It outlasts the trash, which a recovery empties.
+    SharedMap<Uuid, TrashedTier> trashed;
+
+    proto::TopicCatalog to_proto() const;
+  };
+
   void record_topic(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_configs(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_defaults(const metadata::Image& image);
   void record_partition(const metadata::TopicImage& topic, int32_t index);
   void record_tier(const metadata::Image& image, const metadata::TopicImage& topic);
   void record_deletion(const metadata::Image& image, const Uuid& id);
-  proto::TopicCatalog to_proto() const;
 
   storage::Disk& disk_;
   const std::string path_;
   partition::FileWorker& files_;
-  int64_t index_ = 0;                 // Raft index of the recorded image; 0: there is no catalog
-  std::optional<Defaults> defaults_;  // nullopt: no settings that govern deletion are recorded
-  std::map<Uuid, Entry> topics_;
-  std::deque<Uuid> deleted_;  // oldest first
-  // Of `deleted_`. It outlasts the trash, which a recovery empties.
-  std::map<Uuid, TrashedTier> trashed_;
+  Contents contents_;
   bool following_ = false;  // the previous image was recorded
   bool records_tiers_ = false;
   bool outdated_ = false;

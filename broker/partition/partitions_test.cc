@@ -473,5 +473,38 @@ TEST_F(PartitionsTest, ATopicsSettingsReachItsPartitions) {
   EXPECT_EQ(produce(id), ErrorCode::kMessageTooLarge);
 }
 
+// The replicas are not told of the topics' new limit, so each one that has it has been visited.
+TEST_F(PartitionsTest, ASmallChangeVisitsOnlyTheReplicasThatItConcerns) {
+  const auto change = [](proto::ResourceType type, const std::string& name, const char* key) {
+    proto::Decision decision;
+    proto::Config& config = *decision.add_records()->mutable_config();
+    config.set_type(type);
+    config.set_name(name);
+    config.set_key(key);
+    config.set_value("10");
+    return decision;
+  };
+  for (const int topics : {3, 30}) {
+    const std::string prefix = std::to_string(topics) + "-";
+    std::vector<TopicPartition> ids;
+    for (int i = 0; i < topics; ++i) {
+      ids.push_back(create(prefix + std::to_string(i)));
+      index = index.next();
+      image.apply(index,
+                  change(proto::RESOURCE_TOPIC, prefix + std::to_string(i), "max.message.bytes"));
+    }
+    const auto visited = [&] {
+      return std::ranges::count_if(
+          ids, [&](const auto& id) { return produce(id) == ErrorCode::kMessageTooLarge; });
+    };
+    apply(change(proto::RESOURCE_CLIENT_QUOTA, "user=ann", "producer_byte_rate"));
+    EXPECT_EQ(visited(), 0);
+    configure(prefix + "1", "retention.ms", "1000000");
+    EXPECT_EQ(visited(), 1);
+    apply(change(proto::RESOURCE_BROKER, "", "log.retention.hours"));
+    EXPECT_EQ(visited(), topics);
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::partition

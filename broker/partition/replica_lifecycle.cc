@@ -29,15 +29,24 @@ bool may_lose_records(const metadata::PartitionImage& state, BrokerId self) {
 void ReplicaLifecycle::image_changed(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
   image_ = &image;
-  for (auto& [id, assignment] : creating_) {
+  const auto reassign = [&](const TopicPartition& id, Assignment& assignment) {
     const bool removed = delta.removed_topics.contains(id.topic);
-    if (!all && !removed && !delta.partitions.contains(id)) continue;
+    if (!all && !removed && !delta.partitions.contains(id)) return;
     if (directory_.assigned(image, id) != nullptr) {
       assignment = Assignment::kWanted;
     } else if (image.partition(id) != nullptr || removed) {
       assignment = Assignment::kDeleted;
     } else if (assignment == Assignment::kWanted) {
       assignment = Assignment::kUnknown;
+    }
+  };
+  if (all || !delta.removed_topics.empty()) {
+    for (auto& [id, assignment] : creating_) reassign(id, assignment);
+  } else {
+    for (const TopicPartition& id : delta.partitions) {
+      if (const auto found = creating_.find(id); found != creating_.end()) {
+        reassign(id, found->second);
+      }
     }
   }
   std::erase_if(awaited_,
@@ -66,7 +75,7 @@ void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadat
     topics_stale_ = true;
     note(image.partitions_of(self));
   } else {
-    for (const auto& [id, name] : delta.removed_topics) topics_stale_ |= topics_.erase(name) > 0;
+    for (const auto& [id, name] : delta.removed_topics) topics_stale_ |= topics_.erase(name);
     note(delta.partitions);
   }
   for (const Uuid& id : changed) {
@@ -81,9 +90,9 @@ void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadat
       if (state.replicas.size() == 1) stored.sole_replicas.insert(static_cast<int32_t>(i));
     }
     if (!here) {
-      topics_stale_ |= topics_.erase(topic->name) > 0;
-    } else if (storage::StoredTopic& known = topics_[topic->name]; known != stored) {
-      known = std::move(stored);
+      topics_stale_ |= topics_.erase(topic->name);
+    } else if (const auto* known = topics_.get(topic->name); known == nullptr || *known != stored) {
+      topics_[topic->name] = std::move(stored);
       topics_stale_ = true;
     }
   }
@@ -196,7 +205,8 @@ void ReplicaLifecycle::write_topics() {
   stepping_ = true;
   topics_stale_ = false;
   worker_.run([this, topics = topics_]() -> Task {
-    return [this, status = directory_.data().write_topics(topics)] {
+    const storage::TopicCheckpoint all(topics.begin(), topics.end());
+    return [this, status = directory_.data().write_topics(all)] {
       topics_write_failed_ = !status.ok();
       if (is_disk_failure(status)) directory_.fail(status);
       end_step();

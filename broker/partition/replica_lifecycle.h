@@ -13,6 +13,7 @@
 #include <functional>
 
 #include "broker/partition/replica_files.h"
+#include "common/shared_map.h"
 
 namespace barnabas::partition {
 
@@ -99,7 +100,7 @@ class ReplicaLifecycle {
   std::set<TopicPartition> awaited_;
   std::set<Checkpoints::Name> opening_;
   std::deque<std::pair<uint64_t, Task>> apply_waiters_;
-  storage::TopicCheckpoint topics_;
+  SharedMap<std::string, storage::StoredTopic> topics_;  // the files thread gets copies
   bool topics_stale_ = false;         // `topics_` is to be written before the next creation
   bool topics_write_failed_ = false;  // the last write failed
   bool stepping_ = false;

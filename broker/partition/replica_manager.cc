@@ -3,10 +3,14 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include <algorithm>
+#include <iterator>
+
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
 #include "common/status.h"
 #include "metadata/config_keys.h"
+#include "metadata/default_layers.h"
 #include "metadata/trash.h"
 
 namespace barnabas::partition {
@@ -78,6 +82,15 @@ void ReplicaManager::published(const metadata::Image& image, const metadata::Del
   if (options_.opened != nullptr) options_.opened(added);
 }
 
+std::vector<Shell> ReplicaManager::reconfigured(const metadata::Image& image,
+                                                const metadata::Delta& delta) const {
+  std::vector<Shell> out;
+  for (const Uuid& topic : metadata::reconfigured_topics(image, delta)) {
+    std::ranges::move(table_.of_topic(topic), std::back_inserter(out));
+  }
+  return out;
+}
+
 std::set<TopicPartition> ReplicaManager::concerned(const metadata::Image& image,
                                                    const metadata::Delta& delta, bool all) const {
   const BrokerId self = options_.environment.self;
@@ -88,6 +101,9 @@ std::set<TopicPartition> ReplicaManager::concerned(const metadata::Image& image,
   std::set<TopicPartition> out = lifecycle_.awaited();
   for (const TopicPartition& id : delta.partitions) {
     if (directory_.assigned(image, id) != nullptr || table_.find(id) != nullptr) out.insert(id);
+  }
+  if (throttles_.has_rates()) {
+    for (const Shell& shell : reconfigured(image, delta)) out.insert(shell->id());
   }
   return out;
 }
@@ -108,10 +124,11 @@ void ReplicaManager::apply(const metadata::Image& image, const metadata::Delta& 
   if (!std::exchange(judged_, true)) offline_.check_recovered(image);
   // Retire first: a new topic may have the name of a deleted one.
   auto changed = delta.partitions;
-  if (all || !delta.removed_topics.empty()) {
-    for (const Shells here = table_.all(); const Shell& shell : *here) {
-      if (all || delta.removed_topics.contains(shell->id().topic)) changed.insert(shell->id());
-    }
+  if (all) {
+    for (const Shells here = table_.all(); const Shell& shell : *here) changed.insert(shell->id());
+  }
+  for (const auto& [topic, name] : delta.removed_topics) {
+    for (const Shell& shell : table_.of_topic(topic)) changed.insert(shell->id());
   }
   for (const TopicPartition& id : changed) {
     if (const Shell here = table_.find(id);
@@ -184,28 +201,17 @@ void ReplicaManager::move_to_trash(const metadata::Image& image, const Shell& go
 
 void ReplicaManager::update_settings(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
-  bool everything = all;
-  std::set<std::string> topics;
-  for (const auto& [type, name] : delta.configs) {
-    if (type == metadata::ResourceType::kTopic) {
-      topics.insert(name);
-    } else {
-      everything = true;  // any topic may inherit a broker default
+  const std::vector<Shell> changed =
+      all || metadata::affects_defaults(delta) ? *table_.all() : reconfigured(image, delta);
+  const std::string* topic = nullptr;  // of the previous replica
+  metadata::TopicSettings settings;
+  for (const Shell& shell : changed) {
+    if (topic == nullptr || *topic != shell->topic()) {
+      topic = &shell->topic();
+      settings = metadata::topic_settings(image, *topic, options_.environment.self,
+                                          options_.topic_defaults);
     }
-  }
-  if (!everything && topics.empty()) return;
-  std::map<std::string, metadata::TopicSettings> settings;
-  for (const Shells here = table_.all(); const Shell& shell : *here) {
-    if (!everything && !topics.contains(shell->topic())) continue;
-    auto known = settings.find(shell->topic());
-    if (known == settings.end()) {
-      known = settings
-                  .emplace(shell->topic(), metadata::topic_settings(image, shell->topic(),
-                                                                    options_.environment.self,
-                                                                    options_.topic_defaults))
-                  .first;
-    }
-    shell->update_settings(known->second);
+    shell->update_settings(settings);
   }
 }
 

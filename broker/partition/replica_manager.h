@@ -84,6 +84,8 @@ class ReplicaManager final : public Partitions {
   void drop_held(const metadata::Image& image, bool keep);
 
  private:
+  // The open replicas of the topics whose own settings have changed.
+  std::vector<Shell> reconfigured(const metadata::Image& image, const metadata::Delta& delta) const;
   // The local partitions that `delta` may have changed, or all of them if `all` is set.
   std::set<TopicPartition> concerned(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) const;

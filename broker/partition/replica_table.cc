@@ -2,50 +2,59 @@
 
 #include <glog/logging.h>
 
-#include <algorithm>
+#include <utility>
 
 namespace barnabas::partition {
 
 Shell ReplicaTable::find(const TopicPartition& id) const {
-  MutexLock lock(mutex_);
-  auto found = partitions_.find(id);
-  return found == partitions_.end() ? nullptr : found->second;
+  const std::shared_ptr<const Map> open = published_.get();
+  const Shell* found = open->get(id);
+  return found == nullptr ? nullptr : *found;
 }
 
 Shells ReplicaTable::all() const {
-  auto out = std::make_shared<std::vector<Shell>>();
   uint64_t changes = 0;
   {
     MutexLock lock(mutex_);
-    if (sorted_ != nullptr) {
-      CHECK_EQ(sorted_->size(), partitions_.size());
-      return sorted_;
-    }
+    if (sorted_ != nullptr) return sorted_;
     changes = changes_;
-    out->reserve(partitions_.size());
-    for (const auto& [id, shell] : partitions_) out->push_back(shell);
   }
-  std::sort(out->begin(), out->end(),
-            [](const Shell& a, const Shell& b) { return a->id() < b->id(); });
+  const std::shared_ptr<const Map> open = published_.get();
+  auto out = std::make_shared<std::vector<Shell>>();
+  out->reserve(open->size());
+  for (const auto& [id, shell] : *open) out->push_back(shell);
   MutexLock lock(mutex_);
   if (changes == changes_) sorted_ = out;
   return out;
 }
 
+std::vector<Shell> ReplicaTable::of_topic(const Uuid& topic) const {
+  const std::shared_ptr<const Map> open = published_.get();
+  std::vector<Shell> out;
+  for (auto next = open->lower_bound({topic, PartitionIndex{0}});
+       next != open->end() && next->first.topic == topic; ++next) {
+    out.push_back(next->second);
+  }
+  return out;
+}
+
 void ReplicaTable::insert(const Shell& shell) {
   add_active(shell);
-  Shells outdated;
-  MutexLock lock(mutex_);
-  outdated = invalidate();
   partitions_[shell->id()] = shell;
+  publish();
 }
 
 void ReplicaTable::erase(const TopicPartition& id) {
-  Shells outdated;
+  CHECK(partitions_.erase(id));
+  publish();
+}
+
+void ReplicaTable::publish() {
+  published_.set(partitions_);
+  Shells outdated;  // freed after unlocking
   MutexLock lock(mutex_);
-  outdated = invalidate();
-  const size_t erased = partitions_.erase(id);
-  CHECK_EQ(erased, 1u);
+  ++changes_;
+  outdated = std::exchange(sorted_, nullptr);
 }
 
 void ReplicaTable::add_active(std::shared_ptr<Partition> replica) {

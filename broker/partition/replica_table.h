@@ -1,9 +1,7 @@
 // The open replicas of this broker, and the queue of those that need a tick (replica/activity.h).
-// Thread-safe, but only the metadata loop inserts and erases.
+// Thread-safe, but only the metadata loop inserts and erases. Lookups read an immutable snapshot.
 
 #pragma once
-
-#include <absl/container/flat_hash_map.h>
 
 #include <deque>
 #include <memory>
@@ -11,6 +9,8 @@
 
 #include "broker/partition/shell/partition_shell.h"
 #include "common/mutex.h"
+#include "common/published.h"
+#include "common/shared_map.h"
 
 namespace barnabas::partition {
 
@@ -23,6 +23,7 @@ class ReplicaTable final : public ActiveReplicas {
   Shell find(const TopicPartition& id) const;  // nullptr: not open
   // A snapshot, sorted by id, so that operations on all replicas run in a deterministic order.
   Shells all() const;
+  std::vector<Shell> of_topic(const Uuid& topic) const;  // sorted by index
   // Replaces a replica with the same id, which recovery finds if a directory was copied by hand.
   void insert(const Shell& shell);
   void erase(const TopicPartition& id);
@@ -31,20 +32,20 @@ class ReplicaTable final : public ActiveReplicas {
   std::vector<Shell> take_active(size_t at_most);
 
  private:
-  // The caller frees the outdated snapshot after it has released the lock.
-  Shells invalidate() REQUIRES(mutex_) {
-    ++changes_;
-    return std::exchange(sorted_, nullptr);
-  }
+  using Map = SharedMap<TopicPartition, Shell>;
+
+  void publish();
 
   Mutex active_mutex_;
   // Each active replica is here once, unless upkeep is ticking it.
   std::deque<std::weak_ptr<Partition>> active_ GUARDED_BY(active_mutex_);
 
+  Map partitions_;  // on the metadata loop
+  Published<Map> published_;
+
   mutable Mutex mutex_;
   uint64_t changes_ GUARDED_BY(mutex_) = 0;
-  mutable Shells sorted_ GUARDED_BY(mutex_);  // cached list of `partitions_`; nullptr: stale
-  absl::flat_hash_map<TopicPartition, Shell> partitions_ GUARDED_BY(mutex_);
+  mutable Shells sorted_ GUARDED_BY(mutex_);  // cached list of `published_`; nullptr: stale
 };
 
 }  // namespace barnabas::partition

@@ -15,17 +15,23 @@ int64_t lower_rate(int64_t a, int64_t b) { return a == 0 || b == 0 ? a + b : std
 
 bool Throttles::read_settings(const metadata::Image& image, const metadata::Delta& delta,
                               bool all) {
-  if (!all && !delta.features && delta.configs.empty() && delta.brokers.empty()) return false;
+  for (const Uuid& topic : metadata::reconfigured_topics(image, delta)) lists_.erase(topic);
+  for (const auto& [topic, name] : delta.removed_topics) lists_.erase(topic);
+  if (!all && !delta.features && !metadata::affects_defaults(delta) && delta.brokers.empty()) {
+    return false;
+  }
   if (!rates_.empty()) had_rates_at_ = image.index();
   rates_.clear();
   lists_.clear();
   const metadata::ConfigResources& configs = image.all_configs();
+  const auto sets_rate = [&](metadata::ResourceType type) {
+    return std::ranges::any_of(metadata::resources_of(configs, type), [](const auto& resource) {
+      return resource.second.contains(metadata::kLeaderThrottledRate) ||
+             resource.second.contains(metadata::kFollowerThrottledRate);
+    });
+  };
   const bool any_is_set =
-      std::any_of(configs.lower_bound({metadata::ResourceType::kBroker, ""}), configs.end(),
-                  [](const auto& resource) {
-                    return resource.second.contains(metadata::kLeaderThrottledRate) ||
-                           resource.second.contains(metadata::kFollowerThrottledRate);
-                  });
+      sets_rate(metadata::ResourceType::kBroker) || sets_rate(metadata::ResourceType::kBrokerFile);
   if (!any_is_set || !metadata::is_finalized(image, metadata::Level::kReassignments)) {
     return had_rates_at_ == image.index();
   }
@@ -47,7 +53,7 @@ int64_t Throttles::configured_rate(const metadata::Image& image, const metadata:
                                    BrokerId broker, Side side) {
   const auto rate = rates_.find({broker, side});
   if (rate == rates_.end()) return 0;
-  const auto [list, is_new] = lists_.try_emplace({id.topic, broker, side});
+  const auto [list, is_new] = lists_[id.topic].try_emplace({broker, side});
   if (is_new) {
     const metadata::ConfigMap& settings = metadata::configs_of(
         image.all_configs(), metadata::ResourceType::kTopic, image.topic(id.topic)->name);

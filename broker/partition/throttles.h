@@ -7,7 +7,7 @@
 
 #include <map>
 #include <memory>
-#include <tuple>
+#include <utility>
 
 #include "broker/replication/fetcher.h"
 #include "broker/replication/rate_limit.h"
@@ -22,6 +22,8 @@ class Throttles {
 
   // Call first for each new image. True: update() may now give other results for any partition.
   bool read_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
+  // While this is true, a topic's own settings also change the results for its partitions.
+  bool has_rates() const { return !rates_.empty(); }
   // Sets the partition's rates, and returns the lane on which this broker should fetch it.
   replication::Lane update(const metadata::Image& image, const metadata::TopicPartition& id,
                            const metadata::PartitionImage& state);
@@ -44,7 +46,8 @@ class Throttles {
       std::make_shared<replication::RateLimit>();
   std::map<std::pair<BrokerId, Side>, int64_t> rates_;  // only brokers that have a rate
   LogIndex had_rates_at_{-1};  // each log directory reads the settings of one image
-  std::map<std::tuple<Uuid, BrokerId, Side>, metadata::ThrottledPartitions> lists_;  // a cache
+  // A cache, by topic.
+  std::map<Uuid, std::map<std::pair<BrokerId, Side>, metadata::ThrottledPartitions>> lists_;
 };
 
 }  // namespace barnabas::partition

@@ -1,6 +1,6 @@
 #include "broker/quota/quotas.h"
 
-#include <algorithm>
+#include <optional>
 #include <vector>
 
 namespace barnabas::quota {
@@ -31,10 +31,19 @@ std::vector<QuotaEntity> candidates(QuotaKind kind, const Client& client) {
 }  // namespace
 
 void Quotas::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
-  const bool changed = std::ranges::any_of(delta.configs, [](const auto& resource) {
-    return resource.first == metadata::ResourceType::kClientQuota;
-  });
-  if (changed || delta.whole) replace(metadata::client_quotas(image));
+  if (delta.whole) return replace(metadata::client_quotas(image));
+  for (const auto& [type, name] : delta.configs) {
+    if (type != metadata::ResourceType::kClientQuota) continue;
+    const QuotaEntity entity = metadata::quota_entity_named(name);
+    const std::optional<metadata::QuotaLimits> limits = metadata::client_quota(image, name);
+    const MutexLock lock(mutex_);
+    if (limits.has_value()) {
+      limits_[entity] = *limits;
+    } else {
+      limits_.erase(entity);
+    }
+    version_.fetch_add(1, std::memory_order_release);
+  }
 }
 
 void Quotas::replace(std::map<QuotaEntity, metadata::QuotaLimits> limits) {

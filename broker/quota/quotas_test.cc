@@ -4,6 +4,7 @@
 
 #include "broker/quota/client_throttle.h"
 #include "common/random.h"
+#include "proto/metadata.pb.h"
 
 namespace barnabas::quota {
 namespace {
@@ -50,6 +51,32 @@ TEST(Quotas, ADefaultUserQuotaIsSharedByOneUsersClientsOnly) {
   const auto meter = quotas.meter(kProduceQuota, {"alice", "one", ""}, kStart);
   EXPECT_EQ(quotas.meter(kProduceQuota, {"alice", "two", ""}, kStart), meter);
   EXPECT_NE(quotas.meter(kProduceQuota, {"bob", "one", ""}, kStart), meter);
+}
+
+TEST(Quotas, AChangeReadsOnlyItsOwnEntity) {
+  metadata::Image image;
+  const auto set = [&](const std::string& user, const char* rate) {
+    proto::Decision decision;
+    proto::Config& config = *decision.add_records()->mutable_config();
+    config.set_type(proto::RESOURCE_CLIENT_QUOTA);
+    config.set_name("user=" + user);
+    config.set_key("producer_byte_rate");
+    if (rate != nullptr) config.set_value(rate);
+    return image.apply(image.index().next(), decision);
+  };
+  Quotas quotas(seconds(1));
+  const auto meter = [&](const char* user) {
+    return quotas.meter(kProduceQuota, {user, "c", "127.0.0.1"}, kStart);
+  };
+  set("unseen", "7");
+  quotas.image_changed(image, set("ann", "5"));
+  ASSERT_NE(meter("ann"), nullptr);
+  EXPECT_EQ(meter("ann")->rate(), 5);
+  EXPECT_EQ(meter("unseen"), nullptr);
+  const uint64_t version = quotas.version();
+  quotas.image_changed(image, set("ann", nullptr));
+  EXPECT_EQ(meter("ann"), nullptr);
+  EXPECT_GT(quotas.version(), version);
 }
 
 TEST(Quotas, InventedClientIdsCostBoundedMemoryAndAreForgotten) {

@@ -69,8 +69,14 @@ void Service::image_changed(partition::Partitions& partitions, const metadata::I
   std::vector<TopicPartition> changed;
   if (all) changed = image.partitions_of(parts_.self);
   for (const TopicPartition& id : delta.partitions) update(id);
-  if (all || !delta.removed_topics.empty()) {
+  if (all) {
     for (const auto& [id, tier] : tiers_) changed.push_back(id);
+  }
+  for (const auto& [topic, name] : delta.removed_topics) {
+    for (auto next = tiers_.lower_bound({topic, PartitionIndex{0}});
+         next != tiers_.end() && next->first.topic == topic; ++next) {
+      changed.push_back(next->first);
+    }
   }
   for (const TopicPartition& id : changed) update(id);
   if (all) use_free_threads();

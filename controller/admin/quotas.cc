@@ -41,9 +41,7 @@ class QuotaChanges {
   QuotaChanges(const metadata::Image& image, proto::Decision& decision)
       : configs_(image.all_configs()),
         decision_(decision),
-        entities_(static_cast<size_t>(std::ranges::count_if(configs_, [](const auto& resource) {
-          return resource.first.first == metadata::ResourceType::kClientQuota;
-        }))) {}
+        entities_(metadata::resources_of(configs_, metadata::ResourceType::kClientQuota).size()) {}
 
   Failure add(const proto::EntityQuotas& change) {
     const absl::StatusOr<QuotaEntity> entity = checked_quota_change(change);

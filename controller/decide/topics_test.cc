@@ -103,6 +103,19 @@ TEST_F(TopicsTest, NamesThatDifferOnlyInDotAndUnderscoreCollide) {
   EXPECT_EQ(answer.topics(3).error().code(), 0) << "the other one was refused";
 }
 
+TEST_F(TopicsTest, ACollisionIsFoundAmongNamesWithTheSameBeginning) {
+  for (const char* name : {"a.b.c.d", "a.b_", "a_b.cc", "a_b_c"}) {
+    add(name);
+    EXPECT_EQ(code(), ErrorCode::kNone) << name;
+  }
+  for (const char* name : {"a.b.c", "a_b.c", "a_b.", "a_b_c_d"}) {
+    add(name);
+    EXPECT_EQ(code(), ErrorCode::kInvalidTopicException) << name;
+  }
+  add("a_b");
+  EXPECT_EQ(code(), ErrorCode::kNone);
+}
+
 TEST_F(TopicsTest, ATopicThatExistsIsRefused) {
   add("board");
   create();

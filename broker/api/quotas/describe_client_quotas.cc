@@ -46,6 +46,20 @@ bool matches_quota_filter(const QuotaFilter& filter, const metadata::QuotaEntity
   });
 }
 
+// A strict filter without wildcards names one entity, which needs no search.
+std::map<metadata::QuotaEntity, metadata::QuotaLimits> candidate_quotas(
+    const metadata::Image& image, const QuotaFilter& filter) {
+  if (!filter.strict) return metadata::client_quotas(image);
+  metadata::QuotaEntity entity;
+  for (const auto& component : filter.components) {
+    if (component.match_type == kAnyName) return metadata::client_quotas(image);
+    entity.emplace(component.entity_type, component.match);
+  }
+  const auto limits = metadata::client_quota(image, metadata::quota_resource_name(entity));
+  if (!limits.has_value()) return {};
+  return {{entity, *limits}};
+}
+
 }  // namespace
 
 void handle_describe_client_quotas(Services& services, Request request, Responder responder) {
@@ -60,7 +74,7 @@ void handle_describe_client_quotas(Services& services, Request request, Responde
   }
   std::map<metadata::QuotaEntity, metadata::QuotaLimits> quotas;
   services.session.with_image(
-      [&](const metadata::Image& image) { quotas = metadata::client_quotas(image); });
+      [&](const metadata::Image& image) { quotas = candidate_quotas(image, filter); });
   response.error_message.reset();
   for (const auto& [entity, limits] : quotas) {
     if (!matches_quota_filter(filter, entity)) continue;

@@ -141,31 +141,21 @@ class Names {
       return {ErrorCode::kTopicAlreadyExists, absl::StrCat("Topic '", name, "' already exists.")};
     }
     if (name.find_first_of("._") == std::string::npos) return {};
-    fill();
-    const auto taken = taken_.find(collision_key(name));
-    if (taken == taken_.end()) return {};
+    const auto reserved = taken_.find(collision_key(name));
+    const std::string* taken =
+        reserved != taken_.end() ? &reserved->second : colliding_topic(image_, name);
+    if (taken == nullptr) return {};
     return {ErrorCode::kInvalidTopicException,
-            absl::StrCat("Topic '", name, "' collides with existing topics: ", taken->second,
+            absl::StrCat("Topic '", name, "' collides with existing topics: ", *taken,
                          " ('.' and '_' count as one).")};
   }
   // Reserves the name of a topic that passed all checks, also with validate_only.
   void reserve(const std::string& name) { taken_.emplace(collision_key(name), name); }
 
  private:
-  void fill() {
-    if (filled_) return;
-    filled_ = true;
-    for (const auto& [existing, id] : image_.topics_by_name()) {
-      if (existing.find_first_of("._") != std::string::npos) {
-        taken_.emplace(collision_key(existing), existing);
-      }
-    }
-  }
-
   const Image& image_;
   absl::flat_hash_map<std::string, int> asked_;
   absl::flat_hash_map<std::string, std::string> taken_;
-  bool filled_ = false;
 };
 
 // Adds the records of one topic, and returns their size in bytes.

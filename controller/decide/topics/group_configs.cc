@@ -39,8 +39,7 @@ Failure GroupConfigChecker::admit(const std::string& group, const metadata::Conf
     defaults_ = metadata::broker_defaults(
         configs, broker,
         metadata::configs_of(configs, ResourceType::kBrokerFile, std::to_string(broker.value())));
-    configured_groups_ = static_cast<size_t>(std::ranges::count_if(
-        configs, [](const auto& entry) { return entry.first.first == ResourceType::kGroup; }));
+    configured_groups_ = metadata::resources_of(configs, ResourceType::kGroup).size();
   }
   const metadata::ConfigMap& before = metadata::configs_of(configs, ResourceType::kGroup, group);
   absl::Status status = metadata::check_group_settings(before, values, *defaults_);

@@ -4,6 +4,8 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "common/topic_names.h"
 
@@ -48,6 +50,27 @@ std::string collision_key(std::string_view name) {
   std::string key(name);
   std::replace(key.begin(), key.end(), '.', '_');
   return key;
+}
+
+// Tries both characters at each separator, and drops a spelling as soon as no topic begins with it.
+const std::string* colliding_topic(const metadata::Image& image, std::string_view name) {
+  const auto& topics = image.topics_by_name();
+  std::vector<std::string> prefixes = {""};
+  while (!prefixes.empty()) {
+    std::string prefix = std::move(prefixes.back());
+    prefixes.pop_back();
+    const size_t separator = std::min(name.find_first_of("._", prefix.size()), name.size());
+    prefix += name.substr(prefix.size(), separator - prefix.size());
+    const auto first = topics.lower_bound(prefix);
+    if (first == topics.end() || !first->first.starts_with(prefix)) continue;
+    if (separator < name.size()) {
+      prefixes.push_back(prefix + '_');
+      prefixes.push_back(prefix + '.');
+    } else if (first->first == prefix) {
+      return &first->first;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace barnabas::controller

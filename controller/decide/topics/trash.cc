@@ -53,11 +53,9 @@ Failure check_undeleted_name(const Image& image, const std::string& old, const s
     return {ErrorCode::kInvalidTopicException, "Another topic cannot become an internal topic."};
   }
   if (name.find_first_of("._") == std::string::npos) return {};
-  const std::string key = collision_key(name);
-  for (const auto& [existing, id] : image.topics_by_name()) {
-    if (existing.size() != name.size() || collision_key(existing) != key) continue;
+  if (const std::string* existing = colliding_topic(image, name)) {
     return {ErrorCode::kInvalidTopicException,
-            absl::StrCat("Topic '", name, "' collides with existing topics: ", existing,
+            absl::StrCat("Topic '", name, "' collides with existing topics: ", *existing,
                          " ('.' and '_' count as one).")};
   }
   return {};
