@@ -49,6 +49,9 @@ struct Turn {
   std::optional<Duration> took;  // nullopt: has not run in time
 };
 
+// What the first loop copies in its task.
+enum class Capture { kNothing, kState, kMetrics };
+
 // One task on each loop, and what became of it. Lives on the port's loop.
 class Asking : public std::enable_shared_from_this<Asking> {
  public:
@@ -57,8 +60,7 @@ class Asking : public std::enable_shared_from_this<Asking> {
   Asking(std::shared_ptr<EventLoop> home, std::shared_ptr<Observed> observed, Done done)
       : home_(std::move(home)), observed_(std::move(observed)), done_(std::move(done)) {}
 
-  // With `capture`, the first loop also runs capture_state().
-  void ask(const std::vector<Observed::Loop>& loops, bool capture, Duration limit) {
+  void ask(const std::vector<Observed::Loop>& loops, Capture capture, Duration limit) {
     begun_ = home_->now();
     missing_ = loops.size();
     for (const Observed::Loop& loop : loops) turns_.push_back({loop.name, std::nullopt});
@@ -66,7 +68,8 @@ class Asking : public std::enable_shared_from_this<Asking> {
     timer_.after(limit, [self = shared_from_this()] { self->finish(); });
     for (size_t i = 0; i < loops.size(); ++i) {
       loops[i].loop->post([self = shared_from_this(), i, capture] {
-        if (capture && i == 0) self->observed_->capture_state();
+        if (i == 0 && capture != Capture::kNothing) self->observed_->capture_state();
+        if (i == 0 && capture == Capture::kMetrics) self->observed_->capture_metrics();
         const Duration took = self->home_->now() - self->begun_;
         self->home_->post([self, i, took] { self->answered(i, took); });
       });
@@ -189,14 +192,14 @@ class ServedPort final : public OperationsPort {
                             "\n"};
   }
 
-  void ask(const std::vector<Observed::Loop>& loops, bool capture, Duration limit,
+  void ask(const std::vector<Observed::Loop>& loops, Capture capture, Duration limit,
            Asking::Done done) {
     std::make_shared<Asking>(server_->loop(), observed_, std::move(done))
         ->ask(loops, capture, limit);
   }
 
   void metrics(MetricsQuery query, Respond respond) {
-    ask(observed_->loops(), /*capture=*/true, options_.scrape_limit,
+    ask(observed_->loops(), Capture::kMetrics, options_.scrape_limit,
         [this, query = std::move(query),
          respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Exposition out;
@@ -222,7 +225,7 @@ class ServedPort final : public OperationsPort {
     std::vector<Observed::Loop> loops = observed_->loops();
     // Starting is work of the first loop, and may take long.
     if (!loops.empty() && !observed_->startup().ok()) loops.erase(loops.begin());
-    ask(loops, /*capture=*/false, options_.live_limit,
+    ask(loops, Capture::kNothing, options_.live_limit,
         [this, respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Health health;
           for (const Turn& turn : turns) {
@@ -240,7 +243,7 @@ class ServedPort final : public OperationsPort {
     if (Health startup = observed_->startup(); !startup.ok()) return respond(startup.response());
     std::vector<Observed::Loop> loops = observed_->loops();
     if (!loops.empty()) loops.resize(1);
-    ask(loops, /*capture=*/true, options_.scrape_limit,
+    ask(loops, Capture::kState, options_.scrape_limit,
         [this, needs_catch_up,
          respond = std::move(respond)](const std::vector<Turn>& turns) mutable {
           Health health = observed_->ready();

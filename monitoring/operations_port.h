@@ -60,8 +60,11 @@ class Observed {
 
   // The loops that must make progress. They must outlive the port. Any thread.
   virtual std::vector<Loop> loops() = 0;
-  // On the first of loops(): copies what may be seen there only.
+  // On the first of loops(): copies what may be seen there only. That loop handles heartbeats, and
+  // each probe calls this, so its cost must not grow with the cluster.
   virtual void capture_state() = 0;
+  // The same for a scrape alone, after capture_state().
+  virtual void capture_metrics() {}
   // On the port's thread, after capture_state() (unless the loop hangs: then what it copied last
   // counts).
   virtual void collect(const MetricsQuery& query, Exposition& into) = 0;

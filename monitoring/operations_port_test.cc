@@ -35,6 +35,7 @@ class Process final : public Observed {
     EXPECT_TRUE(first.loop().here());
     ++looks;
   }
+  void capture_metrics() override { ++scrapes; }
   void collect(const MetricsQuery& query, Exposition& into) override {
     into.gauge("looks", "Looks.", looks);
     for (const std::string& topic : query.topics) {
@@ -57,6 +58,7 @@ class Process final : public Observed {
   }
 
   std::atomic<int> looks = 0;
+  std::atomic<int> scrapes = 0;
   std::atomic<bool> is_ready = true;
   std::atomic<bool> is_behind = false;
   std::atomic<bool> started = true;
@@ -124,6 +126,15 @@ TEST_F(OperationsPortTest, MetricsAreTheDaemonsTheLoopsAndTheProcesss) {
   EXPECT_THAT(answer, HasSubstr("barnabas_thread_cpu_seconds_total{thread=\"first\"}"));
   EXPECT_THAT(answer, Not(HasSubstr("of_topic")));
   EXPECT_THAT(ask("/metrics"), HasSubstr("\nlooks 2\n"));
+}
+
+TEST_F(OperationsPortTest, AProbeCapturesNoMetrics) {
+  for (const char* path : {"/healthz/ready", "/healthz/caught-up", "/healthz/live"}) {
+    EXPECT_THAT(ask(path), StartsWith("HTTP/1.1 200 "));
+  }
+  EXPECT_EQ(process_->scrapes, 0);
+  ask("/metrics");
+  EXPECT_EQ(process_->scrapes, 1);
 }
 
 TEST_F(OperationsPortTest, FullMetricsMayBeAskedForOneTopic) {

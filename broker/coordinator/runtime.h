@@ -79,8 +79,10 @@ class Runtime {
     return place;
   }
 
-  // Returns the last snapshot of the metrics, and starts a new one asynchronously, at most once a
-  // second. So a caller that polls every few seconds sees values no older than its previous call.
+  // Starts a new snapshot of the metrics on the shards' loops, at most once a second.
+  void refresh_facts();
+  // Returns the last snapshot, and calls refresh_facts(). So a caller that polls every few seconds
+  // sees values no older than its previous call.
   Facts facts();
 
  private:
@@ -271,10 +273,19 @@ template <class Machine>
 typename Machine::Facts Runtime<Machine>::facts() {
   Facts out;
   {
-    const Instant now = loops_.front()->loop().now();
     MutexLock lock(snapshots_->mutex);
     for (const Facts& one : snapshots_->of_loop) out.add(one);
-    if (snapshots_->taken.has_value() && now - *snapshots_->taken < kSnapshotInterval) return out;
+  }
+  refresh_facts();
+  return out;
+}
+
+template <class Machine>
+void Runtime<Machine>::refresh_facts() {
+  {
+    const Instant now = loops_.front()->loop().now();
+    MutexLock lock(snapshots_->mutex);
+    if (snapshots_->taken.has_value() && now - *snapshots_->taken < kSnapshotInterval) return;
     snapshots_->taken = now;
   }
   for (size_t i = 0; i < loops_.size(); ++i) {
@@ -284,7 +295,6 @@ typename Machine::Facts Runtime<Machine>::facts() {
       snapshots->of_loop[i] = std::move(facts);
     });
   }
-  return out;
 }
 
 }  // namespace barnabas::coordinator

@@ -315,7 +315,7 @@ void add_groups(BrokerParts& broker) {
   broker.groups = &groups;
   broker.list.add({.image_changed = follow_image(groups), .resign = [&] { groups.stop(); }});
   broker.remote_offsets = &broker.list.make<RemoteOffsets>(broker.config.node, broker.dialer,
-                                                           broker.seams.metadata_loop,
+                                                           *broker.seams.io_loops.back(),
                                                            broker.config.inter_broker_listener);
 }
 

@@ -43,14 +43,16 @@ void BrokerObservation::capture_state() {
   facts.fenced = broker_->is_fenced();
   facts.epoch = broker_->epoch();
   facts.cluster_id = broker_->cluster_id();
-  if (!facts.stopping) {  // each call starts a refresh of the coordinator's statistics
-    broker_->groups().facts();
-    const api::Services& services = *broker_->parts().services;
-    services.transactions->coordinator().facts();
-    services.shares->coordinator().facts();
-  }
   MutexLock lock(mutex_);
   facts_ = std::move(facts);
+}
+
+void BrokerObservation::capture_metrics() {
+  if (broker_ == nullptr || broker_->is_stopping()) return;
+  broker_->groups().refresh_facts();
+  const api::Services& services = *broker_->parts().services;
+  services.transactions->coordinator().refresh_facts();
+  services.shares->coordinator().refresh_facts();
 }
 
 void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& into) {
@@ -61,18 +63,19 @@ void BrokerObservation::collect(const http::MetricsQuery& query, Exposition& int
   if (tcp_ != nullptr) collect_tcp_stats(tcp_->stats(), into);
   SessionFacts facts;
   std::shared_ptr<BrokerMetrics> metrics;
+  const BrokerParts* parts = nullptr;
   {
     MutexLock lock(mutex_);
     facts = facts_;
     metrics = metrics_;
-    if (parts_ != nullptr) {
-      scrub::DamageReport damage;
-      directories::add_damage(*parts_->log_dirs, damage);
-      damage.collect(into);
-      parts_->list.run(&BrokerPart::collect, into);
-    }
+    parts = parts_;
   }
-  if (metrics != nullptr) metrics->collect(facts, query, system_clock().now(), into);
+  if (parts == nullptr) return;
+  scrub::DamageReport damage;
+  directories::add_damage(*parts->log_dirs, damage);
+  damage.collect(into);
+  parts->list.run(&BrokerPart::collect, into);
+  metrics->collect(facts, query, system_clock().now(), into);
 }
 
 void BrokerObservation::note(const SessionFacts& facts, http::Health& health) const {

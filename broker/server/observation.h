@@ -31,6 +31,7 @@ class BrokerObservation final : public http::Observed {
 
   std::vector<Loop> loops() override { return loops_; }
   void capture_state() override;
+  void capture_metrics() override;
   void collect(const http::MetricsQuery& query, Exposition& into) override;
   http::Health ready() override;
   std::vector<std::string> backlog() override;

@@ -533,16 +533,25 @@ void Session::propose(partition::InSyncProposal proposal) {
   });
 }
 
+// Each heartbeat lists all offline replicas, so the changes that are queued share one.
+void Session::report_offline_replicas() {
+  if (std::exchange(is_report_queued_, true)) return;
+  tasks_.post([this] {
+    is_report_queued_ = false;
+    heartbeat();
+  });
+}
+
 void Session::out_of_service(const metadata::TopicPartition& id, const std::string& why) {
   tasks_.post([this, id, why = readable_utf8(cut_utf8(why, kMaxReason))] {
     // Report at once: an offline replica must not stay leader until the next regular heartbeat.
-    if (offline_replicas_.emplace(id, why).second) heartbeat();
+    if (offline_replicas_.emplace(id, why).second) report_offline_replicas();
   });
 }
 
 void Session::back_in_service(const metadata::TopicPartition& id) {
   tasks_.post([this, id] {
-    if (offline_replicas_.erase(id) > 0) heartbeat();
+    if (offline_replicas_.erase(id) > 0) report_offline_replicas();
   });
 }
 

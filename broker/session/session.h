@@ -194,6 +194,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void on_metadata_applied(absl::StatusOr<std::optional<metadata::Delta>> changed);
   void heartbeat_soon();
   void send_heartbeat();
+  void report_offline_replicas();
   std::string describe_offline_replicas(bool only_replicas) const;
   void heartbeat_answered(const proto::HeartbeatAnswer& answer);
   void update_known_controllers(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
@@ -247,6 +248,7 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   std::vector<partition::InSyncProposal> proposed_ GUARDED_BY(proposed_mutex_);
   // Repeated in every heartbeat, so that a new active controller learns of them too.
   std::map<metadata::TopicPartition, std::string> offline_replicas_;
+  bool is_report_queued_ = false;
 
   Timer heartbeat_timer_{loop_};
   uint64_t heartbeat_sequence_ = 0;

@@ -361,5 +361,21 @@ TEST_F(SessionAnswers, S13_AReplicaIsOutOfServiceUntilItServesOrItsTopicGoes) {
   EXPECT_TRUE(until([&] { return offline() == 0; }, seconds(1)));
 }
 
+TEST_F(SessionAnswers, ReplicasThatFailTogetherShareOneHeartbeat) {
+  quorum_.commit_topic("board", kTopicId);
+  start_and_catch_up(1);
+  const auto last = [&] { return active().last(Message::kHeartbeat)->heartbeat(); };
+  int failed = 0;
+  for (const int count : {10, 100}) {
+    simulation_.run_for(milliseconds(10));
+    const uint64_t before = last().sequence();
+    for (int i = 0; i < count; ++i) {
+      session_->out_of_service({kTopicId, PartitionIndex{failed++}}, "too many open files");
+    }
+    ASSERT_TRUE(until([&] { return last().offline_replicas_size() == failed; }, milliseconds(20)));
+    EXPECT_LE(last().sequence() - before, 2U);  // a regular one may come too
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::broker

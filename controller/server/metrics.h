@@ -30,7 +30,7 @@ struct ClusterFacts {
   int64_t deleted_topics = 0;  // in the trash
 };
 
-// Scans the whole image. Call it on the loop that owns the image.
+// Scans the whole image. Call it with a copy, off the controller's loop.
 ClusterFacts collect_cluster_facts(const metadata::Image& image);
 
 // Counts unclean elections since the first scan. Each one increments its partition's lineage, so

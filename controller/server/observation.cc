@@ -18,15 +18,24 @@ void ControllerObservation::capture_state() {
   facts.started = true;
   facts.active = controller_->is_active();
   facts.sessions = static_cast<int64_t>(controller_->sessions());
-  facts.cluster = collect_cluster_facts(controller_->committed_image());
-  facts.moves = controller_->move_totals();
-  unclean_elections_.update(controller_->committed_image());
-  facts.unclean_elections = unclean_elections_.count();
+  if (!has_baseline_) {
+    has_baseline_ = controller_->committed_image().index() > LogIndex{0};
+    MutexLock lock(elections_mutex_);
+    unclean_elections_.update(controller_->committed_image());
+  }
   facts.last_backup = controller_->last_backup();
   facts.quorum = node_->status();
   if (facts.quorum.trouble.empty()) facts.quorum.trouble = controller_->store_trouble();
   MutexLock lock(mutex_);
   facts_ = std::move(facts);
+}
+
+void ControllerObservation::capture_metrics() {
+  if (controller_ == nullptr) return;
+  proto::ListReassignmentsAnswer moves = controller_->move_totals();
+  MutexLock lock(mutex_);
+  moves_ = std::move(moves);
+  image_ = controller_->committed_image();
 }
 
 ControllerFacts ControllerObservation::facts() {
@@ -35,7 +44,21 @@ ControllerFacts ControllerObservation::facts() {
 }
 
 void ControllerObservation::collect(const http::MetricsQuery&, Exposition& into) {
-  metrics_.collect(facts(), system_clock().now(), into);
+  ControllerFacts all = facts();
+  std::optional<metadata::Image> image;
+  {
+    MutexLock lock(mutex_);
+    all.moves = moves_;
+    image.swap(image_);
+  }
+  if (image.has_value()) cluster_ = collect_cluster_facts(*image);
+  all.cluster = cluster_;
+  {
+    MutexLock lock(elections_mutex_);
+    if (image.has_value()) unclean_elections_.update(*image);
+    all.unclean_elections = unclean_elections_.count();
+  }
+  metrics_.collect(all, system_clock().now(), into);
 }
 
 http::Health ControllerObservation::ready() {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ class ControllerObservation final : public http::Observed {
 
   std::vector<Loop> loops() override { return {{"controller", &loop_}}; }
   void capture_state() override;
+  void capture_metrics() override;
   void collect(const http::MetricsQuery& query, Exposition& into) override;
   http::Health ready() override;
   http::Health startup() override;
@@ -38,11 +40,19 @@ class ControllerObservation final : public http::Observed {
   Executor& loop_;
   Controller* controller_ = nullptr;  // on the loop
   raft::Node* node_ = nullptr;
-  UncleanElections unclean_elections_;
+  bool has_baseline_ = false;  // for `unclean_elections_`; on the loop
+
+  Mutex elections_mutex_;  // the loop takes it only until it has the baseline
+  UncleanElections unclean_elections_ GUARDED_BY(elections_mutex_);
 
   Mutex mutex_;
   ControllerFacts facts_ GUARDED_BY(mutex_);
-  ControllerMetrics metrics_;  // on the port's thread
+  proto::ListReassignmentsAnswer moves_ GUARDED_BY(mutex_);
+  std::optional<metadata::Image> image_ GUARDED_BY(mutex_);  // until the port's thread scans it
+
+  // On the port's thread.
+  ClusterFacts cluster_;
+  ControllerMetrics metrics_;
 };
 
 }  // namespace barnabas::controller
