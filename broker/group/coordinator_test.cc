@@ -211,12 +211,11 @@ TEST_F(CoordinatorTest, FactsTellStatesOffsetsAndWhyGroupsRebalanced) {
   EXPECT_EQ(facts.sums.groups_by_state[static_cast<size_t>(GroupState::kStable)], 1u);
   EXPECT_EQ(facts.sums.members, 1u);
   EXPECT_EQ(facts.sums.rebalances[static_cast<size_t>(RebalanceKind::kMemberJoined)], 1u);
-  ASSERT_EQ(facts.offsets.size(), 1u);
-  EXPECT_EQ(facts.offsets[0].group, "g");
-  EXPECT_EQ(facts.offsets[0].topic, "board");
-  EXPECT_EQ(facts.offsets[0].offset, 42);
   ASSERT_EQ(facts.groups.size(), 1u);
   EXPECT_EQ(facts.groups[0].group, "g");
+  ASSERT_EQ(facts.groups[0].positions->size(), 1u);
+  EXPECT_EQ(facts.groups[0].positions->at(0).topic, "board");
+  EXPECT_EQ(facts.groups[0].positions->at(0).offsets.at(0).second, 42);
 }
 
 TEST_F(CoordinatorTest, WhatHasBeenCountedIsNotForgottenWithAShard) {

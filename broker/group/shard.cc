@@ -5,6 +5,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/group/classic/classic_groups.h"
@@ -62,7 +63,6 @@ void add_statistics(const Statistics& from, Statistics& to) {
 void CoordinatorFacts::add(const CoordinatorFacts& other) {
   add_statistics(other.sums, sums);
   groups.insert(groups.end(), other.groups.begin(), other.groups.end());
-  offsets.insert(offsets.end(), other.offsets.begin(), other.offsets.end());
 }
 
 // The parts of a shard.
@@ -105,7 +105,7 @@ absl::Status Shard::replay(std::string_view key, std::optional<std::string_view>
   GroupTable& table = coordination_->table;
   if (auto* offset = std::get_if<OffsetRecord>(&*record)) {
     table.pending_offsets.supersede(offset->group, offset->change);
-    table.find_or_create(offset->group).offsets.commit(std::move(offset->change), 0);
+    table.commit_offset(table.find_or_create(offset->group), std::move(offset->change), 0);
   } else if (auto* stored = std::get_if<GroupRecord>(&*record)) {
     Group& group = table.find_or_create(stored->group);
     if (stored->value.has_value()) {
@@ -260,24 +260,21 @@ void Shard::add_facts(CoordinatorFacts& facts) const {
   if (!active()) return;
   coordination_->table.each_group([&](const ListedGroup& group, size_t members) {
     facts.groups.push_back({group.group, group.state, members});
-    const Group* const base = members == 0 ? nullptr : coordination_->table.lookup(group.group);
-    if (base == nullptr) return;
+    const Group* const base = coordination_->table.lookup(group.group);
+    if (base == nullptr || group.type == GroupType::kShare) return;
+    facts.groups.back().positions = base->offsets.positions();
+    if (members == 0) return;
     const Topics topics = base->topics().value_or(Topics());
     facts.groups.back().topics.assign(topics.begin(), topics.end());
   });
-  for (const auto& [name, group] : coordination_->table.groups()) {
-    for (const auto& [topic, partitions] : group->offsets.committed()) {
-      if (is_trash_name(topic)) continue;
-      for (const auto& [partition, offset] : partitions) {
-        facts.offsets.push_back({name, topic, partition, offset.offset});
-      }
-    }
-  }
 }
 
 std::string Shard::stored_state() const {
   std::string out;
+  const std::set<std::string> indexed = coordination_->table.groups_with_offsets(
+      [](const std::string&, const Uuid&) { return true; });
   for (const auto& [name, group] : coordination_->table.groups()) {
+    CHECK(group->offsets.committed().empty() || indexed.contains(name)) << name;
     for (const auto& [topic, partitions] : group->offsets.committed()) {
       for (const auto& [partition, offset] : partitions) {
         absl::StrAppend(&out, "offset ", name, " ", topic, "-", partition, " ", offset.offset, " ",

@@ -42,6 +42,7 @@
 #include "broker/coordinator/state_machine.h"
 #include "broker/group/state/commands.h"
 #include "broker/group/state/effects.h"
+#include "broker/group/state/group_offsets.h"
 #include "broker/group/state/options.h"
 #include "broker/group/state/refusals.h"
 #include "broker/group/state/statistics.h"
@@ -57,6 +58,7 @@ struct GroupFacts {
   GroupState state = GroupState::kEmpty;
   size_t members = 0;
   std::vector<std::string> topics = {};  // that its members subscribe to
+  Positions positions = nullptr;         // null for a share group
 };
 struct OffsetFacts {
   std::string group;
@@ -65,11 +67,11 @@ struct OffsetFacts {
   int64_t offset = -1;
 };
 
-// The coordinator's metrics. `groups` and `offsets` cover the groups that this broker coordinates.
+// The coordinator's metrics. `groups` are those that this broker coordinates.
 struct CoordinatorFacts {
   Statistics sums;
   std::vector<GroupFacts> groups;
-  std::vector<OffsetFacts> offsets;
+  std::vector<OffsetFacts> offsets;  // empty until a scrape lists those of the groups that it shows
 
   void add(const CoordinatorFacts& other);
 };

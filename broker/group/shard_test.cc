@@ -379,12 +379,13 @@ TEST_F(GroupShard, StatisticsCountWhatIsThere) {
   size_t seen = 0;
   CoordinatorFacts facts;
   world.shard().add_facts(facts);
-  for (const auto& [group, topic, partition, offset] : facts.offsets) {
-    ++seen;
-    EXPECT_EQ(group, "simple");
-    EXPECT_EQ(topic, "t");
-    EXPECT_EQ(partition, 0);
-    EXPECT_EQ(offset, 10);
+  for (const GroupFacts& one : facts.groups) {
+    for (const auto& [topic, offsets] : *one.positions) {
+      seen += offsets.size();
+      EXPECT_EQ(one.group, "simple");
+      EXPECT_EQ(topic, "t");
+      EXPECT_EQ(offsets.at(0), (std::pair<int32_t, int64_t>(0, 10)));
+    }
   }
   EXPECT_EQ(seen, 1U);
   std::map<std::string, size_t> members;

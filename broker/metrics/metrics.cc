@@ -19,6 +19,7 @@ void BrokerMetrics::collect(const SessionFacts& facts, const http::MetricsQuery&
       collect_partition_facts(sources_.session, sources_.partitions, sources_.self);
   partitions_.collect(partitions, sources_.self, query, into);
   group::CoordinatorFacts groups = sources_.groups.facts();
+  select_groups(query, groups);
   sources_.session.with_image(
       [&](const metadata::Image& image) { add_uncommitted(image, groups); });
   const ShareCollector shares(sources_.shares, sources_.session);

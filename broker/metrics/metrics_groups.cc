@@ -76,6 +76,22 @@ struct Lag {
 
 }  // namespace
 
+void select_groups(const http::MetricsQuery& query, group::CoordinatorFacts& facts) {
+  size_t matching = 0;
+  for (group::GroupFacts& one : std::exchange(facts.groups, {})) {
+    const bool is_shown =
+        matches_any(query.groups, one.group) && matching++ < GroupCollector::kMaxGroups;
+    if (!is_shown && facts.groups.size() >= GroupCollector::kMaxGroups) continue;
+    const group::GroupFacts& kept = facts.groups.emplace_back(std::move(one));
+    if (kept.positions == nullptr) continue;
+    for (const auto& [topic, offsets] : *kept.positions) {
+      for (const auto& [index, offset] : offsets) {
+        facts.offsets.push_back({kept.group, topic, index, offset});
+      }
+    }
+  }
+}
+
 void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& facts) {
   std::map<std::pair<std::string, std::string>, std::set<int32_t>> committed;  // by group and topic
   for (const group::OffsetFacts& offset : facts.offsets) {

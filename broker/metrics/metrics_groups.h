@@ -24,6 +24,10 @@
 
 namespace barnabas::broker {
 
+// Keeps the groups that have series in this scrape or in one without a filter, and lists their
+// offsets. The latter stay so that a filter does not interrupt the refreshes of RemoteOffsets.
+void select_groups(const http::MetricsQuery& query, group::CoordinatorFacts& facts);
+
 // Adds the offset -1 for each partition without a commit, in the topics that a group has offsets in
 // or subscribes to.
 void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& facts);

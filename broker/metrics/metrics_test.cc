@@ -364,5 +364,24 @@ TEST_F(CollectorTest, GroupsBeyondTheBoundHaveNoSeriesOfTheirOwnButAreCounted) {
   EXPECT_THAT(groups(facts, {.groups = {"g1049", "g1"}}), HasSubstr("{group=\"g1049\",state="));
 }
 
+TEST(SelectGroups, AScrapeListsTheOffsetsOfABoundedNumberOfGroups) {
+  constexpr size_t kMost = GroupCollector::kMaxGroups;
+  const auto positions = std::make_shared<const std::vector<group::TopicPositions>>(
+      1, group::TopicPositions{"board", {{0, 5}, {1, 6}}});
+  for (const size_t count : {2 * kMost, 20 * kMost}) {
+    group::CoordinatorFacts all;
+    for (size_t i = 0; i < count; ++i) {
+      all.groups.push_back({std::to_string(i), group::GroupState::kEmpty, 0, {}, positions});
+    }
+    group::CoordinatorFacts filtered = all;
+    select_groups({}, all);
+    EXPECT_EQ(all.offsets.size(), 2 * kMost);
+    select_groups({.groups = {"1500"}}, filtered);
+    EXPECT_EQ(filtered.offsets.size(), 2 * kMost + 2);
+    EXPECT_EQ(filtered.offsets.back().group, "1500");
+    EXPECT_EQ(filtered.offsets.back().offset, 6);
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::broker

@@ -369,9 +369,11 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
       },
       now, effects);
   if (!catalog->offsets_have_topic_ids()) return;
-  for (const auto& [name, group] : table_.groups()) {
+  const auto lacks_id = [](const std::string&, const Uuid& id) { return id.is_none(); };
+  for (const std::string& name : table_.groups_with_offsets(lacks_id)) {
     // A new record would supersede the offsets of an open transaction. The next call retries.
     if (transactional_.involves(name)) continue;
+    Group* const group = table_.lookup(name);
     std::vector<OffsetChange> changes;
     group->offsets.each_working(
         [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
@@ -438,8 +440,16 @@ void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolet
     bool& obsolete = verdicts[group].try_emplace({topic, partition}, true).first->second;
     obsolete = obsolete && is_obsolete(topic, offset) && !current.is_live_or_trashed(offset);
   });
-  for (const auto& [name, group] : table_.groups()) {
-    const std::string& id = name;
+  std::set<std::string> concerned =
+      table_.groups_with_offsets([&](const std::string& topic, const Uuid& topic_id) {
+        StoredOffset any;
+        any.topic_id = topic_id;
+        return is_obsolete(topic, any) || current.is_misplaced(topic, any);
+      });
+  for (const auto& [group, places] : verdicts) concerned.insert(group);
+  for (const std::string& id : concerned) {
+    Group* const group = table_.lookup(id);
+    if (group == nullptr) continue;  // it has only pending offsets
     // The next reconcile() retries.
     if (!copy_misplaced(*group, current, now, effects)) {
       verdicts.erase(id);

@@ -48,6 +48,7 @@ class OffsetCommands {
   // For require_stable: gives each partition with a pending offset UNSTABLE_OFFSET_COMMIT.
   void hide_unstable(const std::string& group, CurrentTopics& current,
                      FetchOffsetsAnswer& answer) const;
+  // Of the offset, it may read only the topic id.
   using IsObsolete = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
   // `current` is the view of the topics that `is_obsolete` uses.
   void drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now, Effects& effects);

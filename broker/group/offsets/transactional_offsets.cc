@@ -38,7 +38,7 @@ void TransactionalOffsets::apply_marker(ProducerId producer, bool commit) {
   INJECTED_BUG("group: commits the offsets of an aborted transaction", commit = true);
   for (OffsetRecord& offset : table_.pending_offsets.end(producer, commit)) {
     // With id 0, appends behind the marker stay in the working state.
-    table_.lookup_or_create(offset.group).offsets.commit(std::move(offset.change), 0);
+    table_.commit_offset(table_.lookup_or_create(offset.group), std::move(offset.change), 0);
   }
 }
 

@@ -22,9 +22,8 @@ size_t Group::bytes() const {
            text_bytes(member->instance_id) + protocol_bytes(member->protocols());
   }
   for (const auto& [id, timer] : pending) sum += kMemberBytes + id.size();
-  offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
-    sum += kOffsetBytes + offset.metadata.size();
-  });
+  const GroupOffsets::Size size = offsets.working_size();
+  sum += size.offsets * kOffsetBytes + size.metadata_bytes;
   for (const auto& [topic, partitions] : offsets.committed()) {
     sum += kOffsetBytes + topic.size();
   }

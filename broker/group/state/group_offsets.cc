@@ -1,26 +1,45 @@
 #include "broker/group/state/group_offsets.h"
 
+#include "common/topic_names.h"
+
 namespace barnabas::group {
+
+void GroupOffsets::Size::add(const StoredOffset& offset) {
+  ++offsets;
+  metadata_bytes += offset.metadata.size();
+}
+
+void GroupOffsets::Size::remove(const StoredOffset& offset) {
+  --offsets;
+  metadata_bytes -= offset.metadata.size();
+}
 
 void GroupOffsets::append(const OffsetChange& change, AppendId id) {
   if (uncommitted_ == nullptr) uncommitted_ = std::make_unique<Uncommitted>();
   (*uncommitted_)[{change.topic, change.partition}] = {id, change.value};
 }
 
-void GroupOffsets::commit(OffsetChange change, AppendId id) {
+std::optional<Uuid> GroupOffsets::commit(OffsetChange change, AppendId id) {
   if (uncommitted_ != nullptr) {
     const auto newest = uncommitted_->find({change.topic, change.partition});
     if (newest != uncommitted_->end() && newest->second.id <= id) uncommitted_->erase(newest);
     if (uncommitted_->empty()) uncommitted_.reset();
   }
-  if (change.value.has_value()) {
-    committed_[change.topic][change.partition] = *std::move(change.value);
-    return;
+  positions_ = nullptr;
+  std::optional<Uuid> replaced;
+  if (const StoredOffset* old = find_committed(change.topic, change.partition)) {
+    replaced = old->topic_id;
+    committed_size_.remove(*old);
   }
-  const auto topic = committed_.find(change.topic);
-  if (topic == committed_.end()) return;
-  topic->second.erase(change.partition);
-  if (topic->second.empty()) committed_.erase(topic);
+  if (change.value.has_value()) {
+    committed_size_.add(*change.value);
+    committed_[change.topic][change.partition] = *std::move(change.value);
+  } else if (replaced.has_value()) {
+    const auto topic = committed_.find(change.topic);
+    topic->second.erase(change.partition);
+    if (topic->second.empty()) committed_.erase(topic);
+  }
+  return replaced;
 }
 
 const StoredOffset* GroupOffsets::find_committed(std::string_view topic, int32_t partition) const {
@@ -30,10 +49,17 @@ const StoredOffset* GroupOffsets::find_committed(std::string_view topic, int32_t
   return offset == partitions->second.end() ? nullptr : &offset->second;
 }
 
-size_t GroupOffsets::committed_count() const {
-  size_t count = 0;
-  for (const auto& [topic, partitions] : committed_) count += partitions.size();
-  return count;
+Positions GroupOffsets::positions() const {
+  if (positions_ != nullptr) return positions_;
+  std::vector<TopicPositions> topics;
+  for (const auto& [topic, partitions] : committed_) {
+    if (is_trash_name(topic)) continue;
+    auto& offsets = topics.emplace_back(TopicPositions{topic, {}}).offsets;
+    offsets.reserve(partitions.size());
+    for (const auto& [index, offset] : partitions) offsets.emplace_back(index, offset.offset);
+  }
+  positions_ = std::make_shared<const std::vector<TopicPositions>>(std::move(topics));
+  return positions_;
 }
 
 const StoredOffset* GroupOffsets::find_working(const std::string& topic, int32_t partition) const {
@@ -47,11 +73,14 @@ const StoredOffset* GroupOffsets::find_working(const std::string& topic, int32_t
   return find_committed(topic, partition);
 }
 
-bool GroupOffsets::working_empty() const {
-  if (uncommitted_ == nullptr) return committed_.empty();
-  bool empty = true;
-  each_working([&](const std::string&, int32_t, const StoredOffset&) { empty = false; });
-  return empty;
+GroupOffsets::Size GroupOffsets::working_size() const {
+  Size size = committed_size_;
+  if (uncommitted_ == nullptr) return size;
+  for (const auto& [place, appended] : *uncommitted_) {
+    if (const StoredOffset* old = find_committed(place.first, place.second)) size.remove(*old);
+    if (appended.value.has_value()) size.add(*appended.value);
+  }
+  return size;
 }
 
 void GroupOffsets::each_working(

@@ -18,6 +18,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "broker/group/state/commands.h"
 #include "common/uuid.h"
@@ -42,25 +43,43 @@ struct OffsetChange {
   std::optional<StoredOffset> value;
 };
 
+// The committed offsets of one topic, without their details, for metrics.
+struct TopicPositions {
+  std::string topic;
+  std::vector<std::pair<int32_t, int64_t>> offsets;  // partition and offset
+};
+using Positions = std::shared_ptr<const std::vector<TopicPositions>>;
+
 class GroupOffsets {
  public:
   using Partitions = absl::btree_map<int32_t, StoredOffset>;
   using Topics = absl::btree_map<std::string, Partitions, std::less<>>;
+  struct Size {
+    size_t offsets = 0;
+    size_t metadata_bytes = 0;
+
+    void add(const StoredOffset& offset);
+    void remove(const StoredOffset& offset);
+  };
 
   // The change is appended as part of `id`; ids only grow.
   void append(const OffsetChange& change, AppendId id);
-  // The change, appended as part of `id`, is committed. Also for replay, with id 0.
-  void commit(OffsetChange change, AppendId id);
+  // The change, appended as part of `id`, is committed. Also for replay, with id 0. Returns the
+  // topic id of the offset that it has replaced or deleted. Call it through GroupTable.
+  std::optional<Uuid> commit(OffsetChange change, AppendId id);
 
   const Topics& committed() const { return committed_; }
   const StoredOffset* find_committed(std::string_view topic, int32_t partition) const;
-  size_t committed_count() const;
+  size_t committed_count() const { return committed_size_.offsets; }
+  // Without the trash. Immutable, so any thread may read it, and the same until the next commit.
+  Positions positions() const;
 
   const StoredOffset* find_working(const std::string& topic, int32_t partition) const;
   bool working_has(const std::string& topic, int32_t partition) const {
     return find_working(topic, partition) != nullptr;
   }
-  bool working_empty() const;
+  Size working_size() const;
+  bool working_empty() const { return working_size().offsets == 0; }
   void each_working(absl::FunctionRef<void(const std::string& topic, int32_t partition,
                                            const StoredOffset& offset)>
                         visit) const;
@@ -73,6 +92,8 @@ class GroupOffsets {
   using Uncommitted = absl::btree_map<std::pair<std::string, int32_t>, Appended>;
 
   Topics committed_;
+  Size committed_size_;
+  mutable Positions positions_;  // a cache
   // Nearly always null, so that most groups spend no memory on it.
   std::unique_ptr<Uncommitted> uncommitted_;
 };

@@ -45,6 +45,8 @@ bool GroupTable::visible(const Group& group) {
 
 void GroupTable::clear() {
   groups_.clear();
+  by_topic_.clear();
+  appending_.clear();
   unstored_ = {};
   timers.clear();
   pending_offsets.clear();
@@ -69,6 +71,30 @@ GroupKind* GroupTable::kind_of(std::string_view name) const {
     if (kind->has(name)) return kind.get();
   }
   return nullptr;
+}
+
+void GroupTable::commit_offset(Group& group, OffsetChange change, AppendId id) {
+  const std::string topic = change.topic;
+  std::optional<Uuid> added;
+  if (change.value.has_value()) added = change.value->topic_id;
+  const std::optional<Uuid> removed = group.offsets.commit(std::move(change), id);
+  if (added == removed) return;
+  if (added.has_value()) ++by_topic_[{topic, *added}][group.id()];
+  if (!removed.has_value()) return;
+  const auto counts = by_topic_.find({topic, *removed});
+  CHECK(counts != by_topic_.end()) << "an offset was committed past the index";
+  if (--counts->second.at(group.id()) == 0) counts->second.erase(group.id());
+  if (counts->second.empty()) by_topic_.erase(counts);
+}
+
+std::set<std::string> GroupTable::groups_with_offsets(IsWanted wanted) const {
+  std::set<std::string> names;
+  for (const auto& [id, group] : appending_) names.insert(group->id());
+  for (const auto& [topic, counts] : by_topic_) {
+    if (!wanted(topic.first, topic.second)) continue;
+    for (const auto& [group, count] : counts) names.insert(group);
+  }
+  return names;
 }
 
 void GroupTable::reply(const Group* group, Token token, Result result, Effects& effects) {
@@ -164,6 +190,7 @@ AppendId GroupTable::append_offsets(Group& group, std::vector<OffsetChange> chan
                                     Effects& effects) {
   const AppendId id = uncommitted.next();
   for (const OffsetChange& change : changes) group.offsets.append(change, id);
+  appending_[id] = &group;
   group.last_append = id;
   if (whole_group) group.last_state_append = id;
   return uncommitted.append(
@@ -171,8 +198,9 @@ AppendId GroupTable::append_offsets(Group& group, std::vector<OffsetChange> chan
       [this, &group, id, whole_group, changes = std::move(changes)](Now, Effects&) mutable {
         for (OffsetChange& change : changes) {
           pending_offsets.supersede(group.id(), change);
-          group.offsets.commit(std::move(change), id);
+          commit_offset(group, std::move(change), id);
         }
+        appending_.erase(id);
         if (whole_group) group.record_committed = false;
         erase_if_unused(group);
       },

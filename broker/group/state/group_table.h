@@ -6,10 +6,13 @@
 #pragma once
 
 #include <absl/container/btree_map.h>
+#include <absl/functional/function_ref.h>
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,6 +66,13 @@ class GroupTable {
     return find(name) != nullptr || pending_offsets.contains(name);
   }
 
+  // As GroupOffsets::commit(), and keeps the index of groups_with_offsets().
+  void commit_offset(Group& group, OffsetChange change, AppendId id);
+  // The groups that have a committed offset which is `wanted`, or any uncommitted one. `wanted` is
+  // called once for each pair of a topic's name and id.
+  using IsWanted = absl::FunctionRef<bool(const std::string& topic, const Uuid& id)>;
+  std::set<std::string> groups_with_offsets(IsWanted wanted) const;
+
   // Responds once `group->last_state_append` is committed, or at once if `group` is null.
   void reply(const Group* group, Token token, Result result, Effects& effects);
   // Restarts the member's session timeout, as a heartbeat does.
@@ -97,6 +107,9 @@ class GroupTable {
   void report(Rebalances rebalances, Effects& effects);
 
   Groups groups_;
+  // Topic name and id -> group -> number of committed offsets.
+  absl::btree_map<std::pair<std::string, Uuid>, absl::btree_map<std::string, size_t>> by_topic_;
+  std::map<AppendId, const Group*> appending_;  // the uncommitted appends of offsets
   Rebalances unstored_;
 };
 
