@@ -54,6 +54,8 @@ enum class Level : int32_t {
   kDeletionGuards = 10,
   // A deleted topic stays in the trash for a grace period.
   kUndelete = 10,
+  // A leader finds the first unread records for a group coordinator's lag metrics.
+  kFirstUnread = 10,
   // A manifest marks unreadable objects, and may use only a part of an object. A follower may
   // commit a repair, and the metadata names the folder of imported objects.
   kTierRepairs = 10,

@@ -126,31 +126,11 @@ const UnreadSearch& GroupCollector::find_unread(const group::OffsetFacts& commit
   }
   // If retention has deleted the committed offset, the next record is at the log start offset.
   search.move_to(std::max(Offset{committed.offset}, partition.view.log_start));
-  if (search.is_over(end) || ++effort.reads > kMaxReads) return search;
-  const auto replica = replicas.find(partition.id);
-  if (replica == nullptr) return search;
-  for (size_t bytes = kUnreadSearchBytes;; bytes = kUnreadSkipStep) {
-    const Offset from = search.first;
-    const bool is_unstable = from >= partition.view.last_stable_offset;
-    if (is_unstable || from < partition.view.local_start) {  // or tiered
-      search.timestamp_ms = replica->timestamp_near(from).value_or(-1);
-      search.may_abort = is_unstable;
-      return search;
-    }
-    partition::FetchArgs args;
-    args.offset = from;
-    args.max_bytes = bytes;
-    args.at_least_one = args.read_committed = args.any_replica = true;
-    const partition::FetchResult answer = replica->fetch(args);
-    std::vector<std::pair<ProducerId, Offset>> aborted;
-    aborted.reserve(answer.aborted.size());
-    for (const auto& one : answer.aborted) aborted.emplace_back(one.producer, one.first);
-    search.read(answer.records.view(), std::move(aborted));
-    effort.bytes += answer.records.view().size();
-    if (search.is_over(end) || search.first == from || effort.bytes >= kMaxUnreadSkipBytes) {
-      return search;
-    }
+  if (search.is_over(end) || ++effort.searches > api::kMaxUnreadSearches) return search;
+  if (const auto replica = replicas.find(partition.id)) {
+    search.read(*replica, partition.view, effort.bytes);
   }
+  return search;
 }
 
 void GroupCollector::collect(const group::CoordinatorFacts& groups,

@@ -38,8 +38,6 @@ class GroupCollector {
   static constexpr size_t kMaxGroups = 1'000;
   // At most this many partitions without a commit are looked at.
   static constexpr size_t kMaxUncommitted = 100'000;
-  // One scrape reads at most this many batches for their timestamps.
-  static constexpr int kMaxReads = 200;
 
   // `partitions` have a replica on this broker. `remote` covers the others.
   void collect(const group::CoordinatorFacts& groups, const std::vector<PartitionFacts>& partitions,
@@ -56,7 +54,7 @@ class GroupCollector {
   };
   // Of one scrape.
   struct Effort {
-    int reads = 0;
+    size_t searches = 0;
     size_t bytes = 0;
   };
 

@@ -10,6 +10,7 @@
 #include "broker/metrics/remote_offsets.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/records/builder.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
@@ -345,6 +346,39 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
   EXPECT_THAT(text(seconds(1000)), HasSubstr("lag_seconds{group=\"landlady\"} 55"));
   facts.offsets[0].offset = 5;
   EXPECT_THAT(text(seconds(10)), Not(HasSubstr("lag_seconds{group=\"landlady\"}")));
+}
+
+TEST_F(CollectorTest, FromLevel10ALeaderSendsTimestampsAndNoBatches) {
+  proto::Decision decision;
+  proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
+  level.set_name(metadata::kMetadataVersion);
+  level.set_level(static_cast<int32_t>(metadata::Level::kFirstUnread));
+  port_.session.commit(decision);
+  const int64_t start = port_.broker.clock().wall().time_since_epoch().count();
+  const auto bytes_of_a_scrape = [&](const std::string& topic, int records) {
+    const Uuid id = port_.add_topic(topic);
+    produce(id, records, start - 100'000);
+    produce(id, records, start - 50'000);
+    const std::vector<group::OffsetFacts> committed = {
+        {"early", topic, 0, 1}, {"late", topic, 0, records}, {"twin", topic, 0, records}};
+    const auto remote = std::make_shared<RemoteOffsets>(BrokerId{2}, port_.broker_transport,
+                                                        port_.broker, "PLAINTEXT");
+    const int64_t before = port_.metrics.bytes_out.value();
+    std::map<std::string, UnreadSearch> waiting;
+    EXPECT_TRUE(port_.until([&] {
+      waiting = remote->look(committed, port_.session)[{topic, 0}].waiting;
+      return waiting["early"].timestamp_ms >= 0;
+    }));
+    EXPECT_EQ(waiting["early"].timestamp_ms, start - 100'000);
+    EXPECT_EQ(waiting["late"].timestamp_ms, start - 50'000);
+    EXPECT_EQ(waiting["twin"].first, Offset{records});
+    EXPECT_EQ(waiting["twin"].timestamp_ms, start - 50'000);
+    return port_.metrics.bytes_out.value() - before;
+  };
+  const int64_t small = bytes_of_a_scrape("small", 100);
+  EXPECT_GT(small, 0);
+  EXPECT_EQ(bytes_of_a_scrape("large", 1'000), small);
+  EXPECT_EQ(port_.metrics.fetches_of_consumers.requests.value(), 0);
 }
 
 TEST_F(CollectorTest, GroupsBeyondTheBoundHaveNoSeriesOfTheirOwnButAreCounted) {

@@ -3,13 +3,17 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <deque>
+#include <set>
 #include <string_view>
 
 #include "broker/api/replicas.h"
 #include "broker/partition/partitions.h"
 #include "broker/peer/kafka_client.h"
+#include "kafka/extensions/first_unread.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
@@ -22,13 +26,15 @@ constexpr int64_t kEarliest = -2;
 }  // namespace
 
 // Queries one leader on its own connection. It sends two ListOffsets requests, since each may name
-// a partition only once. Then it fetches the unconsumed records one by one: a batch may be large.
+// a partition only once. A third asks for the unread records. Below level 10, it fetches them one
+// by one instead: a batch may be large.
 class RemoteOffsets::Question final : private peer::KafkaClient::Events {
  public:
   Question(RemoteOffsets& owner, BrokerId leader, const Leader& asked)
       : owner_(owner),
         leader_(leader),
         committed_(asked.committed),
+        leader_searches_(asked.searches),
         client_(owner.dialer_, owner.loop_, Channel::kKafka, *this) {
     client_.connect(asked.at);
   }
@@ -38,7 +44,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     Place place;
     std::string group;
     UnreadSearch search;
-    size_t bytes = kUnreadSearchBytes;
+    size_t bytes = api::kUnreadSearchBytes;
     bool skips_aborted = true;  // false once that has returned nothing, as in an open transaction
   };
 
@@ -60,20 +66,39 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
       owner_.told(leader_, ranges_);
     }
     if (unread_.empty()) return client_.disconnect();
-    ask_batch(unread_.back());
+    leader_searches_ ? ask_unread() : ask_batch(unread_.back());
   }
   void ended(Close) override {}
+
+  // Returns the partition's tagged fields. The request borrows the topic's name.
+  static kafka::UnknownTags& add_partition(const Place& place, int64_t timestamp,
+                                           kafka::ListOffsetsRequest& request) {
+    if (request.topics.empty() || request.topics.back().name != place.first) {
+      request.topics.emplace_back().name = place.first;
+    }
+    auto& line = request.topics.back().partitions.emplace_back();
+    line.partition_index = place.second;
+    line.timestamp = timestamp;
+    return line.unknown_tags;
+  }
 
   void ask_offsets(int64_t timestamp) {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
-    for (const auto& [place, groups] : committed_) {
-      if (request.topics.empty() || request.topics.back().name != place.first) {
-        request.topics.emplace_back().name = place.first;
-      }
-      auto& line = request.topics.back().partitions.emplace_back();
-      line.partition_index = place.second;
-      line.timestamp = timestamp;
+    for (const auto& [place, groups] : committed_) add_partition(place, timestamp, request);
+    call<kafka::ListOffsetsResponse>(request, kOffsetsVersion);
+  }
+
+  void ask_unread() {
+    std::map<Place, std::set<Offset>> offsets;  // groups at one offset share a search
+    for (const Unread& unread : unread_) offsets[unread.place].insert(unread.search.first);
+    kafka::ListOffsetsRequest request;
+    request.replica_id = -1;
+    std::deque<std::string> fields;  // the request borrows them
+    for (const auto& [place, asked] : offsets) {
+      std::string& field = fields.emplace_back();
+      for (const Offset offset : asked) kafka::first_unread::add_offset(offset.value(), field);
+      add_partition(place, kEarliest, request).add({kafka::first_unread::kTag, field});
     }
     call<kafka::ListOffsetsResponse>(request, kOffsetsVersion);
   }
@@ -98,8 +123,9 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
                            });
   }
 
-  // Responses arrive in request order: log start offsets, then high watermarks.
+  // Responses arrive in request order: log start offsets, high watermarks, unread records.
   absl::Status read(const kafka::ListOffsetsResponse& response) {
+    if (answers_ >= 2) return read_unread(response);
     for (const auto& topic : response.topics) {
       for (const auto& line : topic.partitions) {
         const Place place(topic.name, line.partition_index);
@@ -115,6 +141,27 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     return absl::OkStatus();
   }
 
+  absl::Status read_unread(const kafka::ListOffsetsResponse& response) {
+    std::map<std::pair<Place, Offset>, kafka::first_unread::FirstUnread> results;
+    for (const auto& topic : response.topics) {
+      for (const auto& line : topic.partitions) {
+        const std::string_view field = kafka::first_unread::field_of(line.unknown_tags);
+        for (const auto& result : kafka::first_unread::read_results(field)) {
+          results[{Place(topic.name, line.partition_index), Offset{result.asked}}] = result;
+        }
+      }
+    }
+    for (const Unread& unread : std::exchange(unread_, {})) {
+      const auto found = results.find({unread.place, unread.search.first});
+      if (found == results.end()) continue;
+      const auto& result = found->second;
+      ranges_[unread.place].waiting[unread.group] = {unread.search.from, Offset{result.offset},
+                                                     result.timestamp_ms, result.may_abort};
+    }
+    owner_.told(leader_, ranges_);
+    return absl::OkStatus();
+  }
+
   void look_for_waiting() {
     for (const auto& [place, groups] : committed_) {
       const auto found = ranges_.find(place);
@@ -126,7 +173,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
         if (offset < Offset{0} || first >= range.high_watermark) continue;
         UnreadSearch& search = range.waiting[group] = owner_.known(place, group, first);
         if (search.first > range.high_watermark) search = {first, first};  // a truncated log
-        if (!search.is_over(range.high_watermark) && unread_.size() < kMaxReads) {
+        if (!search.is_over(range.high_watermark) && unread_.size() < api::kMaxUnreadSearches) {
           unread_.push_back({place, group, search});
         }
       }
@@ -156,8 +203,8 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
         Range& range = ranges_[unread.place];
         bytes_read_ += line.records->view().size();
         if (unread.skips_aborted && !unread.search.is_over(range.high_watermark) &&
-            unread.search.first > from && bytes_read_ < kMaxUnreadSkipBytes) {
-          unread.bytes = kUnreadSkipStep;
+            unread.search.first > from && bytes_read_ < api::kMaxUnreadSkipBytes) {
+          unread.bytes = api::kUnreadSkipStep;
           unread_.push_back(unread);
         }
         range.waiting[unread.group] = unread.search;
@@ -170,6 +217,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
   RemoteOffsets& owner_;
   const BrokerId leader_;
   const std::map<Place, std::map<std::string, Offset>> committed_;
+  const bool leader_searches_;
   Ranges ranges_;
   std::vector<Unread> unread_;
   int answers_ = 0;
@@ -215,6 +263,7 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
       if (++count > kMaxPartitions) return;
       Leader& asked = leaders[leader->id];
       asked.at = *at;
+      asked.searches = metadata::is_finalized(image, metadata::Level::kFirstUnread);
       auto& groups = asked.committed[Place(place.first, place.second)];
       for (const group::OffsetFacts* offset : offsets) {
         groups[offset->group] = Offset{offset->offset};

@@ -3,11 +3,12 @@
 // coordinates.
 //
 //   look() returns the cache --post--> ListOffsets to each leader   --responses--> cache
-//                                      Fetch of unconsumed records  --responses--> cache
+//                                      search for unread records    --responses--> cache
 //
 // So requests are sent only while metrics are scraped. A cached value is valid only while its
-// source is the leader. No API returns the timestamp of an offset, so the batch at that offset is
-// fetched, and is not fetched again until the group's offset changes.
+// source is the leader. The leader finds a group's first unread record and returns its timestamp
+// (kafka/extensions/first_unread.h). Below level 10, its batch is fetched instead. Neither is
+// repeated until the group's offset changes.
 
 #pragma once
 
@@ -20,8 +21,8 @@
 #include <utility>
 #include <vector>
 
+#include "broker/api/unread_records.h"
 #include "broker/group/coordinator.h"
-#include "broker/metrics/unread_records.h"
 #include "broker/peer/dialer.h"
 #include "broker/session/controller_session.h"
 #include "common/clock.h"
@@ -31,6 +32,8 @@
 
 namespace barnabas::broker {
 
+using api::UnreadSearch;
+
 class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
  public:
   // At most this many partitions are queried. Groups with offsets in the others export no lag.
@@ -38,8 +41,6 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   static constexpr Duration kRefreshInterval = std::chrono::seconds(5);
   // How long a cached response is kept. Longer than the interval between scrapes.
   static constexpr Duration kKeep = std::chrono::minutes(5);
-  // One scrape fetches at most this many batches from each leader for their timestamps.
-  static constexpr size_t kMaxReads = 200;
 
   struct Range {
     Offset log_start, high_watermark;
@@ -63,6 +64,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   class Question;
   struct Leader {
     Endpoint at;
+    bool searches = false;                                     // for unread records
     std::map<Place, std::map<std::string, Offset>> committed;  // by group
   };
   struct Told {

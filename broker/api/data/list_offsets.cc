@@ -3,16 +3,21 @@
 #include "kafka/messages/list_offsets.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "broker/api/brokers_only.h"
 #include "broker/api/reader_pool.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
+#include "broker/api/unread_records.h"
+#include "kafka/extensions/first_unread.h"
 
 namespace barnabas::api {
 namespace {
@@ -105,6 +110,43 @@ ListOffsetsResult ask(ReplicaLookup& at, const ListOffsetsRequest& request,
   return answer;
 }
 
+bool asks_for_unread(const ListOffsetsRequest& message) {
+  for (const auto& topic : message.topics) {
+    for (const auto& asked : topic.partitions) {
+      if (!kafka::first_unread::field_of(asked.unknown_tags).empty()) return true;
+    }
+  }
+  return false;
+}
+
+// Runs the searches of one request for first unread records, within the limits of a scrape.
+class UnreadFinder {
+ public:
+  // The response borrows its field from this object.
+  void add(partition::Partition& replica, const kafka::UnknownTags& asked,
+           kafka::UnknownTags& response) {
+    namespace wire = kafka::first_unread;
+    const std::vector<int64_t> offsets = wire::read_offsets(wire::field_of(asked), searches_left_);
+    if (offsets.empty()) return;
+    searches_left_ -= offsets.size();
+    const partition::PartitionView view = replica.view();
+    std::string& field = fields_.emplace_back();
+    for (const int64_t offset : offsets) {
+      UnreadSearch search;
+      search.move_to(std::max(Offset{offset}, view.log_start));
+      if (!search.is_over(view.high_watermark)) search.read(replica, view, bytes_read_);
+      wire::add_result({offset, search.first.value(), search.timestamp_ms, search.may_abort},
+                       field);
+    }
+    response.add({wire::kTag, field});
+  }
+
+ private:
+  size_t searches_left_ = kMaxUnreadSearches;
+  size_t bytes_read_ = 0;
+  std::deque<std::string> fields_;
+};
+
 // Whether a query searches the indexes and the records, which may need disk reads.
 bool reads_log(const ListOffsetsRequest& message) {
   for (const auto& topic : message.topics) {
@@ -131,6 +173,7 @@ struct OffsetsLookup {
   ListOffsetsResponse response{};
   std::set<Place> awaited{};  // the partitions that wait for the object store
   size_t commits_awaited = 0;
+  std::unique_ptr<UnreadFinder> unread{};  // only if another broker asks for it
 
   // On any thread. A later call asks only the awaited partitions.
   void run(Services& services);
@@ -175,6 +218,8 @@ void OffsetsLookup::run(Services& services) {
       out.offset = answer.offset.value();
       out.timestamp = answer.timestamp_ms;
       if (request.version >= 4) out.leader_epoch = answer.leader_epoch.value();
+      if (unread != nullptr)
+        unread->add(*lookups[t][p].replica, asked.unknown_tags, out.unknown_tags);
     }
   }
 }
@@ -194,7 +239,7 @@ void look_up_offsets(Services& services, const std::shared_ptr<OffsetsLookup>& l
       if (const auto alive = weak.lock()) look_up_offsets(services, alive);
     });
   };
-  if (services.readers == nullptr || !reads_log(lookup->message)) {
+  if (services.readers == nullptr || (lookup->unread == nullptr && !reads_log(lookup->message))) {
     lookup->run(services);
     return then();
   }
@@ -275,9 +320,12 @@ void look_up_once_open(Services& services, const std::shared_ptr<OffsetsLookup>&
 void handle_list_offsets(Services& services, Request request, Responder responder) {
   const auto lookup =
       std::make_shared<OffsetsLookup>(OffsetsLookup{std::move(request), std::move(responder)});
-  if (decode(lookup->request, lookup->message, lookup->responder)) {
-    look_up_once_open(services, lookup, {});
+  if (!decode(lookup->request, lookup->message, lookup->responder)) return;
+  if (asks_for_unread(lookup->message) &&
+      may_act_as_some_broker(services, *lookup->request.connection, "ListOffsets")) {
+    lookup->unread = std::make_unique<UnreadFinder>();
   }
+  look_up_once_open(services, lookup, {});
 }
 
 }  // namespace barnabas::api

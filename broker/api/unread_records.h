@@ -10,10 +10,13 @@
 #include <utility>
 #include <vector>
 
+#include "broker/partition/replica/partition.h"
 #include "common/ids.h"
 
-namespace barnabas::broker {
+namespace barnabas::api {
 
+// One scrape runs at most this many searches on this broker, and as many on each leader.
+inline constexpr size_t kMaxUnreadSearches = 200;
 // The first read of a search covers this many bytes, or one batch.
 inline constexpr size_t kUnreadSearchBytes = size_t{16} << 10;
 // After markers and aborted records the search goes on in larger reads, up to this many bytes for
@@ -39,6 +42,10 @@ struct UnreadSearch {
   // `batches` were read from `first` on. `aborted` has the producer and the first offset of each
   // aborted transaction in them.
   void read(std::string_view batches, std::vector<std::pair<ProducerId, Offset>> aborted);
+  // Continues in a local replica, and may wait for the disk. `view` is the replica's. Adds to
+  // `bytes_read`, which all searches of a scrape share.
+  void read(partition::Partition& replica, const partition::PartitionView& view,
+            size_t& bytes_read);
 };
 
-}  // namespace barnabas::broker
+}  // namespace barnabas::api
