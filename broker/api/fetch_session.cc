@@ -113,7 +113,20 @@ std::vector<size_t> FetchSession::awake(Instant now) {
   return {awake_.begin(), awake_.end()};
 }
 
+Instant FetchSessions::next_idle(Instant now) {
+  Instant oldest = now;
+  for (const auto& [id, session] : sessions_) {
+    if (!session->busy_) oldest = std::min(oldest, session->used_);
+  }
+  return oldest + idle_;
+}
+
 bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant now) {
+  if (!for_replica && no_slot_.has_value() && now < no_slot_->until) {
+    const auto known = no_slot_->counts.find(user);
+    if (no_slot_->most <= (known == no_slot_->counts.end() ? 0 : known->second) + 1) return false;
+  }
+  visited_ += sessions_.size();
   absl::flat_hash_map<std::string_view, size_t> counts;
   for (const auto& [id, session] : sessions_)
     counts[session->user_] += session->is_replica_ ? 0 : 1;
@@ -131,19 +144,25 @@ bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant
     if (!is_heavier && (!is_spare || session->busy_)) continue;
     if (victim == nullptr || rank(*session) > rank(*victim)) victim = session.get();
   }
-  if (victim != nullptr) sessions_.erase(victim->id());
-  return victim != nullptr;
+  if (victim != nullptr) return sessions_.erase(victim->id()) > 0;
+  no_slot_ = NoSlot{{}, 0, next_idle(now)};
+  for (const auto& [name, count] : counts) {
+    no_slot_->counts[std::string(name)] = count;
+    no_slot_->most = std::max(no_slot_->most, count);
+  }
+  return false;
 }
 
 bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant now) {
   const size_t bytes = partitions * kPartitionBytes;
   // The charge never shrinks, because containers keep their capacity when partitions are removed.
   if (bytes <= session.charge_.bytes() || session.charge_.try_set(bytes)) return true;
-  {
-    MutexLock lock(mutex_);
+  if (MutexLock lock(mutex_); now >= next_sweep_) {
+    visited_ += sessions_.size();
     absl::erase_if(sessions_, [&](const auto& known) {
       return !known.second->busy_ && now - known.second->used_ >= idle_;
     });
+    next_sweep_ = next_idle(now);
   }
   if (session.charge_.try_set(bytes)) return true;
   session.charge_.count_refusal();
@@ -172,6 +191,7 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   session->user_ = user;
   if (!replica.has_value()) session->charge_ = {memory_.get(), MemoryUse::kSessions, user};
   sessions_.emplace(id, session);
+  no_slot_.reset();
   return session;
 }
 
@@ -201,6 +221,11 @@ void FetchSessions::finish(const std::shared_ptr<FetchSession>& session, Instant
 void FetchSessions::close(int32_t id) {
   MutexLock lock(mutex_);
   sessions_.erase(id);
+}
+
+uint64_t FetchSessions::visited() {
+  MutexLock lock(mutex_);
+  return visited_;
 }
 
 size_t FetchSessions::size() {

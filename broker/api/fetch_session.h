@@ -150,8 +150,20 @@ class FetchSessions {
   void close(int32_t id);
 
   size_t size();
+  // How many sessions the searches for a slot or for memory have visited.
+  uint64_t visited();
 
  private:
+  // The result of a search that found no slot. A consumer without a session asks again with each
+  // fetch, and gets this result until a session is opened or can have become idle.
+  struct NoSlot {
+    absl::flat_hash_map<std::string, size_t> counts;  // of consumers' sessions, by user
+    size_t most = 0;
+    Instant until;
+  };
+
+  // The earliest time at which a session can be idle and not busy.
+  Instant next_idle(Instant now) REQUIRES(mutex_);
   bool make_slot(bool for_replica, const std::string& user, Instant now) REQUIRES(mutex_);
 
   const std::shared_ptr<const MemoryBudget> memory_;
@@ -161,6 +173,9 @@ class FetchSessions {
   Mutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   absl::flat_hash_map<int32_t, std::shared_ptr<FetchSession>> sessions_ GUARDED_BY(mutex_);
+  std::optional<NoSlot> no_slot_ GUARDED_BY(mutex_);
+  Instant next_sweep_ GUARDED_BY(mutex_) = Instant::min();  // for memory
+  uint64_t visited_ GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace barnabas::api

@@ -57,6 +57,7 @@ Service::Service(const metadata::ShareSettings& settings, api::Services& service
       coordinator_(coordinator_options(settings, services), services.session, services.partitions,
                    loops, random),
       admin_([this](const Executor& loop) { return links_of(loop); }),
+      sweeps_(*loops.back()),
       random_(random.fork("share partitions in use")) {
   const transaction::PeerContext peers{services.session, dialer, listener};
   for (Executor* loop : api::handler_loops(services, loops)) {
@@ -165,7 +166,7 @@ void Service::load_unattended() {
 void Service::tick() {
   if (++ticks_ < kTicksPerSweep) return;
   ticks_ = 0;
-  load_unattended();
+  sweeps_.post([this] { load_unattended(); });
   MutexLock lock(mutex_);
   for (auto next = runners_.begin(); next != runners_.end();) {
     next = next->second->evict_if_idle() ? remove(next) : std::next(next);

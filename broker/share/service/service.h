@@ -17,6 +17,7 @@
 #include "broker/share/service/sessions.h"
 #include "broker/share/state/coordinator.h"
 #include "common/mutex.h"
+#include "common/task_scope.h"
 #include "metadata/broker_settings.h"
 
 namespace barnabas::share {
@@ -64,6 +65,7 @@ class Service {
   Coordinator coordinator_;
   std::vector<std::shared_ptr<Links>> links_;  // by I/O loop
   Admin admin_;
+  TaskScope sweeps_;  // on an I/O loop, so that no heartbeat waits for a walk over all states
   const std::shared_ptr<Sessions> sessions_ = std::make_shared<Sessions>();
   std::atomic<uint64_t> settings_version_{1};
   int ticks_ = 0;
