@@ -13,12 +13,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "metadata/image.h"
 
 namespace barnabas::metadata {
-
-using ConfigResources = std::map<std::pair<ResourceType, std::string>, ConfigMap>;
 
 // Names of kBrokerFile resources, besides broker ids.
 inline constexpr char kControllerFile[] = "controller";  // of the active controller
@@ -32,7 +31,7 @@ bool is_shared_key(std::string_view key);
 const ConfigMap& configs_of(const ConfigResources& configs, ResourceType type,
                             std::string_view name);
 
-// The resources of one type, in the order of their names.
+// The resources of one type, in the order of their names. Its size() takes constant time.
 inline auto resources_of(const ConfigResources& configs, ResourceType type) {
   const auto next = static_cast<ResourceType>(static_cast<int>(type) + 1);
   return std::ranges::subrange(configs.lower_bound({type, ""}), configs.lower_bound({next, ""}));
@@ -42,6 +41,12 @@ inline bool affects(const Delta& delta, ResourceType type) {
   const auto first = delta.configs.lower_bound({type, ""});
   return delta.whole || (first != delta.configs.end() && first->first == type);
 }
+// Whether the defaults of topic settings may have changed.
+inline bool affects_defaults(const Delta& delta) {
+  return affects(delta, ResourceType::kBroker) || affects(delta, ResourceType::kBrokerFile);
+}
+// The existing topics whose own settings `delta` has changed.
+std::vector<Uuid> reconfigured_topics(const Image& image, const Delta& delta);
 
 // The shared keys that brokers' files set.
 ConfigMap shared_file_values(const ConfigResources& configs);

@@ -24,6 +24,10 @@
 
 namespace barnabas::broker {
 
+// Keeps the groups that have series in this scrape or in one without a filter, and lists their
+// offsets. The latter stay so that a filter does not interrupt the refreshes of RemoteOffsets.
+void select_groups(const http::MetricsQuery& query, group::CoordinatorFacts& facts);
+
 // Adds the offset -1 for each partition without a commit, in the topics that a group has offsets in
 // or subscribes to.
 void add_uncommitted(const metadata::Image& image, group::CoordinatorFacts& facts);
@@ -34,8 +38,6 @@ class GroupCollector {
   static constexpr size_t kMaxGroups = 1'000;
   // At most this many partitions without a commit are looked at.
   static constexpr size_t kMaxUncommitted = 100'000;
-  // One scrape reads at most this many batches for their timestamps.
-  static constexpr int kMaxReads = 200;
 
   // `partitions` have a replica on this broker. `remote` covers the others.
   void collect(const group::CoordinatorFacts& groups, const std::vector<PartitionFacts>& partitions,
@@ -52,7 +54,7 @@ class GroupCollector {
   };
   // Of one scrape.
   struct Effort {
-    int reads = 0;
+    size_t searches = 0;
     size_t bytes = 0;
   };
 

@@ -10,6 +10,7 @@
 #include "broker/metrics/remote_offsets.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/records/builder.h"
+#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
@@ -347,6 +348,39 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
   EXPECT_THAT(text(seconds(10)), Not(HasSubstr("lag_seconds{group=\"landlady\"}")));
 }
 
+TEST_F(CollectorTest, FromLevel10ALeaderSendsTimestampsAndNoBatches) {
+  proto::Decision decision;
+  proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
+  level.set_name(metadata::kMetadataVersion);
+  level.set_level(static_cast<int32_t>(metadata::Level::kFirstUnread));
+  port_.session.commit(decision);
+  const int64_t start = port_.broker.clock().wall().time_since_epoch().count();
+  const auto bytes_of_a_scrape = [&](const std::string& topic, int records) {
+    const Uuid id = port_.add_topic(topic);
+    produce(id, records, start - 100'000);
+    produce(id, records, start - 50'000);
+    const std::vector<group::OffsetFacts> committed = {
+        {"early", topic, 0, 1}, {"late", topic, 0, records}, {"twin", topic, 0, records}};
+    const auto remote = std::make_shared<RemoteOffsets>(BrokerId{2}, port_.broker_transport,
+                                                        port_.broker, "PLAINTEXT");
+    const int64_t before = port_.metrics.bytes_out.value();
+    std::map<std::string, UnreadSearch> waiting;
+    EXPECT_TRUE(port_.until([&] {
+      waiting = remote->look(committed, port_.session)[{topic, 0}].waiting;
+      return waiting["early"].timestamp_ms >= 0;
+    }));
+    EXPECT_EQ(waiting["early"].timestamp_ms, start - 100'000);
+    EXPECT_EQ(waiting["late"].timestamp_ms, start - 50'000);
+    EXPECT_EQ(waiting["twin"].first, Offset{records});
+    EXPECT_EQ(waiting["twin"].timestamp_ms, start - 50'000);
+    return port_.metrics.bytes_out.value() - before;
+  };
+  const int64_t small = bytes_of_a_scrape("small", 100);
+  EXPECT_GT(small, 0);
+  EXPECT_EQ(bytes_of_a_scrape("large", 1'000), small);
+  EXPECT_EQ(port_.metrics.fetches_of_consumers.requests.value(), 0);
+}
+
 TEST_F(CollectorTest, GroupsBeyondTheBoundHaveNoSeriesOfTheirOwnButAreCounted) {
   group::CoordinatorFacts facts;
   for (size_t i = 0; i < GroupCollector::kMaxGroups + 50; ++i) {
@@ -362,6 +396,25 @@ TEST_F(CollectorTest, GroupsBeyondTheBoundHaveNoSeriesOfTheirOwnButAreCounted) {
   EXPECT_EQ(series, GroupCollector::kMaxGroups);
   EXPECT_THAT(text, HasSubstr("barnabas_groups{state=\"Empty\"} 1050\n"));
   EXPECT_THAT(groups(facts, {.groups = {"g1049", "g1"}}), HasSubstr("{group=\"g1049\",state="));
+}
+
+TEST(SelectGroups, AScrapeListsTheOffsetsOfABoundedNumberOfGroups) {
+  constexpr size_t kMost = GroupCollector::kMaxGroups;
+  const auto positions = std::make_shared<const std::vector<group::TopicPositions>>(
+      1, group::TopicPositions{"board", {{0, 5}, {1, 6}}});
+  for (const size_t count : {2 * kMost, 20 * kMost}) {
+    group::CoordinatorFacts all;
+    for (size_t i = 0; i < count; ++i) {
+      all.groups.push_back({std::to_string(i), group::GroupState::kEmpty, 0, {}, positions});
+    }
+    group::CoordinatorFacts filtered = all;
+    select_groups({}, all);
+    EXPECT_EQ(all.offsets.size(), 2 * kMost);
+    select_groups({.groups = {"1500"}}, filtered);
+    EXPECT_EQ(filtered.offsets.size(), 2 * kMost + 2);
+    EXPECT_EQ(filtered.offsets.back().group, "1500");
+    EXPECT_EQ(filtered.offsets.back().offset, 6);
+  }
 }
 
 }  // namespace
