@@ -1,15 +1,15 @@
 #include "broker/api/data/fetch_call.h"
 
-#include <absl/container/flat_hash_set.h>
-
 #include <algorithm>
 #include <atomic>
+#include <numeric>
 #include <utility>
 
 #include "broker/api/reader_pool.h"
 #include "broker/partition/replica/repair_fetch.h"
 #include "broker/quota/client_throttle.h"
 #include "broker/replication/rate_limit.h"
+#include "common/mutex.h"
 #include "kafka/records/batch.h"
 
 namespace barnabas::api {
@@ -19,15 +19,11 @@ using kafka::FetchRequest;
 
 class FetchWaiter final : public partition::Waiter {
  public:
-  // The waiter for one item of a fetch without a session. Records that the item was woken.
+  // The waiter for one item of a fetch without a session.
   struct OfItem final : partition::Waiter {
     FetchWaiter* whole = nullptr;
-    std::atomic<bool> woken{false};
 
-    void wake() override {
-      woken = true;
-      whole->wake();
-    }
+    void wake() override { whole->wake_item(*this); }
   };
 
   FetchWaiter(Executor& loop, std::weak_ptr<FetchCall> call, size_t items)
@@ -35,21 +31,44 @@ class FetchWaiter final : public partition::Waiter {
     for (OfItem& item : items_) item.whole = this;
   }
 
-  OfItem& item(size_t place) { return items_[place]; }
+  OfItem& item(size_t index) { return items_[index]; }
 
   // Any thread. The call is accessed and destroyed only on its own loop.
   void wake() override {
-    if (woken_.exchange(true, std::memory_order_acq_rel)) return;
+    if (posted_.exchange(true)) return;
     loop_.post([call = call_] {
       if (const std::shared_ptr<FetchCall> alive = call.lock()) alive->read_or_wait();
     });
   }
 
+  // Lets the next wake() post again. Returns true if take_woken() already has an item.
+  bool rearm() EXCLUDES(mutex_) {
+    posted_ = false;
+    MutexLock lock(mutex_);
+    return !woken_.empty();
+  }
+
+  // The indexes of the items that were woken since the last call.
+  std::vector<size_t> take_woken() EXCLUDES(mutex_) {
+    MutexLock lock(mutex_);
+    return std::exchange(woken_, {});
+  }
+
  private:
+  void wake_item(const OfItem& item) EXCLUDES(mutex_) {
+    {
+      MutexLock lock(mutex_);
+      woken_.push_back(static_cast<size_t>(&item - items_.data()));
+    }
+    wake();
+  }
+
   Executor& loop_;
   const std::weak_ptr<FetchCall> call_;
   std::vector<OfItem> items_;
-  std::atomic<bool> woken_{false};
+  std::atomic<bool> posted_{false};
+  Mutex mutex_;
+  std::vector<size_t> woken_ GUARDED_BY(mutex_);
 };
 
 namespace {
@@ -154,7 +173,7 @@ int32_t FetchCall::charge_throttle() {
 
 void FetchCall::read_or_wait() {
   if (done_ || on_reader_) return;
-  add_woken_partitions();
+  note_woken_partitions();
   if (!worth_reading()) return wait_for_records();
   total_bytes_ = 0;
   urgent_ = false;
@@ -183,7 +202,7 @@ void FetchCall::hold_records(size_t bytes) {
 }
 
 void FetchCall::wait_for_records() {
-  if (!watch_all()) return park();
+  if (!watch_changed()) return park();
   // A partition changed between the read and the watch. That is constant on busy partitions, so
   // post the next pass to let other tasks of this loop run.
   if (std::exchange(pass_posted_, true)) return;
@@ -197,11 +216,10 @@ void FetchCall::wait_for_records() {
 bool FetchCall::worth_reading() {
   // If nothing was found so far, a read covers only new records, which are usually enough.
   if (total_bytes_ == 0 || can_complete()) return true;
-  // A woken partition whose replica is gone cannot be counted, and its error must be sent.
-  const bool lost = std::any_of(items_.begin(), items_.end(),
-                                [](const FetchItem& item) { return item.at.replica == nullptr; });
-  if (lost) return true;
-  for (FetchItem& item : items_) {
+  for (const size_t index : changed_) {
+    FetchItem& item = items_[index];
+    // A woken partition whose replica is gone cannot be counted, and its error must be sent.
+    if (item.at.replica == nullptr) return true;
     item.answer = count_new_bytes(item);
     urgent_ |= needs_immediate_response(item);
   }
@@ -246,16 +264,17 @@ void FetchCall::read_from(size_t first) {
   if (!can_complete()) count_the_rest();
   if (can_complete()) return finish();
   forget_records();
+  changed_.resize(items_.size());
+  std::iota(changed_.begin(), changed_.end(), size_t{0});
   wait_for_records();
 }
 
 // A consumer without a session names all its partitions in each request. Only the changed ones are
 // read again, so that the others do not delay the response.
 bool FetchCall::is_still_empty(size_t place) const {
-  if (waiter_ == nullptr || incremental_ || replica_.has_value()) return false;
   const FetchItem& item = items_[place];
-  return item.args.offset >= item.answer.readable_end && !needs_immediate_response(item) &&
-         !waiter_->item(place).woken;
+  return item.watched && !replica_.has_value() && item.args.offset >= item.answer.readable_end &&
+         !needs_immediate_response(item);
 }
 
 void FetchCall::count_read(const FetchItem& item) {
@@ -264,7 +283,7 @@ void FetchCall::count_read(const FetchItem& item) {
 }
 
 // The reader thread gets copies, so the call is destroyed on its own loop if the client disconnects
-// meanwhile. can_complete() and watch_all() notice new records and the deadline afterwards.
+// meanwhile. can_complete() and watch_changed() notice new records and the deadline afterwards.
 void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
   on_reader_ = true;
   responder_.keep(shared_from_this());
@@ -318,16 +337,27 @@ bool FetchCall::has_no_partitions() const {
   return session_ != nullptr ? session_->partitions().empty() : items_.empty();
 }
 
-// Adds the session's quiet partitions that have been woken to this call.
-void FetchCall::add_woken_partitions() {
-  if (!incremental_) return;
+void FetchCall::note_woken_partitions() {
+  if (incremental_) return note_woken_in_session();
+  if (waiter_ == nullptr) return;
+  for (const size_t index : waiter_->take_woken()) {
+    items_[index].watched = false;
+    changed_.push_back(index);
+  }
+}
+
+// A quiet partition that has been woken becomes an item of this call.
+void FetchCall::note_woken_in_session() {
   const size_t known = items_.size();
   const std::vector<size_t> woken = session_->woken();
   if (woken.empty()) return;
-  absl::flat_hash_set<size_t> here;
-  for (const FetchItem& item : items_) here.insert(item.place);
+  if (item_at_place_.empty()) {
+    for (size_t index = 0; index < known; ++index) item_at_place_[items_[index].place] = index;
+  }
   for (const size_t place : woken) {
-    if (here.insert(place).second) add_from_session(place);
+    const auto [entry, is_new] = item_at_place_.try_emplace(place, items_.size());
+    if (is_new) add_from_session(place);
+    changed_.push_back(entry->second);
   }
   if (items_.size() > known) find_replicas(known);
 }
@@ -337,44 +367,50 @@ bool FetchCall::can_complete() const {
          connection_->loop->now() >= deadline_;
 }
 
-bool FetchCall::watch_all() {
-  waiter_ = std::make_shared<FetchWaiter>(*connection_->loop, weak_from_this(),
-                                          incremental_ ? 0 : items_.size());
-  if (incremental_) return watch_session();
-  bool news = false;
-  for (size_t place = 0; place < items_.size(); ++place) {
-    const FetchItem& item = items_[place];
-    partition::FetchArgs args = item.args;
-    args.offset = item.counted;
-    FetchWaiter::OfItem& waiter = waiter_->item(place);
-    if (!item.at.replica->watch(args, std::shared_ptr<partition::Waiter>(waiter_, &waiter)))
-      continue;
-    waiter.woken = news = true;
+bool FetchCall::watch_changed() {
+  if (waiter_ == nullptr) {
+    waiter_ = std::make_shared<FetchWaiter>(*connection_->loop, weak_from_this(),
+                                            incremental_ ? 0 : items_.size());
   }
-  return news;
+  bool news = waiter_->rearm();
+  if (incremental_) news |= session_->news().call(waiter_);
+  const bool covers_all = changed_.size() >= items_.size();
+  std::erase_if(changed_, [this](size_t index) {
+    return incremental_ ? watch_in_session(items_[index]) : watch_item(index);
+  });
+  if (news || !changed_.empty()) return true;
+  // Quiet partitions leave the call, but only after a pass that has visited all items anyway.
+  if (incremental_ && covers_all) {
+    std::erase_if(
+        items_, [this](const FetchItem& item) { return session_->partitions()[item.place].quiet; });
+    item_at_place_.clear();
+  }
+  return false;
 }
 
-// Also removes quiet partitions from this call, unless a partition has changed.
-bool FetchCall::watch_session() {
-  bool news = session_->news().call(waiter_);
-  for (FetchItem& item : items_) {
-    SessionPartition& entry = session_->partitions()[item.place];
-    if (entry.watcher == nullptr) entry.watcher = session_->news().watcher(entry.id);
-    if (!entry.watched) {
-      partition::FetchArgs args = item.args;
-      args.offset = item.counted;
-      entry.watched = !item.at.replica->watch(args, entry.watcher);
-      news |= !entry.watched;
-    }
-    const bool told = item.answer.high_watermark >= item.args.offset && !belongs_in_response(item);
-    const bool has_records = item.args.offset < item.answer.readable_end;
-    if (entry.watched && told && !has_records) session_->set_quiet(item.place, true);
-    if (item.answer.out_of_sync) session_->recheck(entry.id);
+bool FetchCall::watch_item(size_t index) {
+  FetchItem& item = items_[index];
+  if (item.watched) return true;
+  partition::FetchArgs args = item.args;
+  args.offset = item.counted;
+  const std::shared_ptr<partition::Waiter> waiter(waiter_, &waiter_->item(index));
+  item.watched = !item.at.replica->watch(args, waiter);
+  return item.watched;
+}
+
+bool FetchCall::watch_in_session(const FetchItem& item) {
+  SessionPartition& entry = session_->partitions()[item.place];
+  if (entry.watcher == nullptr) entry.watcher = session_->news().watcher(entry.id);
+  if (!entry.watched) {
+    partition::FetchArgs args = item.args;
+    args.offset = item.counted;
+    entry.watched = !item.at.replica->watch(args, entry.watcher);
   }
-  if (news) return true;
-  std::erase_if(items_,
-                [this](const FetchItem& item) { return session_->partitions()[item.place].quiet; });
-  return false;
+  const bool told = item.answer.high_watermark >= item.args.offset && !belongs_in_response(item);
+  const bool has_records = item.args.offset < item.answer.readable_end;
+  if (entry.watched && told && !has_records) session_->set_quiet(item.place, true);
+  if (item.answer.out_of_sync) session_->recheck(entry.id);
+  return entry.watched;
 }
 
 void FetchCall::park() {

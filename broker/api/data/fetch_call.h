@@ -10,14 +10,15 @@
 // its limit. The response may have less, because it holds whole batches.
 //
 // A fetch with a large min_bytes is woken often. Until there is enough, a wake-up only counts the
-// new bytes and does not read them.
+// new bytes of the partitions that woke it, and does not read them.
 //
-// A parked fetch registers one waiter with all its partitions. Each park replaces the waiter, which
-// invalidates the old registrations. In a session each partition has a lasting watcher instead, and
-// only changed partitions are examined (fetch_session.h). Everything runs on the connection's loop,
-// except wake(), which may run on any thread and only posts to that loop.
+// A parked fetch registers a waiter with each partition, and again after that partition's wake-up.
+// In a session the waiters outlast the request (fetch_session.h). Everything runs on the
+// connection's loop, except wake(), which may run on any thread and posts to that loop.
 
 #pragma once
+
+#include <absl/container/flat_hash_map.h>
 
 #include <deque>
 #include <memory>
@@ -47,6 +48,7 @@ struct FetchItem {
   partition::FetchResult answer;
   Offset counted;         // total_bytes_ includes the readable bytes below this offset
   size_t limit_left = 0;  // the part of max_bytes that has not been counted yet
+  bool watched = false;   // without a session: its waiter is registered and not yet woken
 };
 
 class FetchCall : public std::enable_shared_from_this<FetchCall> {
@@ -93,9 +95,13 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   void forget_records();
   bool needs_immediate_response(const FetchItem& item) const;
   bool can_complete() const;
-  bool watch_all();  // true: a partition has already changed
-  bool watch_session();
-  void add_woken_partitions();
+  bool watch_changed();  // true: a partition has already changed again
+  // Both return false if the partition is ready, and so has not kept the waiter.
+  bool watch_item(size_t index);
+  bool watch_in_session(const FetchItem& item);
+  // Adds them to changed_.
+  void note_woken_partitions();
+  void note_woken_in_session();
   bool has_no_partitions() const;
   void read_or_wait();
   void park();
@@ -126,7 +132,9 @@ class FetchCall : public std::enable_shared_from_this<FetchCall> {
   size_t max_bytes_ = 0;
 
   std::vector<FetchItem> items_;
-  size_t start_ = 0;  // the item that is read first
+  std::vector<size_t> changed_;  // indexes of the items to count and to watch again
+  absl::flat_hash_map<size_t, size_t> item_at_place_;  // in a session; empty until it is needed
+  size_t start_ = 0;                                   // the item that is read first
   size_t total_bytes_ = 0;
   bool urgent_ = false;  // respond at once, as for an error or a diverging epoch
   std::shared_ptr<FetchWaiter> waiter_;

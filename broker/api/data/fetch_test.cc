@@ -162,6 +162,56 @@ TEST_F(Fetch, AWaitForManyBytesDoesNotReadThemAnewWithEachAppend) {
   EXPECT_LE(replica->view().traffic.bytes_read, 2 * all);
 }
 
+TEST_F(Fetch, AnAppendCostsAWaitForMinBytesTheSameWithTenTimesThePartitions) {
+  constexpr int32_t kAppends = 4;
+  const auto one = static_cast<int32_t>(batch_of(1).size());
+  const auto lookups_of_appends = [&](int32_t partitions, bool in_session) {
+    const Uuid id =
+        port.add_topic(std::to_string(partitions) + (in_session ? "s" : ""), partitions);
+    std::vector<Asked> all;
+    for (int32_t index = 0; index < partitions; ++index) {
+      append(id, index, batch_of(1));
+      all.push_back({index});
+    }
+    const auto lookups = [&] {
+      int64_t sum = 0;
+      for (const Asked& asked : all) {
+        sum += port.partitions.find({id, PartitionIndex{asked.index}})->view().traffic.lookups;
+      }
+      return sum;
+    };
+    FetchRequest message = request("", id, all);
+    if (in_session) {
+      message.session_epoch = 0;
+      message.session_id = call(message, 17).body.session_id;
+      message.session_epoch = 1;
+    }
+    message.max_wait_ms = 60'000;
+    message.min_bytes = (partitions + kAppends + 1) * one;
+    client->frames.clear();
+    client->send(request_frame(message, 17, 1));
+    port.simulation.run_for(milliseconds(50));
+    const int64_t before = lookups();
+    for (int32_t i = 0; i < kAppends; ++i) append(id, i % 2, batch_of(1));
+    const int64_t cost = lookups() - before;
+    EXPECT_TRUE(client->frames.empty());
+
+    append(id, 2, batch_of(1));
+    EXPECT_TRUE(port.until([&] { return !client->frames.empty(); }, milliseconds(20)));
+    const auto answer = parse_answer<FetchResponse>(client->frames.at(0), 17);
+    size_t received = 0;
+    for (const auto& data : answer.body.responses.at(0).partitions) received += bytes(data);
+    EXPECT_EQ(received, static_cast<size_t>(message.min_bytes));
+    client->frames.clear();
+    return cost;
+  };
+  for (const bool in_session : {false, true}) {
+    const int64_t few = lookups_of_appends(3, in_session);
+    EXPECT_GE(few, kAppends);
+    EXPECT_EQ(lookups_of_appends(30, in_session), few) << in_session;
+  }
+}
+
 TEST_F(Fetch, BytesBeyondThePartitionLimitCountForMinBytes) {
   const Uuid id = port.add_topic("board");
   const int32_t one = static_cast<int32_t>(batch_of(1).size());

@@ -21,6 +21,7 @@ struct TrafficView {
   int64_t in_sync_shrinks = 0;
   int64_t in_sync_expands = 0;
   int64_t bytes_read = 0;  // read by fetches; a long poll reads some bytes repeatedly
+  int64_t lookups = 0;     // calls of fetch() and watch(), each of which takes the lock
 
   // Calls `each(field of this, field of other)` for every field.
   template <class Each>
@@ -35,6 +36,7 @@ struct TrafficView {
     each(in_sync_shrinks, other.in_sync_shrinks);
     each(in_sync_expands, other.in_sync_expands);
     each(bytes_read, other.bytes_read);
+    each(lookups, other.lookups);
   }
   void add(const TrafficView& other) {
     with(other, [](int64_t& mine, int64_t theirs) { mine += theirs; });
@@ -44,7 +46,7 @@ struct TrafficView {
 struct Traffic {
   Count records_in, bytes_in, bytes_out;
   Count produce_requests, fetch_requests, failed_produce_requests, failed_fetch_requests;
-  Count in_sync_shrinks, in_sync_expands, bytes_read;
+  Count in_sync_shrinks, in_sync_expands, bytes_read, lookups;
 
   TrafficView view() const {
     return {records_in.value(),
@@ -56,7 +58,8 @@ struct Traffic {
             failed_fetch_requests.value(),
             in_sync_shrinks.value(),
             in_sync_expands.value(),
-            bytes_read.value()};
+            bytes_read.value(),
+            lookups.value()};
   }
 };
 

@@ -129,6 +129,7 @@ void PartitionShell::note_refused(const RefusedBatch& batch) {
 // ---- Reads ----
 
 FetchResult PartitionShell::fetch(const FetchArgs& args) {
+  parts_.traffic.lookups.add(1);
   const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
   FetchResult answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
   if (answer.remote != nullptr) std::exchange(answer.remote, nullptr)->fetch(args, answer);
@@ -162,6 +163,7 @@ FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
 }
 
 bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) {
+  parts_.traffic.lookups.add(1);
   MutexLock lock(parts_.mutex);
   // The end of a remote read wakes the consumers under this lock, so none is missed.
   const bool is_local = args.replica.has_value() || args.with_emptied ||
