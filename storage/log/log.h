@@ -138,6 +138,14 @@ struct TimestampHit {
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
+// Kept between the attempts of one search by timestamp, so that an attempt continues where the last
+// one missed the page cache. A truncation makes the search start again.
+struct TimestampSearch {
+  uint64_t generation = 0;
+  Offset resume{0};  // the segments below this offset have no match
+  size_t segments_visited = 0;
+};
+
 class Log {
  public:
   // Opens or creates `directory` (files appear with the first append). Waits for the disk.
@@ -195,10 +203,11 @@ class Log {
   // `to`. Looks up only the two ends.
   absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to, ColdBytes* cold = nullptr) const;
   // The first record below `below` with a timestamp at or after `timestamp_ms`, if any.
-  absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms, Offset below,
-                                                             ColdBytes* cold = nullptr) const;
-  absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below,
-                                                            ColdBytes* cold = nullptr) const;
+  absl::StatusOr<std::optional<TimestampHit>> find_timestamp(
+      int64_t timestamp_ms, Offset below, ColdBytes* cold = nullptr,
+      TimestampSearch* search = nullptr) const;
+  absl::StatusOr<std::optional<TimestampHit>> max_timestamp(
+      Offset below, ColdBytes* cold = nullptr, TimestampSearch* search = nullptr) const;
 
   // ---- Epochs ----
   // -1 for an empty log that never had one.
@@ -301,6 +310,9 @@ class Log {
 
   // Position, within its segment, of the batch that holds `offset`.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
+  // The index of the first segment that may hold `timestamp_ms` or a later one below `below`.
+  absl::StatusOr<size_t> skip_older_segments(int64_t timestamp_ms, Offset below,
+                                             TimestampSearch* search) const;
 
   Invariants invariants_;
   LogOptions options_;

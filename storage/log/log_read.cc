@@ -54,11 +54,31 @@ absl::StatusOr<uint64_t> Log::bytes_between(Offset from, Offset to, ColdBytes* c
   return bytes - first;
 }
 
+absl::StatusOr<size_t> Log::skip_older_segments(int64_t timestamp_ms, Offset below,
+                                                TimestampSearch* search) const {
+  size_t i = segments_.index_of(readable_start());
+  if (search == nullptr) return i;
+  if (std::exchange(search->generation, generation()) != generation()) search->resume = Offset{0};
+  // The active segment is never skipped, because it may grow between the attempts.
+  for (i = std::max(i, segments_.index_of(search->resume)); i + 1 < segments_.size(); ++i) {
+    Segment& segment = segments_[i];
+    search->resume = segment.base();
+    ++search->segments_visited;
+    if (segment.base() >= below) break;
+    if (segment.size() == 0) continue;
+    ASSIGN_OR_RETURN(const LargestTimestamp largest, segment.largest_timestamp());
+    if (largest.timestamp >= timestamp_ms) break;
+  }
+  return i;
+}
+
 absl::StatusOr<std::optional<TimestampHit>> Log::find_timestamp(int64_t timestamp_ms, Offset below,
-                                                                ColdBytes* cold) const {
+                                                                ColdBytes* cold,
+                                                                TimestampSearch* search) const {
   RETURN_IF_ERROR(files_.usable());
   const NonBlockingReads scope(home_, cold);
-  for (size_t i = 0; i < segments_.size(); ++i) {
+  ASSIGN_OR_RETURN(const size_t first, skip_older_segments(timestamp_ms, below, search));
+  for (size_t i = first; i < segments_.size(); ++i) {
     Segment& segment = segments_[i];
     if (segment.size() == 0 || segment.base() >= below) continue;
     ASSIGN_OR_RETURN(const LargestTimestamp largest, segment.largest_timestamp());
@@ -83,10 +103,12 @@ absl::StatusOr<std::optional<TimestampHit>> Log::find_timestamp(int64_t timestam
   return std::nullopt;
 }
 
-absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below,
-                                                               ColdBytes* cold) const {
+absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below, ColdBytes* cold,
+                                                               TimestampSearch* search) const {
   RETURN_IF_ERROR(files_.usable());
   const NonBlockingReads scope(home_, cold);
+  // Loads the largest timestamp of each segment, so that the search below rarely starts again.
+  RETURN_IF_ERROR(skip_older_segments(INT64_MAX, below, search).status());
   // A header may promise a timestamp that no readable record has: the log starts inside the batch,
   // or compaction has emptied it. Then the batches before and after it are searched, too.
   constexpr int kMaxBatchesOpened = 64;

@@ -84,6 +84,45 @@ TEST_F(UncachedLog, ASearchOpensEachFileOutsideTheLock) {
   EXPECT_EQ(disk_.changes(), changes);
 }
 
+TEST_F(UncachedLog, ASearchVisitsEachOfTenTimesTheSegmentsAsOften) {
+  int64_t newest = 1039;
+  for (const size_t segments : {size_t{20}, size_t{200}}) {
+    reopen_log();
+    while (log_->segments().size() < segments) {
+      const std::string batch = record_at(++newest, std::string(600, 'v'));
+      ASSERT_TRUE(log_->append_as_leader(batch, LeaderEpoch{0}, wall(1000)).ok());
+      flush();
+    }
+    ASSERT_TRUE(log_->close().ok());
+    for (const bool by_time : {true, false}) {
+      reopen_log();
+      disk_.make_names_cold([] {});
+      TimestampSearch progress;
+      const auto hit = attempt([&](ColdBytes* cold) {
+        return by_time ? log_->find_timestamp(newest, log_->end(), cold, &progress)
+                       : log_->max_timestamp(log_->end(), cold, &progress);
+      });
+      EXPECT_EQ(hit.value().value().offset, Offset{newest - 1000});
+      EXPECT_GE(attempts_, segments - 1) << "each closed segment misses";
+      EXPECT_LE(progress.segments_visited, 5 * segments);
+    }
+  }
+}
+
+TEST_F(UncachedLog, ASearchStartsAgainAfterATruncation) {
+  reopen_log();
+  TimestampSearch progress;
+  EXPECT_FALSE(log_->find_timestamp(5000, log_->end(), nullptr, &progress).value().has_value());
+  ASSERT_TRUE(log_->truncate(Offset{1}).ok());
+  for (int i = 0; i < 40; ++i) {
+    const std::string batch = record_at(5000, std::string(50, 'v'));
+    ASSERT_TRUE(log_->append_as_leader(batch, LeaderEpoch{1}, wall(1000)).ok());
+    flush();
+  }
+  const auto hit = log_->find_timestamp(5000, log_->end(), nullptr, &progress);
+  EXPECT_EQ(hit.value().value().offset, Offset{1});
+}
+
 TEST_F(UncachedLog, ATransactionIndexIsLoadedOutsideTheLock) {
   evict(".txnindex");
   ASSERT_TRUE(log_->txn_indexes().write(Offset{0}, "entries").ok());

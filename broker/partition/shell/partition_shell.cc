@@ -186,10 +186,11 @@ bool PartitionShell::await_acknowledged(Offset end, Instant deadline, Executor& 
 
 ListOffsetsResult PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   std::shared_ptr<const RemoteReader> remote;
+  storage::TimestampSearch search;
   ListOffsetsResult answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
     ReplicaStep step(parts_);
     ListOffsetsResult local =
-        serve_list_offsets(parts_.replica, parts_.producers, args, cold, step.outcome);
+        serve_list_offsets(parts_.replica, parts_.producers, args, cold, search, step.outcome);
     remote = parts_.replica.remote_reader();
     parts_.after_step(step.outcome);
     return local;

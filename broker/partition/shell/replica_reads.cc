@@ -268,7 +268,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
 
 ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& producers,
                                      const ListOffsetsArgs& args, storage::ColdBytes* cold,
-                                     Outcome& outcome) {
+                                     storage::TimestampSearch& search, Outcome& outcome) {
   ListOffsetsResult answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
@@ -308,10 +308,10 @@ ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& pr
         answer.error = ErrorCode::kOffsetNotAvailable;
         return answer;
       }
-      hit = log.max_timestamp(below, cold);
+      hit = log.max_timestamp(below, cold, &search);
       break;
     case ListOffsetsKind::kTimestamp:
-      hit = log.find_timestamp(args.timestamp_ms, below, cold);
+      hit = log.find_timestamp(args.timestamp_ms, below, cold, &search);
       break;
   }
   if (cold != nullptr && cold->missed()) return answer;  // cold read: the caller retries

@@ -25,7 +25,7 @@ bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
 
 ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& producers,
                                      const ListOffsetsArgs& args, storage::ColdBytes* cold,
-                                     Outcome& outcome);
+                                     storage::TimestampSearch& search, Outcome& outcome);
 EpochEndResult serve_epoch_end(const Replica& replica, LeaderEpoch asked, LeaderEpoch current);
 // As Partition::read_log().
 absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
