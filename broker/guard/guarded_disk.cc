@@ -116,6 +116,11 @@ class GuardedDisk::GuardedFile final : public storage::File {
         ->read(into, [file = file_, at](absl::Span<char> to) { return file->read_cached(at, to); })
         .value_or(0);
   }
+  absl::Status run_reads(Reads reads) const override {
+    return guard_->run([file = file_, reads = std::move(reads)]() mutable {
+      return file->run_reads(std::move(reads));
+    });
+  }
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override {
     size_t size = 0;
     for (const std::string_view piece : pieces) size += piece.size();

@@ -91,6 +91,29 @@ TEST_F(GuardedDiskTest, AfterACallHasHungNoCallReachesTheDisk) {
   EXPECT_EQ(*storage::read_file(real(), path("file")), "");
 }
 
+TEST_F(GuardedDiskTest, ReadsThatRunAsOneOperationFillTheCallersMemory) {
+  GuardedDisk& disk = guarded(std::chrono::hours(1));
+  const storage::FilePtr file = *storage::write_file(disk, path("file"), "bytes");
+  const auto bytes = std::make_shared<std::string>(5, '.');
+  const absl::Status ran = file->run_reads([bytes, guarded = file.get()](const storage::File& own) {
+    EXPECT_NE(&own, guarded) << "each read would be handed to another thread, and copied";
+    EXPECT_TRUE(own.read(0, absl::MakeSpan(*bytes)).ok());
+  });
+  EXPECT_TRUE(ran.ok());
+  EXPECT_EQ(*bytes, "bytes");
+}
+
+TEST_F(GuardedDiskTest, ReadsThatHangAreAbandoned) {
+  GuardedDisk& disk = guarded_.emplace(real(), milliseconds(100));
+  const storage::FilePtr file = *disk.open(path("file"), OpenMode::kCreate);
+  disk.arm();
+  std::promise<void> resume;
+  const absl::Status hung =
+      file->run_reads([resumed = resume.get_future()](const storage::File&) { resumed.wait(); });
+  resume.set_value();
+  EXPECT_THAT(std::string(hung.message()), testing::HasSubstr("the disk hangs"));
+}
+
 TEST_F(GuardedDiskTest, TheCallerOfAHungCallCanUseAnotherDisk) {
   EXPECT_FALSE(guarded(milliseconds(100)).open(path("fifo"), OpenMode::kRead).ok());
   EXPECT_TRUE(guarded(std::chrono::seconds(30)).make_directories(path("other")).ok());

@@ -39,6 +39,13 @@ class File {
   virtual size_t read_cached(uint64_t at, absl::Span<char> into) const = 0;
   // Waits until these bytes are in the page cache. Ignores errors, which the next read reports.
   virtual void load(uint64_t at, size_t size) const;
+  // Calls `reads` with this file, as one operation. A disk that guards against hangs calls it on
+  // another thread, and returns an error if it gives up first. So `reads` must own what it uses.
+  using Reads = absl::AnyInvocable<void(const File&)>;
+  virtual absl::Status run_reads(Reads reads) const {
+    reads(*this);
+    return absl::OkStatus();
+  }
   // Writes all pieces consecutively. After an error, the bytes from `at` on are undefined.
   virtual absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) = 0;
   virtual absl::Status truncate(uint64_t size) = 0;

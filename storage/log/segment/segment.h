@@ -26,6 +26,7 @@
 #include "storage/log/segment/batch_scanner.h"
 #include "storage/log/segment/epoch_cache.h"
 #include "storage/log/segment/file_cache.h"
+#include "storage/log/segment/file_read.h"
 #include "storage/log/segment/gap.h"
 #include "storage/log/segment/segment_index.h"
 
@@ -50,13 +51,6 @@ class NonBlockingReads {
 
  private:
   const SegmentHome& home_;
-};
-
-struct ReadRequest {
-  Offset from;
-  size_t max_bytes;
-  Offset below;
-  bool at_least_one;
 };
 
 class Segment {
@@ -120,16 +114,10 @@ class Segment {
     Offset last;
   };
   absl::StatusOr<std::optional<Found>> find(Offset offset);
-  // As Log::read, within this segment. `position` comes from position_before(request.from). Returns
-  // the batches, possibly none, and the position after them. kDataLoss: the data is damaged, and
-  // none of it is returned (S25).
-  struct Slice {
-    Buffer bytes;
-    uint64_t next_position = 0;
-    Offset next;
-  };
-  absl::StatusOr<Slice> read(const ReadRequest& request, uint64_t position, bool exact,
-                             const EpochCache& epochs);
+  // The steps of Log::read within this segment (file_read.h). `start`: the batch that holds
+  // `request.from`, if known. kDataLoss: the data is damaged, and none of it may be used (S25).
+  absl::StatusOr<FileRead> plan_read(const ReadRequest& request, std::optional<BatchPlace> start);
+  absl::Status finish_read(const ReadResult& result, const EpochCache& epochs) const;
   BatchScanner scan(uint64_t from, size_t read_bytes = BatchScanner::kReadBytes) const;
   // The next batch of a scan, verified so that its header can be trusted (S25). `expected`: its
   // base offset, if known; advanced to that of the next batch. kDataLoss: the batch is damaged.
@@ -165,7 +153,6 @@ class Segment {
   // Named limit: bytes that a lookup or recovery reads to check the last entry of a time index.
   static constexpr uint64_t kQuickCheckBytes = uint64_t{16} << 20;
 
-  struct Walk;
   struct Stretch {
     Boundary begin;
     uint64_t end;
@@ -195,9 +182,6 @@ class Segment {
   absl::StatusOr<bool> entry_fits(const OffsetEntry& entry) const;
   absl::StatusOr<bool> restore_index(SegmentIndex& index);
   absl::Status remove_indexes();
-  // `expected`: the first batch's base offset, if known.
-  Walk walk(std::string_view bytes, uint64_t position, std::optional<Offset> expected,
-            const ReadRequest& request, const EpochCache& epochs) const;
   // As File::read, but obeys NonBlockingReads. After a miss, `ahead` more bytes are loaded.
   absl::StatusOr<size_t> read_at(const FilePtr& log, uint64_t at, absl::Span<char> into,
                                  size_t ahead = 0) const;
@@ -205,7 +189,6 @@ class Segment {
   absl::StatusOr<std::optional<kafka::BatchView>> next_whole(BatchScanner& batches) const;
   absl::Status continues(const kafka::BatchView& batch, std::optional<Offset> expected,
                          uint64_t position) const;
-  absl::Status verify(std::string_view batches, uint64_t position, const EpochCache& epochs) const;
   absl::Status damaged(uint64_t position, absl::string_view what) const;
 
   const SegmentHome& home_;

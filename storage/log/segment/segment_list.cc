@@ -32,20 +32,40 @@ absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
                                          const EpochCache& epochs) const {
   Segment& segment = holding(request.from);
   if (segment.size() == 0 && &segment == &active()) return Buffer();
-  const auto hint = std::find_if(hints_.begin(), hints_.end(), [&](const Hint& known) {
-    return known.offset == request.from && known.segment == &segment;
-  });
-  const bool exact = hint != hints_.end() || segment.base() == request.from;
-  uint64_t position = hint != hints_.end() ? hint->position : 0;
-  if (!exact) {
-    ASSIGN_OR_RETURN(position, segment.position_before(request.from));
+  std::optional<BatchPlace> start;
+  if (const Hint* hint = find_hint(request.from, segment)) start = hint->batch;
+  // A nearly full response asks each of its further partitions, in each request.
+  if (start.has_value() && start->size > request.max_bytes && !request.at_least_one &&
+      segment.gaps().empty()) {
+    return Buffer();
   }
-  ASSIGN_OR_RETURN(Segment::Slice slice, segment.read(request, position, exact, epochs));
-  // The bounds of the request allow nothing.
-  if (slice.bytes.empty()) return Buffer();
-  Hint& remembered = hint != hints_.end() ? *hint : hints_[next_hint_++ % hints_.size()];
-  remembered = {slice.next, &segment, slice.next_position};
-  return std::move(slice.bytes);
+  ASSIGN_OR_RETURN(FileRead read, segment.plan_read(request, start));
+  read.run(home_.cold);
+  return finish(segment, read, epochs);
+}
+
+SegmentList::Hint* SegmentList::find_hint(Offset offset, const Segment& segment) const {
+  const auto hint = std::ranges::find_if(hints_, [&](const Hint& known) {
+    return known.offset == offset && known.segment == &segment;
+  });
+  return hint == hints_.end() ? nullptr : &*hint;
+}
+
+absl::StatusOr<Buffer> SegmentList::finish(const Segment& segment, const FileRead& read,
+                                           const EpochCache& epochs) const {
+  const ReadResult& result = *read.result;
+  RETURN_IF_ERROR(segment.finish_read(result, epochs));
+  const Offset from = read.plan.request.from;
+  const Hint stop{result.batches.empty() ? from : result.next.base.value_or(from), &segment,
+                  result.next};
+  if (Hint* own = find_hint(from, segment)) {
+    *own = stop;
+  } else if (hints_.size() < kMaxHints) {
+    hints_.push_back(stop);
+  } else {
+    hints_[next_hint_++ % kMaxHints] = stop;
+  }
+  return result.batches;
 }
 
 absl::StatusOr<LargestTimestamp> SegmentList::largest_timestamp_within(Offset from,

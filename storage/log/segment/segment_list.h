@@ -3,7 +3,6 @@
 
 #pragma once
 
-#include <array>
 #include <memory>
 #include <vector>
 
@@ -33,20 +32,27 @@ class SegmentList {
 
   void add(Offset base) { segments_.push_back(std::make_unique<Segment>(home_, base, 0)); }
   void erase(size_t from, size_t to);
-  void reopen(size_t index, uint64_t size);  // after its files were replaced
-  void forget_positions() { hints_ = {}; }   // after a segment was truncated
+  void reopen(size_t index, uint64_t size);    // after its files were replaced
+  void forget_positions() { hints_.clear(); }  // after a segment was truncated
 
  private:
-  // Where a reader stopped: the next read of a sequential reader needs no index.
+  // Named limit: the readers of one log that continue without an index lookup.
+  static constexpr size_t kMaxHints = 32;
+
+  // Where a reader stopped.
   struct Hint {
-    Offset offset = kNoOffset;
-    const Segment* segment = nullptr;
-    uint64_t position = 0;
+    Offset offset;
+    const Segment* segment;
+    BatchPlace batch;  // the one that holds `offset`
   };
+
+  Hint* find_hint(Offset offset, const Segment& segment) const;
+  absl::StatusOr<Buffer> finish(const Segment& segment, const FileRead& read,
+                                const EpochCache& epochs) const;
 
   const SegmentHome& home_;
   std::vector<std::unique_ptr<Segment>> segments_;
-  mutable std::array<Hint, 4> hints_;
+  mutable std::vector<Hint> hints_;
   mutable size_t next_hint_ = 0;
 };
 

@@ -6,7 +6,6 @@
 #include <array>
 #include <utility>
 
-#include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/segment/file_names.h"
 #include "storage/log/segment/segment.h"
@@ -18,20 +17,6 @@ namespace {
 constexpr size_t kLeastReadBytes = 4096;
 
 }  // namespace
-
-// The result of searching one buffer of the file for the batches of a ReadRequest.
-struct Segment::Walk {
-  absl::Status status;
-  size_t first = 0;  // [first, end): the whole batches to return
-  size_t end = 0;
-  Offset next;
-  bool satisfied = false;  // more bytes would not change the result
-  // If the bytes end inside a batch that matters: where it begins, its size, and its base offset if
-  // that is known.
-  size_t cut_at = 0;
-  size_t cut_size = 0;
-  std::optional<Offset> expected;
-};
 
 absl::StatusOr<bool> Segment::entry_fits(const OffsetEntry& entry) const {
   const auto position = static_cast<uint64_t>(entry.position);
@@ -114,102 +99,36 @@ absl::StatusOr<std::optional<kafka::BatchView>> Segment::next_sound(
   return batch;
 }
 
-Segment::Walk Segment::walk(std::string_view bytes, uint64_t position,
-                            std::optional<Offset> expected, const ReadRequest& request,
-                            const EpochCache& epochs) const {
-  Walk walk;
-  walk.expected = expected;
-  kafka::BatchStream batches(bytes);
-  size_t at = 0;
-  while (const std::optional<kafka::BatchView> batch = batches.next()) {
-    const size_t behind = at + batch->size();
-    walk.status = continues(*batch, walk.expected, position + at);
-    if (!walk.status.ok()) return walk;
-    walk.expected = batch->next_offset();
-    if (batch->last_offset() >= request.from) {
-      if (walk.end == 0) walk.first = walk.end = at;
-      const bool fits = behind - walk.first <= request.max_bytes ||
-                        (walk.end == walk.first && request.at_least_one);
-      if (batch->last_offset() >= request.below || !fits) {
-        walk.satisfied = true;
-        // Verify even for an empty result, which a damaged header could have caused.
-        if (walk.end == walk.first) walk.status = verify(batch->bytes(), position + at, epochs);
-        break;
-      }
-      walk.end = behind;
-      walk.next = batch->next_offset();
-    }
-    at = behind;
+absl::StatusOr<FileRead> Segment::plan_read(const ReadRequest& request,
+                                            std::optional<BatchPlace> start) {
+  ASSIGN_OR_RETURN(const Stretch intact, intact_around(request.from));
+  BatchPlace place = start.value_or(BatchPlace{});
+  if (!start.has_value() && request.from != base_) {
+    ASSIGN_OR_RETURN(place.position, indexed_position(request.from));
   }
-  if (!walk.status.ok()) return walk;
-  if (walk.end > walk.first) {
-    // The next read deals with any damage or partial batch after these batches.
-  } else if (absl::IsDataLoss(batches.status())) {
-    walk.status = damaged(position + at, batches.status().message());
-  } else if (!walk.satisfied && position + at < size_) {
-    walk.cut_at = at;
-    walk.cut_size = kafka::BatchView::peek_size(bytes.substr(at)).value_or(0);
-    if (position + at + walk.cut_size > size_) {
-      walk.status = damaged(position + at, "a batch that reaches beyond the end of the file");
-    }
-  }
-  if (walk.status.ok() && walk.end > walk.first) {
-    walk.status =
-        verify(bytes.substr(walk.first, walk.end - walk.first), position + walk.first, epochs);
-  }
-  return walk;
+  if (place.position <= intact.begin.position) place = {intact.begin.position, intact.begin.offset};
+  FileRead read;
+  ASSIGN_OR_RETURN(read.file, file());
+  read.plan = {request, place, intact.end};
+  return read;
 }
 
-// Runs on every file read (S25): the kernel may have evicted and reread any page, even one that
-// this process wrote. It costs 3 % of a fetch (docs/reference/performance.md).
-absl::Status Segment::verify(std::string_view batches, uint64_t position,
-                             const EpochCache& epochs) const {
-  INJECTED_BUG("storage: a cold read is not verified", return absl::OkStatus());
-  kafka::BatchStream stream(batches);
-  uint64_t at = position;
-  while (const std::optional<kafka::BatchView> batch = stream.next()) {
-    if (!batch->crc_matches()) return damaged(at, "a batch whose checksum does not match");
-    // Use the last offset: the log, and thus the epoch cache, may start inside the batch.
-    const LeaderEpoch expected = epochs.epoch_at(batch->last_offset());
-    if (batch->leader_epoch() != expected) {
-      return damaged(at, absl::StrCat("a batch of epoch ", batch->leader_epoch().value(),
-                                      " where the epoch checkpoint says ", expected.value()));
+absl::Status Segment::finish_read(const ReadResult& result, const EpochCache& epochs) const {
+  RETURN_IF_ERROR(result.status);
+  if (result.damage.has_value()) {
+    return damaged(std::min(result.damage->position, size_), result.damage->what);
+  }
+  // Epochs ascend, so the batches between two of one epoch have that epoch too.
+  for (const ReadResult::EpochRun& run : result.epochs) {
+    for (const Offset offset : {run.first, run.last}) {
+      const LeaderEpoch expected = epochs.epoch_at(offset);
+      if (run.epoch == expected) continue;
+      return damaged(run.position,
+                     absl::StrCat("a batch of epoch ", run.epoch.value(),
+                                  " where the epoch checkpoint says ", expected.value()));
     }
-    at += batch->size();
   }
   return absl::OkStatus();
-}
-
-absl::StatusOr<Segment::Slice> Segment::read(const ReadRequest& request, uint64_t position,
-                                             bool exact, const EpochCache& epochs) {
-  ASSIGN_OR_RETURN(const Stretch intact, intact_around(request.from));
-  position = std::max(position, intact.begin.position);
-  ASSIGN_OR_RETURN(const FilePtr log, file());
-  const size_t slack = exact ? 0 : static_cast<size_t>(home_.index_interval_bytes);
-  size_t wanted = std::max(request.max_bytes + slack, kLeastReadBytes);
-  std::optional<Offset> expected;
-  if (exact) expected = request.from;
-  if (position == intact.begin.position) expected = intact.begin.offset;
-  while (position < intact.end) {
-    wanted = static_cast<size_t>(std::min<uint64_t>(wanted, intact.end - position));
-    // Not zeroed: the read fills it.
-    auto bytes = std::make_shared_for_overwrite<char[]>(wanted);
-    ASSIGN_OR_RETURN(const size_t got, read_at(log, position, absl::MakeSpan(bytes.get(), wanted)));
-    if (got < wanted) return damaged(position + got, "the file is shorter than it was");
-    const Walk found = walk({bytes.get(), wanted}, position, expected, request, epochs);
-    RETURN_IF_ERROR(found.status);
-    if (found.end > found.first) {
-      const std::string_view batches(bytes.get() + found.first, found.end - found.first);
-      return Slice{Buffer(std::move(bytes), batches), position + found.end, found.next};
-    }
-    if (found.satisfied) return Slice{};
-    if (position + wanted == intact.end && found.cut_size == 0 && found.cut_at == 0) break;
-    // The partial batch either lies before `from`, or is the first one to return and is large.
-    position += found.cut_at;
-    expected = found.expected;
-    wanted = std::max({found.cut_size, request.max_bytes, kLeastReadBytes});
-  }
-  return damaged(size_, absl::StrCat("it ends without the offset ", request.from.value()));
 }
 
 absl::StatusOr<LargestTimestamp> Segment::largest_timestamp_within(Offset from, Offset below) {
