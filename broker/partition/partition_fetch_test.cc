@@ -221,6 +221,30 @@ TEST_F(PartitionWithoutTail, AReadThatWaitsForTheDiskLetsProducersGoOn) {
   }
 }
 
+TEST_F(PartitionWithoutTail, ACachedReadLetsProducersGoOn) {
+  std::future<std::optional<ProduceResult>> produced;
+  bool taken = false;
+  for (const bool by_coordinator : {false, true}) {
+    a.disk.before_next_cached_read([&] {
+      produced = std::async(std::launch::async, [&] { return a.produce({}, /*acks=*/1); });
+      taken = produced.wait_for(seconds(10)) == std::future_status::ready;
+    });
+    const Buffer records = by_coordinator
+                               ? a.partition->read_log(Offset{0}, 1, Offset{1}).value_or(Buffer())
+                               : a.fetch(0).records;
+    EXPECT_GT(records.size(), 0u);
+    ASSERT_TRUE(std::exchange(taken, false));
+    EXPECT_EQ(produced.get()->error, ErrorCode::kNone);
+  }
+}
+
+TEST_F(PartitionWithoutTail, ChangesDuringACachedReadTakeEffect) {
+  a.disk.before_next_cached_read([&] { lead(kOther); });
+  const FetchResult answer = a.fetch(0);
+  EXPECT_EQ(answer.error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(answer.records.size(), 0u);
+}
+
 TEST_F(PartitionWithoutTail, ChangesDuringADiskReadTakeEffect) {
   a.disk.make_cold(".log", [&] { lead(kOther); });
   const FetchResult answer = a.fetch(0);

@@ -191,7 +191,14 @@ class Log {
   // offset at or above `below`. `at_least_one`: the first batch is returned even if it alone is
   // larger. Empty when from == end() or nothing lies below `below`.
   absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
-                              ColdBytes* cold = nullptr) const;
+                              ColdBytes* cold = nullptr) const {
+    return read({from, max_bytes, below, at_least_one}, cold, nullptr);
+  }
+  // With `unlocked`, a call that needs a file returns kUnavailable and leaves `unlocked` due. The
+  // caller runs it without the lock, and repeats the call. That returns the result, unless the log
+  // has changed under it (S95). Then, and for any further read, the file is read under the lock.
+  absl::StatusOr<Buffer> read(const ReadRequest& request, ColdBytes* cold,
+                              FileRead* unlocked) const;
   // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
   // (tail_cache.h). Applies until the next call or append_as_follower().
   void expect_reads(Offset from) { tail_.keep_from(from); }

@@ -11,21 +11,23 @@
 
 namespace barnabas::storage {
 
-absl::StatusOr<Buffer> Log::read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
-                                 ColdBytes* cold) const {
+absl::StatusOr<Buffer> Log::read(const ReadRequest& request, ColdBytes* cold,
+                                 FileRead* unlocked) const {
+  const Offset from = request.from;
   RETURN_IF_ERROR(files_.usable());
   if (from < readable_start() || from > end_) {
     return absl::OutOfRangeError(absl::StrCat("read of offset ", from.value(), " of ", directory(),
                                               ", which holds ", readable_start().value(), " to ",
                                               end_.value()));
   }
-  if (from == end_ || from >= below) return Buffer();
-  if (std::optional<Buffer> cached = tail_.read(from, max_bytes, below, at_least_one)) {
+  if (from == end_ || from >= request.below) return Buffer();
+  if (std::optional<Buffer> cached =
+          tail_.read(from, request.max_bytes, request.below, request.at_least_one)) {
     return *std::move(cached);
   }
   page_cache_.segment_read();
   const NonBlockingReads scope(home_, cold);
-  return segments_.read({from, max_bytes, below, at_least_one}, epochs_.cache());
+  return segments_.read(request, epochs_.cache(), unlocked);
 }
 
 Offset Log::segment_end(Offset offset) const {

@@ -97,5 +97,39 @@ TEST_F(LogFileReads, S25_DamageInAnyPieceOfALargeBatchIsFound) {
   EXPECT_EQ(read(0, 1).size(), log_->size_bytes());
 }
 
+TEST_F(LogFileReads, AReadWithoutTheLockSurvivesAnAppend) {
+  append(1);
+  const size_t size = log_->size_bytes();
+  FileRead unlocked;
+  const uint64_t before = disk_.reads();
+  EXPECT_FALSE(log_->read({Offset{0}, 1000, Offset{1}, true}, nullptr, &unlocked).ok());
+  ASSERT_TRUE(unlocked.is_due());
+  EXPECT_EQ(disk_.reads(), before);
+  unlocked.run(nullptr);
+  append(1);
+  const uint64_t after = disk_.reads();
+  EXPECT_EQ(log_->read({Offset{0}, 1000, Offset{2}, true}, nullptr, &unlocked).value().size(),
+            size);
+  EXPECT_EQ(disk_.reads(), after);
+}
+
+TEST_F(LogFileReads, S95_AReadFromBeforeATruncationIsNeitherServedNorDamage) {
+  for (const bool runs_first : {true, false}) {
+    ASSERT_TRUE(log_->truncate(Offset{0}).ok());
+    append(1, 500);
+    const ReadRequest request{Offset{0}, 1000, Offset{1}, true};
+    FileRead unlocked;
+    EXPECT_FALSE(log_->read(request, nullptr, &unlocked).ok());
+    if (runs_first) unlocked.run(nullptr);
+    ASSERT_TRUE(log_->truncate(Offset{0}).ok());
+    append(1, 50);
+    if (!runs_first) unlocked.run(nullptr);
+    const absl::StatusOr<Buffer> got = log_->read(request, nullptr, &unlocked);
+    ASSERT_TRUE(got.ok()) << got.status();
+    EXPECT_EQ(got->view(), *read_file(disk_, file(0)));
+    EXPECT_TRUE(log_->damage().take_suspects().empty());
+  }
+}
+
 }  // namespace
 }  // namespace barnabas::storage

@@ -51,6 +51,7 @@ class MemoryDisk::OpenFile final : public File {
   }
 
   size_t read_cached(uint64_t at, absl::Span<char> into) const override {
+    if (const std::function<void()> meanwhile = take_read_hook()) meanwhile();
     MutexLock lock(state_->mutex);
     if (concerns(state_->cold, path_)) return 0;
     if (state_->call_latency > Duration::zero() && state_->cached.erase(path_) == 0) return 0;
@@ -108,6 +109,10 @@ class MemoryDisk::OpenFile final : public File {
     const size_t got = copy_out(node_->content.visible(), at, into);
     state_->bytes_read += got;
     return got;
+  }
+  std::function<void()> take_read_hook() const {
+    MutexLock lock(state_->mutex);
+    return std::exchange(state_->before_cached_read, nullptr);
   }
   void wait_if_cold() const {
     std::function<void()> meanwhile;

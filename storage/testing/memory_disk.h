@@ -95,6 +95,8 @@ class MemoryDisk final : public Disk {
   // Paths that contain `part` miss the page cache until the next blocking read of one. That read
   // calls `meanwhile`.
   void make_cold(std::string part, std::function<void()> meanwhile);
+  // The next read_cached() of any file first calls `meanwhile`.
+  void before_next_cached_read(std::function<void()> meanwhile);
   // From now on, a name is cached only once it has been opened. That open() calls `meanwhile`,
   // which must not use the disk.
   void make_names_cold(std::function<void()> meanwhile);

@@ -293,6 +293,11 @@ void MemoryDisk::make_cold(std::string part, std::function<void()> meanwhile) {
   state_->meanwhile = std::move(meanwhile);
 }
 
+void MemoryDisk::before_next_cached_read(std::function<void()> meanwhile) {
+  MutexLock lock(state_->mutex);
+  state_->before_cached_read = std::move(meanwhile);
+}
+
 void MemoryDisk::make_names_cold(std::function<void()> meanwhile) {
   MutexLock lock(state_->mutex);
   state_->cached_names.clear();

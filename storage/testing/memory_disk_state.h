@@ -70,6 +70,7 @@ struct MemoryDisk::State : std::enable_shared_from_this<MemoryDisk::State> {
   std::string cold;
   std::function<void()> meanwhile;     // see make_cold()
   std::function<void()> on_cold_open;  // see make_names_cold()
+  std::function<void()> before_cached_read;
   std::set<std::string> cached_names;
   std::string misdirected;
   uint64_t misdirection = 0;

@@ -12,6 +12,22 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
+namespace {
+
+// `step(unlocked)` takes the partition's lock. If it needs records from a file, they are read and
+// checked without the lock, and the step runs again on the replica's state at that time.
+template <class Step>
+auto read_between_steps(storage::ColdBytes* cold, Step step) {
+  storage::FileRead unlocked;
+  auto result = step(unlocked);
+  if (!unlocked.is_due()) return result;
+  unlocked.run(cold);
+  if (cold == nullptr || !cold->missed()) result = step(unlocked);
+  return result;
+}
+
+}  // namespace
+
 absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
     PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
     std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
@@ -130,7 +146,10 @@ void PartitionShell::note_refused(const RefusedBatch& batch) {
 
 FetchResult PartitionShell::fetch(const FetchArgs& args) {
   parts_.traffic.lookups.add(1);
-  const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
+  const auto read = [&](storage::ColdBytes* cold) {
+    return read_between_steps(
+        cold, [&](storage::FileRead& unlocked) { return look_up(args, cold, unlocked); });
+  };
   FetchResult answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
   if (answer.remote != nullptr) std::exchange(answer.remote, nullptr)->fetch(args, answer);
   if (!answer.records.empty())
@@ -144,12 +163,15 @@ void PartitionShell::count_fetch(const FetchResult& answer) {
   if (answer.error != ErrorCode::kNone) parts_.traffic.failed_fetch_requests.add(1);
 }
 
-FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold) {
+FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold,
+                                    storage::FileRead& unlocked) {
   Outcome outcome;
   FetchResult answer;
   {
     MutexLock lock(parts_.mutex);
-    if (!serve_fetch(parts_.replica, parts_.producers, args, cold, answer, outcome)) return answer;
+    if (!serve_fetch(parts_.replica, parts_.producers, args, cold, unlocked, answer, outcome)) {
+      return answer;
+    }
     // A consumer's read changes nothing, unless it finds the replica broken.
     if (!args.replica.has_value() && !outcome.effects.role_changed &&
         !parts_.has_broken_invariant()) {
@@ -222,13 +244,15 @@ absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, O
   if (const auto remote = remote_reader(); remote != nullptr && remote->holds(from)) {
     return remote->read(from, max_bytes, below);
   }
-  return storage::read_around_lock([&](storage::ColdBytes* cold) -> absl::StatusOr<Buffer> {
-    ReplicaStep step(parts_);
-    if (!parts_.replica.has_log()) return absl::NotFoundError("deleted");
-    absl::StatusOr<Buffer> got =
-        serve_read_log(parts_.replica, from, max_bytes, below, cold, step.outcome);
-    parts_.after_step(step.outcome);
-    return got;
+  return storage::read_around_lock([&](storage::ColdBytes* cold) {
+    return read_between_steps(cold, [&](storage::FileRead& unlocked) -> absl::StatusOr<Buffer> {
+      ReplicaStep step(parts_);
+      if (!parts_.replica.has_log()) return absl::NotFoundError("deleted");
+      absl::StatusOr<Buffer> got =
+          serve_read_log(parts_.replica, from, max_bytes, below, cold, unlocked, step.outcome);
+      parts_.after_step(step.outcome);
+      return got;
+    });
   });
 }
 

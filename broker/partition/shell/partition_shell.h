@@ -140,8 +140,9 @@ class PartitionShell final : public Partition, public Follower {
                                                    const TransactionGuard* guard, int16_t acks,
                                                    Instant deadline, Executor& loop,
                                                    ProduceDone done) EXCLUDES(parts_.mutex);
-  // fetch() without the traffic counters. `cold`: as in Log::read.
-  FetchResult look_up(const FetchArgs& args, storage::ColdBytes* cold) EXCLUDES(parts_.mutex);
+  // The locked part of fetch(). `cold` and `unlocked`: as in Log::read.
+  FetchResult look_up(const FetchArgs& args, storage::ColdBytes* cold, storage::FileRead& unlocked)
+      EXCLUDES(parts_.mutex);
 
   LockedReplica parts_;
 };

@@ -87,14 +87,15 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
 }
 
 // As Log::read(), without the batches that have no records (nonempty_batches.h).
-absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset from, size_t max_bytes,
-                                             Offset below, bool at_least_one,
-                                             storage::ColdBytes* cold) {
+absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::ReadRequest request,
+                                             storage::ColdBytes* cold,
+                                             storage::FileRead& unlocked) {
   constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
   Buffer last;
-  for (int i = 0; i < kReadsAtMost && from < below; ++i) {
-    if (const Offset next = log.segments().skip_emptied(from); next < below) from = next;
-    ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
+  Offset& from = request.from;
+  for (int i = 0; i < kReadsAtMost && from < request.below; ++i) {
+    if (const Offset next = log.segments().skip_emptied(from); next < request.below) from = next;
+    ASSIGN_OR_RETURN(const Buffer bytes, log.read(request, cold, &unlocked));
     if (bytes.empty()) break;
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
     last = last_empty_batch(bytes, from);
@@ -104,15 +105,15 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
 
 // Reads the records below `below`, or only counts their bytes, as `args` requests.
 absl::Status read_or_count_records(const storage::Log& log, const FetchArgs& args, Offset below,
-                                   FetchResult& answer, storage::ColdBytes* cold) {
+                                   FetchResult& answer, storage::ColdBytes* cold,
+                                   storage::FileRead& unlocked) {
   if (args.count_from != kNoOffset) {
     ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
-    ASSIGN_OR_RETURN(answer.records,
-                     args.replica.has_value() || args.with_emptied
-                         ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
-                         : read_nonempty_batches(log, args.offset, args.max_bytes, below,
-                                                 args.at_least_one, cold));
+    const storage::ReadRequest request{args.offset, args.max_bytes, below, args.at_least_one};
+    ASSIGN_OR_RETURN(answer.records, args.replica.has_value() || args.with_emptied
+                                         ? log.read(request, cold, &unlocked)
+                                         : read_nonempty_batches(log, request, cold, unlocked));
   }
   return absl::OkStatus();
 }
@@ -137,7 +138,8 @@ bool may_read_above_high_watermark(const FetchArgs& args) {
 }  // namespace
 
 bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
-                 storage::ColdBytes* cold, FetchResult& answer, Outcome& outcome) {
+                 storage::ColdBytes* cold, storage::FileRead& unlocked, FetchResult& answer,
+                 Outcome& outcome) {
   const auto reject = [&](ErrorCode error) {
     answer = failed_fetch(replica, args, error);
     return false;
@@ -194,11 +196,12 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.readable_end = all ? log.end() : core.high_watermark();
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
-  absl::Status status = read_or_count_records(log, args, answer.readable_end, answer, cold);
+  absl::Status status =
+      read_or_count_records(log, args, answer.readable_end, answer, cold, unlocked);
   if (status.ok() && read_committed && producers.has_aborted()) {
     status = list_aborted_transactions(producers, answer, cold);
   }
-  if (cold != nullptr && cold->missed()) {
+  if (unlocked.is_due() || (cold != nullptr && cold->missed())) {
     // The caller retries. Records must not leave without their aborted transactions.
     answer.records = Buffer();
     return false;
@@ -338,9 +341,10 @@ EpochEndResult serve_epoch_end(const Replica& replica, LeaderEpoch asked, Leader
 }
 
 absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
-                                      storage::ColdBytes* cold, Outcome& outcome) {
+                                      storage::ColdBytes* cold, storage::FileRead& unlocked,
+                                      Outcome& outcome) {
   absl::StatusOr<Buffer> got =
-      replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
+      replica.log().read({from, max_bytes, below, /*at_least_one=*/true}, cold, &unlocked);
   // A coordinator loads nothing from damaged batches (S25). It retries until they are repaired.
   if (absl::IsDataLoss(got.status()) && !replica.is_out_of_service()) {
     replica.read_failed(got.status(), "reading", outcome);

@@ -72,7 +72,9 @@ struct FileRead {
   FilePtr file;
   ReadPlan plan;
   std::shared_ptr<const ReadResult> result;  // nullptr before run()
+  uint64_t layout = 0;                       // SegmentList's, when it planned this read
 
+  bool is_due() const { return file != nullptr && result == nullptr; }
   // With `cold`, a page cache miss ends the read and is stored there.
   void run(ColdBytes* cold);
 };

@@ -3,7 +3,9 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "common/probe.h"
 #include "common/status.h"
 
 namespace barnabas::storage {
@@ -28,10 +30,12 @@ Offset SegmentList::skip_emptied(Offset from) const {
   return from;
 }
 
-absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
-                                         const EpochCache& epochs) const {
+absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request, const EpochCache& epochs,
+                                         FileRead* unlocked) const {
   Segment& segment = holding(request.from);
   if (segment.size() == 0 && &segment == &active()) return Buffer();
+  if (unlocked != nullptr && satisfies(*unlocked, request))
+    return finish(segment, *unlocked, epochs);
   std::optional<BatchPlace> start;
   if (const Hint* hint = find_hint(request.from, segment)) start = hint->batch;
   // A nearly full response asks each of its further partitions, in each request.
@@ -40,8 +44,23 @@ absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
     return Buffer();
   }
   ASSIGN_OR_RETURN(FileRead read, segment.plan_read(request, start));
+  if (unlocked != nullptr && unlocked->file == nullptr) {
+    read.layout = layout_;
+    *unlocked = std::move(read);
+    return absl::UnavailableError("the caller reads the file");
+  }
   read.run(home_.cold);
   return finish(segment, read, epochs);
+}
+
+bool SegmentList::satisfies(const FileRead& read, const ReadRequest& request) const {
+  const ReadRequest& planned = read.plan.request;
+  if (read.result == nullptr || planned.from != request.from) return false;
+  INJECTED_BUG("storage: a read from before a truncation counts", return true);
+  if (read.layout != layout_ || planned.below > request.below) return false;
+  return std::ranges::none_of(holding(request.from).gaps(), [&](const Gap& gap) {
+    return gap.end.offset > request.from && gap.begin.position < read.plan.end;
+  });
 }
 
 SegmentList::Hint* SegmentList::find_hint(Offset offset, const Segment& segment) const {
@@ -81,6 +100,11 @@ absl::StatusOr<LargestTimestamp> SegmentList::largest_timestamp_within(Offset fr
     if (largest.timestamp >= best.timestamp) best = largest;
   }
   return best;
+}
+
+void SegmentList::forget_positions() {
+  hints_.clear();
+  ++layout_;
 }
 
 void SegmentList::erase(size_t from, size_t to) {

@@ -26,14 +26,16 @@ class SegmentList {
   uint64_t bytes() const;
   // Advances `from` past closed segments that compaction has reduced to one empty batch.
   Offset skip_emptied(Offset from) const;
-  absl::StatusOr<Buffer> read(const ReadRequest& request, const EpochCache& epochs) const;
+  // As Log::read().
+  absl::StatusOr<Buffer> read(const ReadRequest& request, const EpochCache& epochs,
+                              FileRead* unlocked) const;
   // Uses the headers of the batches that end in [from, below).
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
 
   void add(Offset base) { segments_.push_back(std::make_unique<Segment>(home_, base, 0)); }
   void erase(size_t from, size_t to);
-  void reopen(size_t index, uint64_t size);    // after its files were replaced
-  void forget_positions() { hints_.clear(); }  // after a segment was truncated
+  void reopen(size_t index, uint64_t size);  // after its files were replaced
+  void forget_positions();                   // after a segment was truncated
 
  private:
   // Named limit: the readers of one log that continue without an index lookup.
@@ -46,12 +48,15 @@ class SegmentList {
     BatchPlace batch;  // the one that holds `offset`
   };
 
+  // Whether `read` has run, and its result is still a valid response to `request`.
+  bool satisfies(const FileRead& read, const ReadRequest& request) const;
   Hint* find_hint(Offset offset, const Segment& segment) const;
   absl::StatusOr<Buffer> finish(const Segment& segment, const FileRead& read,
                                 const EpochCache& epochs) const;
 
   const SegmentHome& home_;
   std::vector<std::unique_ptr<Segment>> segments_;
+  uint64_t layout_ = 0;  // changes whenever the batch at a position may have changed
   mutable std::vector<Hint> hints_;
   mutable size_t next_hint_ = 0;
 };
