@@ -85,6 +85,8 @@ class Link {
   // Queues one frame, in order. False: the frame is queued, but the queue exceeds its byte limit,
   // so stop sending until drained(). A closed link drops the frame.
   virtual bool send(BufferChain frame) = 0;
+  // For an accepted link: whether send() takes piped buffers (buffer.h).
+  virtual bool accepts_piped() const { return false; }
   // While muted no frame() is delivered and the kernel's buffers push back on the peer.
   virtual void mute(bool muted) = 0;
   // The memory of the frames that send() has queued and the kernel has not taken.

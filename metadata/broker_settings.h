@@ -119,6 +119,8 @@ struct BrokerSettings {
           .max = INT32_MAX, .kafka_min = kAnyNumber);
   SETTING(size_t, fetch_max_bytes, "fetch.max.bytes", kInt, "57671680",
           "Maximum size of a fetch response.", .min = 1024, .max = INT32_MAX);
+  SETTING(bool, fetch_zero_copy, "fetch.zero.copy.enable", kBool, "true",
+          "Sends committed records from the page cache without a copy, on listeners without TLS.");
   SETTING(size_t, telemetry_max_bytes, "telemetry.max.bytes", kInt, "1048576",
           "Largest push of client metrics, before and after decompression.", .min = 1,
           .max = INT32_MAX);

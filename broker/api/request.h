@@ -67,6 +67,7 @@ struct ConnectionFacts {
   // Set by the TLS handshake or SASL before the first request that needs it. It never changes.
   Principal principal;
   SecurityProtocol protocol = SecurityProtocol::kPlaintext;  // of the listener
+  bool accepts_piped = false;                                // as Link::accepts_piped()
   // Null until a request arrives while the cluster has a client quota. On `loop` only.
   mutable std::shared_ptr<quota::ClientThrottle> throttle;
   // Closes the share sessions that the connection has opened. Runs on `loop`, when it closes.

@@ -44,6 +44,7 @@ struct RequestMetrics {
   std::array<Count, kErrors> errors;
   Count bytes_in;
   Count bytes_out;
+  Count zero_copy_bytes;      // the part of bytes_out that is spliced from the page cache
   Count connections;          // open now
   Count refused_connections;  // closed by the broker because of what the client sent
   Count unreached_clients;    // hosts whose clients never connect to the advertised addresses

@@ -131,6 +131,9 @@ class GuardedDisk::GuardedFile final : public storage::File {
       return file->write(at, {std::string_view(bytes)});
     });
   }
+  absl::Status detach_pinned(uint64_t at) override {
+    return guard_->run([file = file_, at] { return file->detach_pinned(at); });
+  }
   absl::Status truncate(uint64_t size) override {
     return guard_->run([file = file_, size] { return file->truncate(size); });
   }

@@ -77,6 +77,9 @@ void RequestCollector::collect(const api::RequestMetrics& requests, Instant now,
       "barnabas_unreachable_advertised_suspected_total",
       "Hosts that keep requesting metadata but never connect to a configured advertised address",
       number(requests.unreached_clients));
+  into.counter("barnabas_fetch_zero_copy_bytes_total",
+               "Bytes of records that were sent from the page cache without a copy",
+               number(requests.zero_copy_bytes));
   into.counter("barnabas_produce_refused_disk_full_total",
                "Batches refused because the disk is nearly full",
                number(requests.produce_refused_disk_full));

@@ -46,6 +46,7 @@ Connection::Connection(LinkPtr link, Executor& loop, std::string listener, api::
     if (was_revoked_) facts->principal.node.reset();
   }
   facts->protocol = protocol;
+  facts->accepts_piped = link_->accepts_piped();
   facts->loop = &loop;
   facts->opened = loop.now();
   sasl_ = SaslGate::make(services_.authenticator, *facts, *link_, *this, [this] { set_mute(); });

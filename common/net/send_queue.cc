@@ -1,11 +1,14 @@
 #include "common/net/send_queue.h"
 
 #include <errno.h>
+#include <glog/logging.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "common/net/piped_pages.h"
 #include "common/tls/session.h"
 
 namespace barnabas {
@@ -18,8 +21,11 @@ struct Pieces {
   iovec at[kMaxPieces];
   size_t count = 0;
   size_t bytes = 0;
+  // A piped buffer ends the pieces, because it needs a call of its own.
+  PipedPages* piped = nullptr;
+  size_t piped_bytes = 0;
 
-  bool full() const { return count == kMaxPieces; }
+  bool full() const { return count == kMaxPieces || piped != nullptr; }
   // Leaves out the first `skip` bytes and lowers `skip` by what it left out.
   void add(const char* data, size_t size, size_t& skip) {
     const size_t out = std::min(skip, size);
@@ -27,6 +33,24 @@ struct Pieces {
     if (size == out || full()) return;
     at[count++] = {const_cast<char*>(data) + out, size - out};
     bytes += size - out;
+  }
+  void add(const Buffer& piece, size_t& skip) {
+    if (!piece.piped() || skip >= piece.size() || full())
+      return add(piece.data(), piece.size(), skip);
+    piped = &PipedPages::of(piece);
+    piped_bytes = piece.size() - std::exchange(skip, 0);
+  }
+
+  ssize_t send(int socket, tls::Session* tls) {
+    if (tls != nullptr) {
+      CHECK(piped == nullptr) << "piped pages cannot be encrypted";
+      return tls->send(std::span(at, count));
+    }
+    if (count == 0) return piped->send(socket, piped_bytes);
+    msghdr message{};
+    message.msg_iov = at;
+    message.msg_iovlen = count;
+    return ::sendmsg(socket, &message, MSG_NOSIGNAL | (piped != nullptr ? MSG_MORE : 0));
   }
 };
 
@@ -50,14 +74,10 @@ SendQueue::Result SendQueue::flush(int socket, size_t& written, tls::Session* tl
     size_t skip = front_sent_;
     for (const Frame& frame : frames_) {
       pieces.add(frame.header, sizeof frame.header, skip);
-      for (const Buffer& piece : frame.chain) pieces.add(piece.data(), piece.size(), skip);
+      for (const Buffer& piece : frame.chain) pieces.add(piece, skip);
       if (pieces.full()) break;
     }
-    msghdr message{};
-    message.msg_iov = pieces.at;
-    message.msg_iovlen = pieces.count;
-    const ssize_t n = tls == nullptr ? ::sendmsg(socket, &message, MSG_NOSIGNAL)
-                                     : tls->send(std::span(pieces.at, pieces.count));
+    const ssize_t n = pieces.send(socket, tls);
     if (n < 0) {
       if (errno == EINTR) continue;
       return errno == EAGAIN ? Result::kBlocked : Result::kError;

@@ -1,7 +1,8 @@
 // The outgoing frames of one socket, each preceded by its 4-byte length.
 //
 // The kernel gathers straight from the pieces of the queued chains; nothing is copied here, except
-// borrowed pieces, which are valid only during send(). Several frames leave in one call.
+// borrowed pieces, which are valid only during send(). Several frames leave in one call. A piped
+// piece is spliced.
 
 #pragma once
 

@@ -40,6 +40,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
 
   void start(LinkSink& sink) override;
   bool send(BufferChain frame) override;
+  bool accepts_piped() const override { return state_ == State::kOpen && tls_ == nullptr; }
   void mute(bool muted) override;
   size_t queued_bytes() const override { return queue_.memory(); }
   void limit_frames(size_t bytes) override;

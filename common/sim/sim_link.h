@@ -16,6 +16,8 @@ class SimLink final : public Link {
 
   void start(LinkSink& sink) override;
   bool send(BufferChain frame) override;
+  // A MemoryDisk's pinned bytes are ordinary buffers.
+  bool accepts_piped() const override { return true; }
   void mute(bool muted) override;
   void close() override;
   Endpoint local() const override { return side().address; }

@@ -61,7 +61,7 @@ void MessageWriter::write_nullable_bytes(const std::optional<std::string_view>& 
 
 void MessageWriter::write_records(const Buffer& value, bool flexible) {
   write_length(value.size(), flexible, false);
-  if (value.borrowed() || value.size() < kReferenceThreshold) {
+  if (value.borrowed() || (value.size() < kReferenceThreshold && !value.piped())) {
     ByteWriter::write_bytes(value.view());
     return;
   }

@@ -23,6 +23,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/buffer.h"
 #include "common/clock.h"
 #include "common/executor.h"
 
@@ -46,6 +47,18 @@ class File {
     reads(*this);
     return absl::OkStatus();
   }
+  // For sending without a copy. Pins between `least` and `most` cached bytes from `at` on, and
+  // calls `check` with those very pages. It returns how many of the bytes to keep. The result may
+  // be piped (buffer.h). Empty: nothing was kept or pinning is not possible, so use read().
+  using PinnedCheck = absl::FunctionRef<size_t(std::string_view)>;
+  virtual Buffer pin(uint64_t /*at*/, size_t /*least*/, size_t /*most*/,
+                     PinnedCheck /*check*/) const {
+    return {};
+  }
+  // Call before truncate(at) inside the file, if any process may have pinned bytes from `at` on. A
+  // truncation would change them on their way to a client. Needs no free space, and may wait for
+  // the disk. kResourceExhausted: the file is unchanged, and must not be truncated yet.
+  virtual absl::Status detach_pinned(uint64_t /*at*/) { return absl::OkStatus(); }
   // Writes all pieces consecutively. After an error, the bytes from `at` on are undefined.
   virtual absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) = 0;
   virtual absl::Status truncate(uint64_t size) = 0;

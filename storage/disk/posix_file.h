@@ -46,6 +46,9 @@ class ColdScan {
 
 class PosixFile final : public File {
  public:
+  // Named limit: fewer bytes are cheaper to copy than to pin.
+  static constexpr size_t kLeastPinnedBytes = size_t{128} << 10;
+
   // Takes over `descriptor`, a file of `size` bytes. `path` is for messages.
   PosixFile(int descriptor, uint64_t size, std::string path, bool through = false)
       : descriptor_(descriptor), through_(through), size_(size), path_(std::move(path)) {}
@@ -56,6 +59,8 @@ class PosixFile final : public File {
   absl::StatusOr<size_t> read(uint64_t at, absl::Span<char> into) const override;
   size_t read_cached(uint64_t at, absl::Span<char> into) const override;
   void load(uint64_t at, size_t size) const override;
+  Buffer pin(uint64_t at, size_t least, size_t most, PinnedCheck check) const override;
+  absl::Status detach_pinned(uint64_t at) override;
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override;
   absl::Status truncate(uint64_t size) override;
   uint64_t size() const override { return size_.load(std::memory_order_acquire); }
@@ -67,6 +72,8 @@ class PosixFile final : public File {
 
  private:
   absl::Status write_through(uint64_t at, std::string_view blocks);
+  bool may_pin() const;
+  absl::Status rewrite_block_directly(uint64_t at, bool& is_detached);
 
   const int descriptor_;
   const bool through_;
@@ -74,6 +81,8 @@ class PosixFile final : public File {
   const std::string path_;
   mutable FileSync sync_;
   mutable ColdScan scan_;
+  enum class Pinning : uint8_t { kUnknown, kPossible, kImpossible };
+  mutable std::atomic<Pinning> pinning_ = Pinning::kUnknown;
 };
 
 }  // namespace barnabas::storage

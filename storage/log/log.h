@@ -199,6 +199,8 @@ class Log {
   // has changed under it (S95). Then, and for any further read, the file is read under the lock.
   absl::StatusOr<Buffer> read(const ReadRequest& request, ColdBytes* cold,
                               FileRead* unlocked) const;
+  // For a log that serves pinned reads: the sockets of an earlier process may still hold its pages.
+  void assume_pinned() { segments_.set_pinned_end(end_); }
   // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
   // (tail_cache.h). Applies until the next call or append_as_follower().
   void expect_reads(Offset from) { tail_.keep_from(from); }
@@ -234,7 +236,7 @@ class Log {
   // durable_end at once and increments the generation, so that earlier flush completions are
   // ignored (S17). The caller should notify the flush scheduler: the next append waits for an fsync
   // unless a flush round has made the truncation durable, directory included. Until then, a crash
-  // may bring back the dropped batches.
+  // may bring back the dropped batches. kResourceExhausted: nothing has changed, so try again.
   absl::Status truncate(Offset to);
   // Drops all batches and continues at `at` (for a follower that fell below the leader's log start
   // offset). Otherwise like truncate().
@@ -307,6 +309,7 @@ class Log {
   absl::Status publish_staged();
   std::optional<FlushWork> make_journal_work(size_t room);
 
+  absl::Status detach_pinned(const Segment& segment, Boundary cut);
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);

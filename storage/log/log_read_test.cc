@@ -17,6 +17,17 @@ class LogFileReads : public Logs {
     open({});
   }
 
+  // Reads as a partition does, from `from` to the log end.
+  ReadResult read_unlocked(int64_t from, int64_t pin_below) {
+    const ReadRequest request{Offset{from}, 1 << 20, log_->end(), true, Offset{pin_below}};
+    FileRead unlocked;
+    EXPECT_FALSE(log_->read(request, nullptr, &unlocked).ok());
+    unlocked.run(nullptr);
+    ReadResult result = *unlocked.result;
+    result.status = log_->read(request, nullptr, &unlocked).status();
+    return result;
+  }
+
   // Reads all of so many logs, as a follower does with responses of 2.5 batches. Returns the bytes
   // read for each byte returned.
   double catch_up(size_t partitions) {
@@ -128,6 +139,56 @@ TEST_F(LogFileReads, S95_AReadFromBeforeATruncationIsNeitherServedNorDamage) {
     ASSERT_TRUE(got.ok()) << got.status();
     EXPECT_EQ(got->view(), *read_file(disk_, file(0)));
     EXPECT_TRUE(log_->damage().take_suspects().empty());
+  }
+}
+
+TEST_F(LogFileReads, OnlyCommittedBatchesWithRecordsArePinned) {
+  append(2);
+  append(2);
+  ASSERT_TRUE(flush());
+  ASSERT_TRUE(log_->roll_now().ok());
+  EXPECT_TRUE(read_unlocked(1, 4).is_pinned);
+  const ReadResult partly_committed = read_unlocked(0, 2);
+  EXPECT_FALSE(partly_committed.is_pinned);
+  EXPECT_EQ(partly_committed.batches.size(), log_->size_bytes());
+
+  ASSERT_TRUE(log_->append_as_follower(stored(batch_up_to(5), 4, 0), wall(1000)).ok());
+  EXPECT_TRUE(read_unlocked(4, 10).is_pinned);
+  EXPECT_FALSE(read_unlocked(5, 10).is_pinned) << "its only record is at offset 4";
+  const std::string emptied = kafka::empty_batch(Offset{10}, Offset{12}, LeaderEpoch{0});
+  ASSERT_TRUE(log_->append_as_follower(emptied, wall(1000)).ok());
+  EXPECT_FALSE(read_unlocked(4, 12).is_pinned);
+}
+
+TEST_F(LogFileReads, S25_PinnedBatchesAreCheckedLikeCopiedOnes) {
+  append(1);
+  const uint64_t second = log_->size_bytes();
+  append(1);
+  // The base offset, the leader epoch, and a record.
+  for (const uint64_t at : {second + 7, second + 15, second + 100}) {
+    disk_.flip_bit(file(0), at, 0);
+    EXPECT_TRUE(absl::IsDataLoss(read_unlocked(0, 2).status)) << at;
+    disk_.flip_bit(file(0), at, 0);
+  }
+  EXPECT_TRUE(read_unlocked(0, 2).status.ok());
+}
+
+TEST_F(LogFileReads, S97_ATruncationChangesNoPinnedBatchEvenOfAnEarlierProcess) {
+  for (const bool restarts : {false, true}) {
+    append(1);
+    append(1);
+    ASSERT_TRUE(flush());
+    const ReadResult sent = read_unlocked(0, log_->end().value());
+    ASSERT_TRUE(sent.is_pinned);
+    const std::string checked(sent.batches.view());
+    if (restarts) {
+      open({});
+      log_->assume_pinned();
+    }
+    disk_.set_capacity(0);
+    ASSERT_TRUE(log_->truncate(Offset{1}).ok());
+    disk_.set_capacity(UINT64_MAX);
+    EXPECT_EQ(sent.batches.view(), checked) << restarts;
   }
 }
 

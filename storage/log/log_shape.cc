@@ -20,6 +20,7 @@ absl::Status Log::truncate(Offset to) {
   const size_t keep = segments_.index_of(to);
   Segment& last = segments_[keep];
   ASSIGN_OR_RETURN(const Boundary at, damage_.find_cut(last, to));
+  RETURN_IF_ERROR(detach_pinned(last, at));
   // From here on the files change, so any error fails the log.
   RETURN_IF_ERROR(drop_segments_from(keep + 1));
   const Offset new_end = at.offset;
@@ -35,6 +36,15 @@ absl::Status Log::truncate(Offset to) {
   check_offsets();
   RETURN_IF_ERROR(epochs_.truncate_end(new_end));
   return files_.failed_halfway(snapshots_.drop_above(new_end));
+}
+
+// S97. Later segments are only renamed and unlinked, which changes no page.
+absl::Status Log::detach_pinned(const Segment& segment, Boundary cut) {
+  if (cut.offset >= segments_.pinned_end() || cut.position >= segment.size())
+    return absl::OkStatus();
+  INJECTED_BUG("storage: a truncation changes pinned pages", return absl::OkStatus());
+  ASSIGN_OR_RETURN(const FilePtr file, segment.file());
+  return files_.failed_with(file->detach_pinned(cut.position));
 }
 
 namespace {
@@ -94,6 +104,7 @@ void Log::dropped_tail(Offset new_end) {
   files_.mark_directory_dirty();
   tail_.clear();
   segments_.forget_positions();
+  segments_.set_pinned_end(std::min(segments_.pinned_end(), new_end));
 }
 
 absl::Status Log::advance_start(Offset to) {

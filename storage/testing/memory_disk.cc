@@ -58,6 +58,26 @@ class MemoryDisk::OpenFile final : public File {
     return copy(at, into).value_or(0);
   }
 
+  Buffer pin(uint64_t at, size_t /*least*/, size_t most, PinnedCheck check) const override {
+    MutexLock lock(state_->mutex);
+    if (concerns(state_->cold, path_) || state_->call_latency > Duration::zero()) return {};
+    const auto bytes = std::make_shared<std::string>(most, '\0');
+    if (copy(at, absl::MakeSpan(*bytes)).value_or(0) < most) return {};
+    bytes->resize(check(*bytes));
+    std::erase_if(node_->pinned, [](const PinnedBytes& old) { return old.bytes.expired(); });
+    node_->pinned.push_back({at, bytes});
+    return Buffer(bytes, *bytes);
+  }
+
+  absl::Status detach_pinned(uint64_t at) override {
+    MutexLock lock(state_->mutex);
+    std::erase_if(node_->pinned, [at](const PinnedBytes& pinned) {
+      const std::shared_ptr<std::string> bytes = pinned.bytes.lock();
+      return bytes == nullptr || pinned.at + bytes->size() > at;
+    });
+    return absl::OkStatus();
+  }
+
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override {
     MutexLock lock(state_->mutex);
     const std::string tried = absl::StrCat("write at ", at, " of ", path_);
@@ -89,6 +109,12 @@ class MemoryDisk::OpenFile final : public File {
     RETURN_IF_ERROR(begin_change(absl::StrCat("truncate ", path_)));
     const uint64_t before = node_->content.size();
     node_->content.truncate(size, state_->sequence);
+    for (const PinnedBytes& pinned : node_->pinned) {
+      const std::shared_ptr<std::string> bytes = pinned.bytes.lock();
+      if (bytes == nullptr) continue;
+      for (uint64_t i = size - std::min(size, pinned.at); i < bytes->size(); ++i)
+        (*bytes)[i] = '\0';
+    }
     changed(before);
     size_ = size;
     return absl::OkStatus();

@@ -57,12 +57,19 @@ class MemoryContent {
   std::vector<Change> pending_;
 };
 
+// A result of File::pin(). As in the kernel, a truncation zeroes it unless it was detached.
+struct PinnedBytes {
+  uint64_t at;
+  std::weak_ptr<std::string> bytes;
+};
+
 struct MemoryNode {
   explicit MemoryNode(bool is_directory) : directory(is_directory) {}
 
   const bool directory;
   bool linked = true;  // false: removed, and not counted as used space; open handles still work
   MemoryContent content;
+  std::vector<PinnedBytes> pinned;
   WallTime modified = WallTime::max();
   std::map<std::string, std::shared_ptr<MemoryNode>> children;
   std::map<std::string, std::shared_ptr<MemoryNode>> durable_children;

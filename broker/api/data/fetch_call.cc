@@ -75,9 +75,10 @@ namespace {
 
 constexpr Duration kAskForRoomAgain = std::chrono::milliseconds(10);
 
-// The offset after the last batch in `records`, from which to watch for new records.
-Offset offset_after(const Buffer& records, Offset from) {
-  kafka::BatchStream batches(records.view());
+// The offset after the last batch in `answer`, from which to watch for new records.
+Offset offset_after(const partition::FetchResult& answer, Offset from) {
+  if (answer.records.piped()) return answer.piped_end;
+  kafka::BatchStream batches(answer.records.view());
   while (const auto batch = batches.next()) from = std::max(from, batch->next_offset());
   return from;
 }
@@ -315,7 +316,7 @@ void FetchCall::read_uncached(size_t turn, storage::ColdBytes cold) {
 void FetchCall::count_the_rest() {
   for (FetchItem& item : items_) {
     item.limit_left = item.max_bytes - std::min(item.max_bytes, item.answer.records.size());
-    item.counted = offset_after(item.answer.records, item.args.offset);
+    item.counted = offset_after(item.answer, item.args.offset);
     if (item.counted < item.answer.readable_end) count_new_bytes(item);
   }
 }

@@ -215,8 +215,10 @@ void FetchCall::find_replicas(size_t first) {
       if (item.at.error == ErrorCode::kNone) find_nearby(image, item);
     }
   });
+  const bool zero_copy = connection_->accepts_piped && services_.options.settings->fetch_zero_copy;
   for (FetchItem& item : items) {
     find_replica(services_, item.at);
+    item.args.zero_copy = zero_copy;
     item.args.asked = received_;
     item.args.read_committed = read_committed_;
     item.args.with_emptied = by_repair_;

@@ -63,6 +63,9 @@ void FetchCall::answer_item(FetchItem& item, FetchResponse::PartitionData& out) 
     told.told_last_stable = known ? answer.last_stable_offset : kNoOffset;
     told.told_log_start = known ? answer.log_start : kNoOffset;
   }
+  if (answer.records.piped()) {
+    services_.metrics.zero_copy_bytes.add(static_cast<int64_t>(answer.records.size()));
+  }
   out.records = std::move(answer.records);
 }
 

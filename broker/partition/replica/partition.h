@@ -106,6 +106,8 @@ struct FetchArgs {
   absl::InlinedVector<BrokerId, 3> nearby;
   // A repair also wants the batches that compaction has emptied: they hold producers' sequences.
   bool with_emptied = false;
+  // The caller only sends the records, on a link that accepts piped buffers.
+  bool zero_copy = false;
   // If set, fetch() does not wait for records or indexes that are not in memory. It stores their
   // location here instead, and the caller must discard the response.
   storage::ColdBytes* cold = nullptr;
@@ -124,7 +126,8 @@ struct FetchResult {
   bool in_older_segment = false;  // the read ends before `readable_end`, so waiting adds nothing
   // The fetching replica is not in the ISR. Each of its requests counts, even without new records.
   bool out_of_sync = false;
-  Buffer records;  // owns its bytes
+  Buffer records;                // owns its bytes
+  Offset piped_end = kNoOffset;  // the offset after `records`, if they are piped
   // For read_committed: the aborted transactions that have batches in `records`.
   std::vector<storage::AbortedTransaction> aborted;
   // The offset is not in the local log. Until `remote` has read its block, the answer is that of a

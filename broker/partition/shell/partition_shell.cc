@@ -35,6 +35,7 @@ absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
   // The checkpoint is only a past high watermark, so clamp it to the log's range. Records lost in
   // an unclean stop must be replicated again.
   const Offset mark = std::clamp(high_watermark, log->local_start(), log->end());
+  log->assume_pinned();
   auto shell = std::make_shared<PartitionShell>(std::move(environment), id, std::move(topic),
                                                 std::move(log), mark, lineage, std::move(settings));
   MutexLock lock(shell->parts_.mutex);

@@ -97,6 +97,7 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::R
     if (const Offset next = log.segments().skip_emptied(from); next < request.below) from = next;
     ASSIGN_OR_RETURN(const Buffer bytes, log.read(request, cold, &unlocked));
     if (bytes.empty()) break;
+    if (bytes.piped()) return bytes;  // each batch has records (ReadRequest::pin_below)
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
     last = last_empty_batch(bytes, from);
   }
@@ -105,15 +106,17 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::R
 
 // Reads the records below `below`, or only counts their bytes, as `args` requests.
 absl::Status read_or_count_records(const storage::Log& log, const FetchArgs& args, Offset below,
-                                   FetchResult& answer, storage::ColdBytes* cold,
+                                   Offset pin_below, FetchResult& answer, storage::ColdBytes* cold,
                                    storage::FileRead& unlocked) {
   if (args.count_from != kNoOffset) {
     ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
-    const storage::ReadRequest request{args.offset, args.max_bytes, below, args.at_least_one};
+    const storage::ReadRequest request{args.offset, args.max_bytes, below, args.at_least_one,
+                                       pin_below};
     ASSIGN_OR_RETURN(answer.records, args.replica.has_value() || args.with_emptied
                                          ? log.read(request, cold, &unlocked)
                                          : read_nonempty_batches(log, request, cold, unlocked));
+    if (answer.records.piped()) answer.piped_end = unlocked.result->next.base.value_or(kNoOffset);
   }
   return absl::OkStatus();
 }
@@ -196,11 +199,12 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.readable_end = all ? log.end() : core.high_watermark();
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
+  const bool lists_aborted = read_committed && producers.has_aborted();
+  // Only committed records are pinned, because they are almost never truncated.
+  const Offset pin_below = args.zero_copy && !lists_aborted ? core.high_watermark() : Offset{0};
   absl::Status status =
-      read_or_count_records(log, args, answer.readable_end, answer, cold, unlocked);
-  if (status.ok() && read_committed && producers.has_aborted()) {
-    status = list_aborted_transactions(producers, answer, cold);
-  }
+      read_or_count_records(log, args, answer.readable_end, pin_below, answer, cold, unlocked);
+  if (status.ok() && lists_aborted) status = list_aborted_transactions(producers, answer, cold);
   if (unlocked.is_due() || (cold != nullptr && cold->missed())) {
     // The caller retries. Records must not leave without their aborted transactions.
     answer.records = Buffer();

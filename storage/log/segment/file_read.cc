@@ -39,7 +39,8 @@ struct PeekedHeader {
                         .size = size,
                         .epoch = LeaderEpoch{load_big_endian<int32_t>(at + 12)},
                         .crc = load_big_endian<uint32_t>(at + 17),
-                        .last_delta = load_big_endian<int32_t>(at + 23)};
+                        .last_delta = load_big_endian<int32_t>(at + 23),
+                        .records = load_big_endian<int32_t>(at + 57)};
   }
   Offset last() const { return Offset{base.value() + last_delta}; }
 
@@ -48,6 +49,7 @@ struct PeekedHeader {
   LeaderEpoch epoch;
   uint32_t crc;
   int32_t last_delta;
+  int32_t records;
 };
 
 // Notes damage unless the batch at `result.next` has the base offset that is expected there.
@@ -63,7 +65,7 @@ bool is_contiguous(const PeekedHeader& header, ReadResult& result) {
 // checked (S25): the kernel may have evicted and reread any page, even one that this process wrote.
 class BatchCollector {
  public:
-  // `room`: the most bytes to accept.
+  // `room`: the most bytes to accept. Clears `result.is_pinned` at a batch that must be copied.
   BatchCollector(const ReadPlan& plan, size_t room, ReadResult& result)
       : plan_(plan), room_(room), result_(result), last_size_(result.next.size) {
     INJECTED_BUG("storage: a cold read is not verified", verifies_ = false);
@@ -85,6 +87,10 @@ class BatchCollector {
       // Verify a first batch even if it is not readable: a damaged header could hide it forever.
       const bool readable = header->last() < plan_.request.below;
       if (!readable && accepted_ > 0) break;
+      if (result_.is_pinned && !may_pin(*header)) {
+        result_.is_pinned = false;
+        break;
+      }
       const std::string_view arrived = rest.substr(0, header->size);
       crc_ = crc32c_extend(crc_, arrived.substr(std::exchange(checked_, arrived.size())));
       if (arrived.size() < header->size) return accepted_ + header->size;
@@ -102,6 +108,12 @@ class BatchCollector {
   }
 
  private:
+  // Compaction may have removed a batch's records, or those from `from` on.
+  bool may_pin(const PeekedHeader& header) const {
+    return header.last() < plan_.request.pin_below && header.records > 0 &&
+           (header.base >= plan_.request.from || header.records > header.last_delta);
+  }
+
   bool verify(const PeekedHeader& header) {
     const uint32_t crc = std::exchange(crc_, 0);
     checked_ = kCrcCoversFrom;
@@ -138,7 +150,7 @@ class PlanReader {
     const BatchPlace first = result_.next;
     if (first.size > request_.max_bytes && !request_.at_least_one) return;
     const size_t room = clamp_to_end(first.position, std::max(request_.max_bytes, first.size));
-    copy_batches(first.position, room);
+    if (!pin_batches(first, room)) copy_batches(first.position, room);
   }
 
  private:
@@ -176,6 +188,26 @@ class PlanReader {
     }
     move_window(batch.position, clamp_to_end(batch.position, size));
     return fill(capacity_, clamp_to_end(batch.position, wanted + kSeekReadBytes));
+  }
+
+  // False: `result_` is unchanged. The copying read then also reports any damage or I/O error.
+  bool pin_batches(const BatchPlace& first, size_t room) {
+    if (request_.from >= request_.pin_below) return false;
+    // A follower's read of the file's end probably reaches uncommitted batches.
+    if (request_.pin_below < request_.below && plan_.is_active &&
+        first.position + room == plan_.end)
+      return false;
+    ReadResult pinned = result_;
+    pinned.is_pinned = true;
+    const size_t most = clamp_to_end(first.position, room + kBatchHeaderSize);
+    pinned.batches = file_.pin(first.position, first.size, most, [&](std::string_view bytes) {
+      BatchCollector batches(plan_, room, pinned);
+      batches.collect(bytes);
+      return pinned.is_pinned && !pinned.damage.has_value() ? batches.accepted() : 0;
+    });
+    if (pinned.batches.empty()) return false;
+    result_ = std::move(pinned);
+    return true;
   }
 
   void copy_batches(uint64_t begin, size_t room) {

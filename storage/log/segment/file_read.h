@@ -28,6 +28,9 @@ struct ReadRequest {
   size_t max_bytes = 0;
   Offset below;
   bool at_least_one = false;
+  // A read outside the lock may pin its batches (File::pin), if all lie below this offset. Each
+  // then has a record at or after `from`, so the caller need not look at them.
+  Offset pin_below{0};
 };
 
 // Where a batch begins in its file.
@@ -39,8 +42,9 @@ struct BatchPlace {
 
 struct ReadPlan {
   ReadRequest request;
-  BatchPlace start;  // of the batch that holds `request.from`, or of one before it
-  uint64_t end = 0;  // of the bytes that may be read
+  BatchPlace start;        // of the batch that holds `request.from`, or of one before it
+  uint64_t end = 0;        // of the bytes that may be read
+  bool is_active = false;  // the segment is the log's last
 };
 
 struct ReadResult {
@@ -63,6 +67,7 @@ struct ReadResult {
   size_t missed_bytes = 0;
   std::optional<Damage> damage;
   Buffer batches;
+  bool is_pinned = false;
   BatchPlace next;  // of the batch after them; without any, of the one that holds `from`
   absl::InlinedVector<EpochRun, 2> epochs;
 };

@@ -49,6 +49,7 @@ absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request, const Epoch
     *unlocked = std::move(read);
     return absl::UnavailableError("the caller reads the file");
   }
+  read.plan.request.pin_below = Offset{0};
   read.run(home_.cold);
   return finish(segment, read, epochs);
 }
@@ -58,6 +59,7 @@ bool SegmentList::satisfies(const FileRead& read, const ReadRequest& request) co
   if (read.result == nullptr || planned.from != request.from) return false;
   INJECTED_BUG("storage: a read from before a truncation counts", return true);
   if (read.layout != layout_ || planned.below > request.below) return false;
+  if (read.result->is_pinned && planned.pin_below > request.pin_below) return false;
   return std::ranges::none_of(holding(request.from).gaps(), [&](const Gap& gap) {
     return gap.end.offset > request.from && gap.begin.position < read.plan.end;
   });
@@ -74,6 +76,7 @@ absl::StatusOr<Buffer> SegmentList::finish(const Segment& segment, const FileRea
                                            const EpochCache& epochs) const {
   const ReadResult& result = *read.result;
   RETURN_IF_ERROR(segment.finish_read(result, epochs));
+  if (result.is_pinned) pinned_end_ = std::max(pinned_end_, result.next.base.value_or(Offset{0}));
   const Offset from = read.plan.request.from;
   const Hint stop{result.batches.empty() ? from : result.next.base.value_or(from), &segment,
                   result.next};

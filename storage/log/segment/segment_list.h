@@ -31,7 +31,10 @@ class SegmentList {
                               FileRead* unlocked) const;
   // Uses the headers of the batches that end in [from, below).
   absl::StatusOr<LargestTimestamp> largest_timestamp_within(Offset from, Offset below) const;
+  // No batch at or above this offset can be on its way to a client as pinned pages.
+  Offset pinned_end() const { return pinned_end_; }
 
+  void set_pinned_end(Offset end) { pinned_end_ = end; }
   void add(Offset base) { segments_.push_back(std::make_unique<Segment>(home_, base, 0)); }
   void erase(size_t from, size_t to);
   void reopen(size_t index, uint64_t size);  // after its files were replaced
@@ -57,6 +60,7 @@ class SegmentList {
   const SegmentHome& home_;
   std::vector<std::unique_ptr<Segment>> segments_;
   uint64_t layout_ = 0;  // changes whenever the batch at a position may have changed
+  mutable Offset pinned_end_{0};
   mutable std::vector<Hint> hints_;
   mutable size_t next_hint_ = 0;
 };

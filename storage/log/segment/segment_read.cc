@@ -109,7 +109,7 @@ absl::StatusOr<FileRead> Segment::plan_read(const ReadRequest& request,
   if (place.position <= intact.begin.position) place = {intact.begin.position, intact.begin.offset};
   FileRead read;
   ASSIGN_OR_RETURN(read.file, file());
-  read.plan = {request, place, intact.end};
+  read.plan = {request, place, intact.end, active()};
   return read;
 }
 

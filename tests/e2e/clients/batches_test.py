@@ -1,16 +1,19 @@
 """Unusual batches, and the log at segment boundaries, after trims and after restarts."""
 
+import subprocess
 import time
 
 import datapath
 import harness
 import lz4.frame
+import observed
 import wire
 from datapath import EARLIEST, GZIP, LATEST, LZ4, MAX_TIMESTAMP, ZSTD, Partition, Record, batch
 from harness import wait_until
 
 NOW, DAY = int(time.time() * 1000), 86_400_000
 INVALID_RECORD = 87
+EXT4, XFS = "ef53", "58465342"
 
 
 def records_at(*timestamps):
@@ -95,6 +98,22 @@ class Batches(harness.ClusterTest):
         self.write(partition, batch(records_at(NOW - 2 * DAY)), batch(records_at(NOW)))
         # The wait is longer than the connection's timeout.
         self.assertEqual(partition.fetch(0, min_bytes=100_000, wait_ms=60_000).records[0].offset, 0)
+
+    def test_a_backlog_is_sent_without_a_copy_where_that_is_possible(self):
+        partition = self.create("backlog")
+        values = [bytes([ord("a") + number]) * 300_000 for number in range(8)]
+        self.write(partition, *(batch([Record(0, NOW, b"k", value)]) for value in values))
+        broker = self.cluster.node("broker", 1)
+        self.cluster.stop([broker])
+        self.cluster.restart(broker)
+        self.cluster.wait_led("backlog")
+        read = subprocess.check_output(["kcat", "-b", self.cluster.bootstrap, "-t", "backlog", *harness.KCAT_TO_END,
+                                        "-q", "-X", "check.crcs=true"], timeout=60)
+        self.assertTrue(read.split() == values, "the records differ")
+        file_system = subprocess.check_output(["stat", "-f", "-c", "%t", self.cluster.directory], text=True).strip()
+        is_possible = file_system in (EXT4, XFS) and not self.cluster.secure
+        [spliced] = observed.samples(self.cluster, broker, "barnabas_fetch_zero_copy_bytes_total")
+        self.assertEqual(spliced > 0, is_possible)
 
     def test_the_max_compaction_lag_holds_across_a_restart(self):
         partition = self.create("erased", cleanup_policy="compact", max_compaction_lag_ms=3000)

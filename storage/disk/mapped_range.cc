@@ -1,0 +1,76 @@
+#include "storage/disk/mapped_range.h"
+
+#include <absl/container/inlined_vector.h>
+#include <glog/logging.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <mutex>
+
+namespace barnabas::storage {
+namespace {
+
+// MADV_POPULATE_READ. Kernels before 5.14 refuse it, and map each page when it is touched.
+constexpr int kPopulateRead = 22;
+
+constinit thread_local std::atomic<MappedRange*> this_threads_range = nullptr;
+struct sigaction earlier_bus_action;  // written once, before the first mapping
+
+size_t mapped_page_bytes() { return static_cast<size_t>(::sysconf(_SC_PAGESIZE)); }
+
+}  // namespace
+
+MappedRange::MappedRange(int file, uint64_t at, size_t size)
+    : skipped_(at % mapped_page_bytes()), length_(skipped_ + size) {
+  static std::once_flag installed;
+  std::call_once(installed, [] {
+    struct sigaction action{};
+    action.sa_sigaction = on_bus_error;
+    action.sa_flags = SA_SIGINFO;
+    PCHECK(::sigaction(SIGBUS, &action, &earlier_bus_action) == 0);
+  });
+  CHECK(this_threads_range == nullptr);
+  void* const pages =
+      ::mmap(nullptr, length_, PROT_READ, MAP_SHARED, file, static_cast<off_t>(at - skipped_));
+  if (pages == MAP_FAILED) return;
+  pages_ = static_cast<char*>(pages);
+  this_threads_range = this;
+}
+
+MappedRange::~MappedRange() {
+  this_threads_range = nullptr;
+  if (ok()) ::munmap(pages_, length_);
+}
+
+std::optional<bool> MappedRange::is_cached() const {
+  absl::InlinedVector<unsigned char, 512> cached((length_ - 1) / mapped_page_bytes() + 1);
+  if (::mincore(pages_, length_, cached.data()) != 0) return std::nullopt;
+  return std::ranges::all_of(cached, [](unsigned char page) { return (page & 1) != 0; });
+}
+
+std::string_view MappedRange::bytes() const {
+  (void)::madvise(pages_, length_, kPopulateRead);
+  return {pages_ + skipped_, length_ - skipped_};
+}
+
+void MappedRange::on_bus_error(int number, siginfo_t* info, void* /*context*/) {
+  const int error = errno;
+  MappedRange* const range = this_threads_range;
+  const char* const address = static_cast<const char*>(info->si_addr);
+  const bool is_fault = info->si_code > 0;  // not sent by kill()
+  if (is_fault && range != nullptr && address >= range->pages_ &&
+      address < range->pages_ + range->length_ &&
+      ::mmap(range->pages_, range->length_, PROT_READ, MAP_FIXED | MAP_PRIVATE | MAP_ANONYMOUS, -1,
+             0) != MAP_FAILED) {
+    range->faulted_ = true;
+  } else {
+    // A fault repeats when this handler returns, and then has its usual effect.
+    ::sigaction(number, &earlier_bus_action, nullptr);
+    if (!is_fault) (void)::raise(number);
+  }
+  errno = error;
+}
+
+}  // namespace barnabas::storage
