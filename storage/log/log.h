@@ -138,6 +138,14 @@ struct TimestampHit {
   LeaderEpoch epoch = kNoLeaderEpoch;
 };
 
+// Kept between the attempts of one search by timestamp, so that an attempt continues where the last
+// one missed the page cache. A truncation makes the search start again.
+struct TimestampSearch {
+  uint64_t generation = 0;
+  Offset resume{0};  // the segments below this offset have no match
+  size_t segments_visited = 0;
+};
+
 class Log {
  public:
   // Opens or creates `directory` (files appear with the first append). Waits for the disk.
@@ -183,7 +191,16 @@ class Log {
   // offset at or above `below`. `at_least_one`: the first batch is returned even if it alone is
   // larger. Empty when from == end() or nothing lies below `below`.
   absl::StatusOr<Buffer> read(Offset from, size_t max_bytes, Offset below, bool at_least_one,
-                              ColdBytes* cold = nullptr) const;
+                              ColdBytes* cold = nullptr) const {
+    return read({from, max_bytes, below, at_least_one}, cold, nullptr);
+  }
+  // With `unlocked`, a call that needs a file returns kUnavailable and leaves `unlocked` due. The
+  // caller runs it without the lock, and repeats the call. That returns the result, unless the log
+  // has changed under it (S95). Then, and for any further read, the file is read under the lock.
+  absl::StatusOr<Buffer> read(const ReadRequest& request, ColdBytes* cold,
+                              FileRead* unlocked) const;
+  // For a log that serves pinned reads: the sockets of an earlier process may still hold its pages.
+  void assume_pinned() { segments_.set_pinned_end(end_); }
   // A leader's hint: offsets at or above `from` will be read soon and should stay in memory
   // (tail_cache.h). Applies until the next call or append_as_follower().
   void expect_reads(Offset from) { tail_.keep_from(from); }
@@ -195,10 +212,11 @@ class Log {
   // `to`. Looks up only the two ends.
   absl::StatusOr<uint64_t> bytes_between(Offset from, Offset to, ColdBytes* cold = nullptr) const;
   // The first record below `below` with a timestamp at or after `timestamp_ms`, if any.
-  absl::StatusOr<std::optional<TimestampHit>> find_timestamp(int64_t timestamp_ms, Offset below,
-                                                             ColdBytes* cold = nullptr) const;
-  absl::StatusOr<std::optional<TimestampHit>> max_timestamp(Offset below,
-                                                            ColdBytes* cold = nullptr) const;
+  absl::StatusOr<std::optional<TimestampHit>> find_timestamp(
+      int64_t timestamp_ms, Offset below, ColdBytes* cold = nullptr,
+      TimestampSearch* search = nullptr) const;
+  absl::StatusOr<std::optional<TimestampHit>> max_timestamp(
+      Offset below, ColdBytes* cold = nullptr, TimestampSearch* search = nullptr) const;
 
   // ---- Epochs ----
   // -1 for an empty log that never had one.
@@ -218,7 +236,7 @@ class Log {
   // durable_end at once and increments the generation, so that earlier flush completions are
   // ignored (S17). The caller should notify the flush scheduler: the next append waits for an fsync
   // unless a flush round has made the truncation durable, directory included. Until then, a crash
-  // may bring back the dropped batches.
+  // may bring back the dropped batches. kResourceExhausted: nothing has changed, so try again.
   absl::Status truncate(Offset to);
   // Drops all batches and continues at `at` (for a follower that fell below the leader's log start
   // offset). Otherwise like truncate().
@@ -291,6 +309,7 @@ class Log {
   absl::Status publish_staged();
   std::optional<FlushWork> make_journal_work(size_t room);
 
+  absl::Status detach_pinned(const Segment& segment, Boundary cut);
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);
@@ -301,6 +320,9 @@ class Log {
 
   // Position, within its segment, of the batch that holds `offset`.
   absl::StatusOr<uint64_t> position_of(Offset offset) const;
+  // The index of the first segment that may hold `timestamp_ms` or a later one below `below`.
+  absl::StatusOr<size_t> skip_older_segments(int64_t timestamp_ms, Offset below,
+                                             TimestampSearch* search) const;
 
   Invariants invariants_;
   LogOptions options_;

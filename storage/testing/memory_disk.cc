@@ -51,10 +51,31 @@ class MemoryDisk::OpenFile final : public File {
   }
 
   size_t read_cached(uint64_t at, absl::Span<char> into) const override {
+    if (const std::function<void()> meanwhile = take_read_hook()) meanwhile();
     MutexLock lock(state_->mutex);
     if (concerns(state_->cold, path_)) return 0;
     if (state_->call_latency > Duration::zero() && state_->cached.erase(path_) == 0) return 0;
     return copy(at, into).value_or(0);
+  }
+
+  Buffer pin(uint64_t at, size_t /*least*/, size_t most, PinnedCheck check) const override {
+    MutexLock lock(state_->mutex);
+    if (concerns(state_->cold, path_) || state_->call_latency > Duration::zero()) return {};
+    const auto bytes = std::make_shared<std::string>(most, '\0');
+    if (copy(at, absl::MakeSpan(*bytes)).value_or(0) < most) return {};
+    bytes->resize(check(*bytes));
+    std::erase_if(node_->pinned, [](const PinnedBytes& old) { return old.bytes.expired(); });
+    node_->pinned.push_back({at, bytes});
+    return Buffer(bytes, *bytes);
+  }
+
+  absl::Status detach_pinned(uint64_t at) override {
+    MutexLock lock(state_->mutex);
+    std::erase_if(node_->pinned, [at](const PinnedBytes& pinned) {
+      const std::shared_ptr<std::string> bytes = pinned.bytes.lock();
+      return bytes == nullptr || pinned.at + bytes->size() > at;
+    });
+    return absl::OkStatus();
   }
 
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override {
@@ -88,6 +109,12 @@ class MemoryDisk::OpenFile final : public File {
     RETURN_IF_ERROR(begin_change(absl::StrCat("truncate ", path_)));
     const uint64_t before = node_->content.size();
     node_->content.truncate(size, state_->sequence);
+    for (const PinnedBytes& pinned : node_->pinned) {
+      const std::shared_ptr<std::string> bytes = pinned.bytes.lock();
+      if (bytes == nullptr) continue;
+      for (uint64_t i = size - std::min(size, pinned.at); i < bytes->size(); ++i)
+        (*bytes)[i] = '\0';
+    }
     changed(before);
     size_ = size;
     return absl::OkStatus();
@@ -108,6 +135,10 @@ class MemoryDisk::OpenFile final : public File {
     const size_t got = copy_out(node_->content.visible(), at, into);
     state_->bytes_read += got;
     return got;
+  }
+  std::function<void()> take_read_hook() const {
+    MutexLock lock(state_->mutex);
+    return std::exchange(state_->before_cached_read, nullptr);
   }
   void wait_if_cold() const {
     std::function<void()> meanwhile;

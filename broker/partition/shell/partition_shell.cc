@@ -12,6 +12,22 @@ namespace barnabas::partition {
 
 using kafka::ErrorCode;
 
+namespace {
+
+// `step(unlocked)` takes the partition's lock. If it needs records from a file, they are read and
+// checked without the lock, and the step runs again on the replica's state at that time.
+template <class Step>
+auto read_between_steps(storage::ColdBytes* cold, Step step) {
+  storage::FileRead unlocked;
+  auto result = step(unlocked);
+  if (!unlocked.is_due()) return result;
+  unlocked.run(cold);
+  if (cold == nullptr || !cold->missed()) result = step(unlocked);
+  return result;
+}
+
+}  // namespace
+
 absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
     PartitionEnvironment environment, metadata::TopicPartition id, std::string topic,
     std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
@@ -19,6 +35,7 @@ absl::StatusOr<std::shared_ptr<PartitionShell>> PartitionShell::open(
   // The checkpoint is only a past high watermark, so clamp it to the log's range. Records lost in
   // an unclean stop must be replicated again.
   const Offset mark = std::clamp(high_watermark, log->local_start(), log->end());
+  log->assume_pinned();
   auto shell = std::make_shared<PartitionShell>(std::move(environment), id, std::move(topic),
                                                 std::move(log), mark, lineage, std::move(settings));
   MutexLock lock(shell->parts_.mutex);
@@ -129,7 +146,11 @@ void PartitionShell::note_refused(const RefusedBatch& batch) {
 // ---- Reads ----
 
 FetchResult PartitionShell::fetch(const FetchArgs& args) {
-  const auto read = [&](storage::ColdBytes* cold) { return look_up(args, cold); };
+  parts_.traffic.lookups.add(1);
+  const auto read = [&](storage::ColdBytes* cold) {
+    return read_between_steps(
+        cold, [&](storage::FileRead& unlocked) { return look_up(args, cold, unlocked); });
+  };
   FetchResult answer = args.cold != nullptr ? read(args.cold) : storage::read_around_lock(read);
   if (answer.remote != nullptr) std::exchange(answer.remote, nullptr)->fetch(args, answer);
   if (!answer.records.empty())
@@ -143,12 +164,15 @@ void PartitionShell::count_fetch(const FetchResult& answer) {
   if (answer.error != ErrorCode::kNone) parts_.traffic.failed_fetch_requests.add(1);
 }
 
-FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold) {
+FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* cold,
+                                    storage::FileRead& unlocked) {
   Outcome outcome;
   FetchResult answer;
   {
     MutexLock lock(parts_.mutex);
-    if (!serve_fetch(parts_.replica, parts_.producers, args, cold, answer, outcome)) return answer;
+    if (!serve_fetch(parts_.replica, parts_.producers, args, cold, unlocked, answer, outcome)) {
+      return answer;
+    }
     // A consumer's read changes nothing, unless it finds the replica broken.
     if (!args.replica.has_value() && !outcome.effects.role_changed &&
         !parts_.has_broken_invariant()) {
@@ -162,6 +186,7 @@ FetchResult PartitionShell::look_up(const FetchArgs& args, storage::ColdBytes* c
 }
 
 bool PartitionShell::watch(const FetchArgs& args, const std::weak_ptr<Waiter>& waiter) {
+  parts_.traffic.lookups.add(1);
   MutexLock lock(parts_.mutex);
   // The end of a remote read wakes the consumers under this lock, so none is missed.
   const bool is_local = args.replica.has_value() || args.with_emptied ||
@@ -184,10 +209,11 @@ bool PartitionShell::await_acknowledged(Offset end, Instant deadline, Executor& 
 
 ListOffsetsResult PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   std::shared_ptr<const RemoteReader> remote;
+  storage::TimestampSearch search;
   ListOffsetsResult answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
     ReplicaStep step(parts_);
     ListOffsetsResult local =
-        serve_list_offsets(parts_.replica, parts_.producers, args, cold, step.outcome);
+        serve_list_offsets(parts_.replica, parts_.producers, args, cold, search, step.outcome);
     remote = parts_.replica.remote_reader();
     parts_.after_step(step.outcome);
     return local;
@@ -219,13 +245,15 @@ absl::StatusOr<Buffer> PartitionShell::read_log(Offset from, size_t max_bytes, O
   if (const auto remote = remote_reader(); remote != nullptr && remote->holds(from)) {
     return remote->read(from, max_bytes, below);
   }
-  return storage::read_around_lock([&](storage::ColdBytes* cold) -> absl::StatusOr<Buffer> {
-    ReplicaStep step(parts_);
-    if (!parts_.replica.has_log()) return absl::NotFoundError("deleted");
-    absl::StatusOr<Buffer> got =
-        serve_read_log(parts_.replica, from, max_bytes, below, cold, step.outcome);
-    parts_.after_step(step.outcome);
-    return got;
+  return storage::read_around_lock([&](storage::ColdBytes* cold) {
+    return read_between_steps(cold, [&](storage::FileRead& unlocked) -> absl::StatusOr<Buffer> {
+      ReplicaStep step(parts_);
+      if (!parts_.replica.has_log()) return absl::NotFoundError("deleted");
+      absl::StatusOr<Buffer> got =
+          serve_read_log(parts_.replica, from, max_bytes, below, cold, unlocked, step.outcome);
+      parts_.after_step(step.outcome);
+      return got;
+    });
   });
 }
 

@@ -87,15 +87,17 @@ bool must_start_again(const Replica& replica, const FetchArgs& args) {
 }
 
 // As Log::read(), without the batches that have no records (nonempty_batches.h).
-absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset from, size_t max_bytes,
-                                             Offset below, bool at_least_one,
-                                             storage::ColdBytes* cold) {
+absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::ReadRequest request,
+                                             storage::ColdBytes* cold,
+                                             storage::FileRead& unlocked) {
   constexpr int kReadsAtMost = 1000;  // each read may find a segment with several empty batches
   Buffer last;
-  for (int i = 0; i < kReadsAtMost && from < below; ++i) {
-    if (const Offset next = log.segments().skip_emptied(from); next < below) from = next;
-    ASSIGN_OR_RETURN(const Buffer bytes, log.read(from, max_bytes, below, at_least_one, cold));
+  Offset& from = request.from;
+  for (int i = 0; i < kReadsAtMost && from < request.below; ++i) {
+    if (const Offset next = log.segments().skip_emptied(from); next < request.below) from = next;
+    ASSIGN_OR_RETURN(const Buffer bytes, log.read(request, cold, &unlocked));
     if (bytes.empty()) break;
+    if (bytes.piped()) return bytes;  // each batch has records (ReadRequest::pin_below)
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
     last = last_empty_batch(bytes, from);
   }
@@ -104,15 +106,17 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, Offset fro
 
 // Reads the records below `below`, or only counts their bytes, as `args` requests.
 absl::Status read_or_count_records(const storage::Log& log, const FetchArgs& args, Offset below,
-                                   FetchResult& answer, storage::ColdBytes* cold) {
+                                   Offset pin_below, FetchResult& answer, storage::ColdBytes* cold,
+                                   storage::FileRead& unlocked) {
   if (args.count_from != kNoOffset) {
     ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
   } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
-    ASSIGN_OR_RETURN(answer.records,
-                     args.replica.has_value() || args.with_emptied
-                         ? log.read(args.offset, args.max_bytes, below, args.at_least_one, cold)
-                         : read_nonempty_batches(log, args.offset, args.max_bytes, below,
-                                                 args.at_least_one, cold));
+    const storage::ReadRequest request{args.offset, args.max_bytes, below, args.at_least_one,
+                                       pin_below};
+    ASSIGN_OR_RETURN(answer.records, args.replica.has_value() || args.with_emptied
+                                         ? log.read(request, cold, &unlocked)
+                                         : read_nonempty_batches(log, request, cold, unlocked));
+    if (answer.records.piped()) answer.piped_end = unlocked.result->next.base.value_or(kNoOffset);
   }
   return absl::OkStatus();
 }
@@ -137,7 +141,8 @@ bool may_read_above_high_watermark(const FetchArgs& args) {
 }  // namespace
 
 bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
-                 storage::ColdBytes* cold, FetchResult& answer, Outcome& outcome) {
+                 storage::ColdBytes* cold, storage::FileRead& unlocked, FetchResult& answer,
+                 Outcome& outcome) {
   const auto reject = [&](ErrorCode error) {
     answer = failed_fetch(replica, args, error);
     return false;
@@ -194,11 +199,13 @@ bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& 
   answer.readable_end = all ? log.end() : core.high_watermark();
   if (read_committed) answer.readable_end = answer.last_stable_offset;
   answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
-  absl::Status status = read_or_count_records(log, args, answer.readable_end, answer, cold);
-  if (status.ok() && read_committed && producers.has_aborted()) {
-    status = list_aborted_transactions(producers, answer, cold);
-  }
-  if (cold != nullptr && cold->missed()) {
+  const bool lists_aborted = read_committed && producers.has_aborted();
+  // Only committed records are pinned, because they are almost never truncated.
+  const Offset pin_below = args.zero_copy && !lists_aborted ? core.high_watermark() : Offset{0};
+  absl::Status status =
+      read_or_count_records(log, args, answer.readable_end, pin_below, answer, cold, unlocked);
+  if (status.ok() && lists_aborted) status = list_aborted_transactions(producers, answer, cold);
+  if (unlocked.is_due() || (cold != nullptr && cold->missed())) {
     // The caller retries. Records must not leave without their aborted transactions.
     answer.records = Buffer();
     return false;
@@ -268,7 +275,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
 
 ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& producers,
                                      const ListOffsetsArgs& args, storage::ColdBytes* cold,
-                                     Outcome& outcome) {
+                                     storage::TimestampSearch& search, Outcome& outcome) {
   ListOffsetsResult answer;
   answer.error = replica.check_epoch(args.leader_epoch, args.any_replica);
   if (answer.error != ErrorCode::kNone) return answer;
@@ -308,10 +315,10 @@ ListOffsetsResult serve_list_offsets(Replica& replica, const ProducerTracker& pr
         answer.error = ErrorCode::kOffsetNotAvailable;
         return answer;
       }
-      hit = log.max_timestamp(below, cold);
+      hit = log.max_timestamp(below, cold, &search);
       break;
     case ListOffsetsKind::kTimestamp:
-      hit = log.find_timestamp(args.timestamp_ms, below, cold);
+      hit = log.find_timestamp(args.timestamp_ms, below, cold, &search);
       break;
   }
   if (cold != nullptr && cold->missed()) return answer;  // cold read: the caller retries
@@ -338,9 +345,10 @@ EpochEndResult serve_epoch_end(const Replica& replica, LeaderEpoch asked, Leader
 }
 
 absl::StatusOr<Buffer> serve_read_log(Replica& replica, Offset from, size_t max_bytes, Offset below,
-                                      storage::ColdBytes* cold, Outcome& outcome) {
+                                      storage::ColdBytes* cold, storage::FileRead& unlocked,
+                                      Outcome& outcome) {
   absl::StatusOr<Buffer> got =
-      replica.log().read(from, max_bytes, below, /*at_least_one=*/true, cold);
+      replica.log().read({from, max_bytes, below, /*at_least_one=*/true}, cold, &unlocked);
   // A coordinator loads nothing from damaged batches (S25). It retries until they are repaired.
   if (absl::IsDataLoss(got.status()) && !replica.is_out_of_service()) {
     replica.read_failed(got.status(), "reading", outcome);

@@ -3,7 +3,9 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "common/probe.h"
 #include "common/status.h"
 
 namespace barnabas::storage {
@@ -28,24 +30,64 @@ Offset SegmentList::skip_emptied(Offset from) const {
   return from;
 }
 
-absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request,
-                                         const EpochCache& epochs) const {
+absl::StatusOr<Buffer> SegmentList::read(const ReadRequest& request, const EpochCache& epochs,
+                                         FileRead* unlocked) const {
   Segment& segment = holding(request.from);
   if (segment.size() == 0 && &segment == &active()) return Buffer();
-  const auto hint = std::find_if(hints_.begin(), hints_.end(), [&](const Hint& known) {
-    return known.offset == request.from && known.segment == &segment;
-  });
-  const bool exact = hint != hints_.end() || segment.base() == request.from;
-  uint64_t position = hint != hints_.end() ? hint->position : 0;
-  if (!exact) {
-    ASSIGN_OR_RETURN(position, segment.position_before(request.from));
+  if (unlocked != nullptr && satisfies(*unlocked, request))
+    return finish(segment, *unlocked, epochs);
+  std::optional<BatchPlace> start;
+  if (const Hint* hint = find_hint(request.from, segment)) start = hint->batch;
+  // A nearly full response asks each of its further partitions, in each request.
+  if (start.has_value() && start->size > request.max_bytes && !request.at_least_one &&
+      segment.gaps().empty()) {
+    return Buffer();
   }
-  ASSIGN_OR_RETURN(Segment::Slice slice, segment.read(request, position, exact, epochs));
-  // The bounds of the request allow nothing.
-  if (slice.bytes.empty()) return Buffer();
-  Hint& remembered = hint != hints_.end() ? *hint : hints_[next_hint_++ % hints_.size()];
-  remembered = {slice.next, &segment, slice.next_position};
-  return std::move(slice.bytes);
+  ASSIGN_OR_RETURN(FileRead read, segment.plan_read(request, start));
+  if (unlocked != nullptr && unlocked->file == nullptr) {
+    read.layout = layout_;
+    *unlocked = std::move(read);
+    return absl::UnavailableError("the caller reads the file");
+  }
+  read.plan.request.pin_below = Offset{0};
+  read.run(home_.cold);
+  return finish(segment, read, epochs);
+}
+
+bool SegmentList::satisfies(const FileRead& read, const ReadRequest& request) const {
+  const ReadRequest& planned = read.plan.request;
+  if (read.result == nullptr || planned.from != request.from) return false;
+  INJECTED_BUG("storage: a read from before a truncation counts", return true);
+  if (read.layout != layout_ || planned.below > request.below) return false;
+  if (read.result->is_pinned && planned.pin_below > request.pin_below) return false;
+  return std::ranges::none_of(holding(request.from).gaps(), [&](const Gap& gap) {
+    return gap.end.offset > request.from && gap.begin.position < read.plan.end;
+  });
+}
+
+SegmentList::Hint* SegmentList::find_hint(Offset offset, const Segment& segment) const {
+  const auto hint = std::ranges::find_if(hints_, [&](const Hint& known) {
+    return known.offset == offset && known.segment == &segment;
+  });
+  return hint == hints_.end() ? nullptr : &*hint;
+}
+
+absl::StatusOr<Buffer> SegmentList::finish(const Segment& segment, const FileRead& read,
+                                           const EpochCache& epochs) const {
+  const ReadResult& result = *read.result;
+  RETURN_IF_ERROR(segment.finish_read(result, epochs));
+  if (result.is_pinned) pinned_end_ = std::max(pinned_end_, result.next.base.value_or(Offset{0}));
+  const Offset from = read.plan.request.from;
+  const Hint stop{result.batches.empty() ? from : result.next.base.value_or(from), &segment,
+                  result.next};
+  if (Hint* own = find_hint(from, segment)) {
+    *own = stop;
+  } else if (hints_.size() < kMaxHints) {
+    hints_.push_back(stop);
+  } else {
+    hints_[next_hint_++ % kMaxHints] = stop;
+  }
+  return result.batches;
 }
 
 absl::StatusOr<LargestTimestamp> SegmentList::largest_timestamp_within(Offset from,
@@ -61,6 +103,11 @@ absl::StatusOr<LargestTimestamp> SegmentList::largest_timestamp_within(Offset fr
     if (largest.timestamp >= best.timestamp) best = largest;
   }
   return best;
+}
+
+void SegmentList::forget_positions() {
+  hints_.clear();
+  ++layout_;
 }
 
 void SegmentList::erase(size_t from, size_t to) {
