@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -129,13 +130,17 @@ void ProducerState::leader_changed(Producer& producer, LeaderEpoch epoch) {
 std::optional<storage::AbortedTransaction> ProducerState::apply(
     const kafka::BatchView& batch, Offset base, WallTime now, std::optional<LeaderEpoch> stamped) {
   if (!batch.has_producer()) return std::nullopt;
-  Producer& producer = producers_[batch.producer_id().value()];
+  const auto [place, is_new] = producers_.try_emplace(batch.producer_id().value());
+  Producer& producer = place->second;
+  if (is_new && expiry_queue_.size() + 1 == producers_.size()) queue_for_expiry(now, place->first);
+  if (now < producer.seen) expiry_queue_.clear();  // the clock went back
   std::optional<storage::AbortedTransaction> aborted;
   if (batch.control()) {
     if (const auto marker = kafka::read_marker(batch)) {
       aborted = end_transaction(producer, *marker, base);
       if (forgets_copied_producers(*marker)) {
         absl::erase_if(producers_, [](const auto& one) { return !one.second.in_transaction(); });
+        expiry_queue_.clear();
         has_ended_copy_ = true;
         return aborted;
       }
@@ -182,17 +187,20 @@ void ProducerState::forget_deleted_transactions(Offset log_start) {
   for (auto& [id, producer] : producers_) {
     if (!producer.in_transaction() || producer.newest >= log_start) continue;
     transactions_.forget(std::exchange(producer.transaction_start, kNoOffset));
+    expiry_queue_.clear();
   }
 }
 
 void ProducerState::clear() {
   producers_.clear();
+  expiry_queue_.clear();
   transactions_ = {};
   guards_from_ = Offset{0};
   has_ended_copy_ = false;
 }
 
 void ProducerState::keep_from(const ProducerState& earlier, bool open_transactions) {
+  expiry_queue_.clear();
   for (const auto& [id, known] : earlier.producers_) {
     Producer& producer = producers_[id];
     Offset open_at = producer.transaction_start;
@@ -212,6 +220,7 @@ void ProducerState::keep_from(const ProducerState& earlier, bool open_transactio
 
 void ProducerState::inherit(const ProducerState& whole, Offset below) {
   if (has_ended_copy_) return;  // all earlier batches are another cluster's
+  expiry_queue_.clear();
   for (const auto& [id, known] : whole.producers_) {
     const auto later = std::ranges::find_if(
         known.history, [&](const ProducedBatch& batch) { return batch.last_offset >= below; });
@@ -259,6 +268,7 @@ std::vector<int64_t> ProducerState::longest_idle(size_t count) const {
 }
 
 void ProducerState::forget_silent_ones() {
+  expiry_queue_.clear();
   for (const int64_t id : longest_idle(producers_.size())) {
     before_forgetting(producers_.at(id));
     producers_.erase(id);
@@ -279,13 +289,34 @@ bool ProducerState::evicts_only_idle(WallTime since, WallTime loaded) const {
   });
 }
 
-void ProducerState::expire(WallTime now, std::chrono::milliseconds expiry) {
-  absl::erase_if(producers_, [&](const auto& entry) {
-    const Producer& producer = entry.second;
-    if (now - producer.seen < expiry || producer.in_transaction()) return false;
-    before_forgetting(producer);
-    return true;
-  });
+void ProducerState::queue_for_expiry(WallTime seen, int64_t id) {
+  expiry_queue_.emplace_back(seen, id);
+  std::ranges::push_heap(expiry_queue_, std::greater());
+}
+
+size_t ProducerState::expire(WallTime now, std::chrono::milliseconds expiry) {
+  size_t examined = 0;
+  if (expiry_queue_.empty()) {
+    for (const auto& [id, producer] : producers_) queue_for_expiry(producer.seen, id);
+    examined = producers_.size();
+  }
+  std::vector<std::pair<WallTime, int64_t>> kept;
+  for (; !expiry_queue_.empty() && now - expiry_queue_.front().first >= expiry; ++examined) {
+    std::ranges::pop_heap(expiry_queue_, std::greater());
+    const int64_t id = expiry_queue_.back().second;
+    expiry_queue_.pop_back();
+    const Producer& producer = producers_.at(id);
+    if (now - producer.seen < expiry) {
+      kept.emplace_back(producer.seen, id);
+    } else if (producer.in_transaction()) {
+      kept.emplace_back(now, id);  // its marker will be later
+    } else {
+      before_forgetting(producer);
+      producers_.erase(id);
+    }
+  }
+  for (const auto& [seen, id] : kept) queue_for_expiry(seen, id);
+  return examined;
 }
 
 absl::flat_hash_map<int64_t, Offset> ProducerState::ends() const {

@@ -22,6 +22,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/partition/producers/open_transactions.h"
@@ -84,8 +85,8 @@ class ProducerState {
   std::optional<storage::AbortedTransaction> apply(
       const kafka::BatchView& batch, Offset base, WallTime now,
       std::optional<LeaderEpoch> stamped = std::nullopt);
-  // Forgets producers that have been idle for `expiry`.
-  void expire(WallTime now, std::chrono::milliseconds expiry);
+  // Forgets producers that have been idle for `expiry`. Returns how many producers it examined.
+  size_t expire(WallTime now, std::chrono::milliseconds expiry);
   // Forgets open transactions whose batches are all below `log_start`. A replica that copies the
   // log cannot know of them either. The producer's next batch opens the transaction again.
   void forget_deleted_transactions(Offset log_start);
@@ -158,9 +159,14 @@ class ProducerState {
   std::vector<int64_t> longest_idle(size_t count) const;
   void forget_silent_ones();
   void before_forgetting(const Producer& producer);
+  void queue_for_expiry(WallTime seen, int64_t id);
 
   size_t max_producers_;
   absl::flat_hash_map<int64_t, Producer> producers_;
+  // A min-heap with one entry for each producer: a time no later than its `seen`, and its id.
+  // Appends do not update it. Any other change of producers_ empties it, and expire() then rebuilds
+  // it.
+  std::vector<std::pair<WallTime, int64_t>> expiry_queue_;
   OpenTransactions transactions_;
   bool has_ended_copy_ = false;  // since the last snapshot was read
   Offset guards_from_{0};        // a guard from a shorter log is out of date

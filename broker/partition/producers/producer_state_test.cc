@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <deque>
+#include <map>
 #include <random>
 #include <vector>
 
@@ -120,6 +121,51 @@ TEST(ProducerState, AProducerIsForgottenAfterItsSilence) {
   EXPECT_EQ(state.size(), 1u);
   state.expire(kNow + std::chrono::milliseconds(1000), std::chrono::milliseconds(1000));
   EXPECT_EQ(state.size(), 0u);
+}
+
+TEST(ProducerState, ExpiryExaminesOnlyTheProducersThatAreDue) {
+  using std::chrono::milliseconds;
+  for (const int count : {200, 2000}) {
+    ProducerState state(10'000);
+    for (int i = 0; i < count; ++i) {
+      state.apply(view(batch(i, 0, 0, 1, i)), Offset{i}, kNow + milliseconds(i));
+    }
+    const milliseconds expiry(5000);
+    state.apply(view(batch(3, 0, 1, 1, count)), Offset{count}, kNow + milliseconds(4000));
+    EXPECT_EQ(state.expire(kNow + milliseconds(4999), expiry), 0u);
+    EXPECT_EQ(state.expire(kNow + milliseconds(5009), expiry), 10u);
+    EXPECT_EQ(state.size(), static_cast<size_t>(count - 9));
+    state.expire(kNow + milliseconds(8999), expiry);
+    EXPECT_EQ(state.size(), 1u);
+    state.expire(kNow + milliseconds(9000), expiry);
+    EXPECT_EQ(state.size(), 0u);
+  }
+}
+
+TEST(ProducerState, ExpiryIsExactAfterEvictionsSnapshotsAndClockSteps) {
+  using std::chrono::milliseconds;
+  const milliseconds expiry(100);
+  std::mt19937 random(1);
+  ProducerState state(20);
+  std::map<int64_t, WallTime> seen;
+  WallTime now = kNow;
+  for (int offset = 0; offset < 5000; ++offset) {
+    now += milliseconds(random() % 50 == 0 ? -30 : static_cast<int>(random() % 9));
+    const auto id = static_cast<int64_t>(random() % 60);
+    state.apply(view(batch(id, 0, 0, 1, offset)), Offset{offset}, now);
+    seen[id] = now;
+    if (random() % 200 == 0) {
+      ASSERT_TRUE(state.restore(state.snapshot(), now).ok());
+      for (auto& [other, time] : seen) time = now;
+    }
+    if (random() % 3 != 0) continue;
+    const auto before = state.ends();
+    state.expire(now, expiry);
+    const auto after = state.ends();
+    for (const auto& [other, end] : before) {
+      ASSERT_EQ(after.contains(other), now - seen[other] < expiry) << other << " at " << offset;
+    }
+  }
 }
 
 TEST(ProducerState, TheNumberOfProducersIsBoundedAndTheMostRecentStay) {
