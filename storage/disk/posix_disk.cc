@@ -153,7 +153,7 @@ class PosixDisk::Syncs {
     return taken;
   }
   void overlap(size_t count, absl::FunctionRef<void(size_t)> call) EXCLUDES(mutex_) {
-    overlap_calls(count, call, [this] {
+    helpers_.run(count, call, [this] {
       MutexLock lock(mutex_);
       return latency_;
     });
@@ -193,6 +193,7 @@ class PosixDisk::Syncs {
   }
 
   SpareDescriptor spare_;
+  OverlapPool helpers_;
   mutable Mutex mutex_;
   absl::Status failure_ GUARDED_BY(mutex_);
   SyncActivity activity_ GUARDED_BY(mutex_);
