@@ -8,6 +8,7 @@
 #include "broker/scrub/broker_peers.h"
 #include "common/status.h"
 #include "storage/directory/state_files.h"
+#include "storage/log/resources.h"
 
 namespace barnabas::directories {
 namespace {
@@ -68,6 +69,8 @@ void LogDir::make_replicas(const ReplicaWiring& wiring, Random& random) {
   options.environment.disk = &seams_.disk;
   options.environment.tail_kept = &storage_->state().tail_kept;
   options.environment.transactions_enabled = &level_.transactions();
+  open_files_ =
+      options.environment.log_options.resources->files().limit() / config_.directories.size();
   options.background = config_.compaction ? seams_.background_loop : nullptr;
   options.files = seams_.files_loop;
   options.upkeep = seams_.upkeep_loop;
@@ -84,7 +87,7 @@ void LogDir::drop_replicas() {
 absl::Status LogDir::recover(Random& random) {
   RETURN_IF_ERROR(replicas_->recover(last_stop_.clean()));
   return storage_->begin_journal(
-      config_.journal_bytes, random,
+      config_.journal_bytes, open_files_, random,
       seams_.background_loop != nullptr ? *seams_.background_loop : seams_.disk_loop);
 }
 

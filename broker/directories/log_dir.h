@@ -122,6 +122,7 @@ class LogDir {
   std::atomic<bool> online_ = false;
   std::atomic<bool> cordoned_ = false;
   bool is_new_disk_ = false;
+  size_t open_files_ = 0;  // this directory's share of the broker's open segment files
   // Before the members that use it, so that it outlives them and their jobs.
   std::unique_ptr<partition::LogDirStorage> storage_;
   proto::LastStop last_stop_;

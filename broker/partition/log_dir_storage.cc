@@ -21,6 +21,8 @@ namespace {
 
 // A journal file takes at most 1/64 of the file system.
 constexpr uint64_t kJournalDiskDivisor = 64;
+// A journal file takes this many logs even if the directory's share of open files is smaller.
+constexpr size_t kMinJournalLogs = 1024;
 constexpr char kVanished[] = "its files are gone or unreadable";
 
 // Free space is checked once a second, so the reserve must outlast one second of full load.
@@ -126,10 +128,12 @@ absl::StatusOr<std::vector<ReplicaDirectory>> LogDirStorage::find_replicas() {
   return found;
 }
 
-absl::Status LogDirStorage::begin_journal(uint64_t bytes, Random& random, Executor& maker) {
+absl::Status LogDirStorage::begin_journal(uint64_t bytes, size_t open_files, Random& random,
+                                          Executor& maker) {
   if (bytes == 0) return absl::OkStatus();
   storage::JournalOptions options;
   options.directory = path();
+  options.max_logs = std::max(open_files, kMinJournalLogs);
   ASSIGN_OR_RETURN(const storage::Space space, disk_.space(path()));
   options.file_bytes = std::min<uint64_t>(bytes, space.total_bytes / kJournalDiskDivisor);
   ASSIGN_OR_RETURN(auto journal, storage::Journal::open(disk_, random, std::move(options)));

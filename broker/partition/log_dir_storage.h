@@ -81,7 +81,8 @@ class LogDirStorage {
   // Lists the replicas, restores their damaged topic ids, and recreates missing sole replicas.
   absl::StatusOr<std::vector<ReplicaDirectory>> find_replicas();
   // `bytes`: the most that a journal file takes; 0: no journal. `maker` creates the files.
-  absl::Status begin_journal(uint64_t bytes, Random& random, Executor& maker);
+  // `open_files`: this directory's share of the broker's open segment files.
+  absl::Status begin_journal(uint64_t bytes, size_t open_files, Random& random, Executor& maker);
   // See Partitions::restore_files(). Thread-safe after recovery.
   uint64_t restore_files();
 

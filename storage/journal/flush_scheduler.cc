@@ -1,5 +1,6 @@
 #include "storage/journal/flush_scheduler.h"
 
+#include <absl/container/flat_hash_set.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -195,20 +196,31 @@ void FlushScheduler::State::collect_within_limit(
     client->queued_.store(false);
     collect(client, round);
   };
+  // A log that may not fit waits for the next round, which costs less than a sync of its own.
+  const size_t for_one = std::min(round.room / 8, kEntryHeaderBytes + kMaxJournaledBytes);
+  const size_t for_backlog = backlog.empty() ? 0 : round.room / 2;
   auto next = clients.begin();
-  for (; next != clients.end() && syncs() < kSyncsPerRound; ++next) add_client(*next);
-  for (; !backlog.empty() && syncs() < 2 * kSyncsPerRound; backlog.pop_front()) {
+  for (; next != clients.end() && syncs() < kSyncsPerRound && round.room >= for_backlog + for_one;
+       ++next) {
+    add_client(*next);
+  }
+  for (; !backlog.empty() && syncs() < 2 * kSyncsPerRound && round.room >= for_one;
+       backlog.pop_front()) {
     add_client(backlog.front());
   }
   backlog.insert(backlog.end(), next, clients.end());
 }
 
 void FlushScheduler::State::sync_old_journal_logs(Round& round) {
-  for (const std::shared_ptr<FlushClient>& client : journal->due(loop.now())) {
-    const bool goes_already =
-        std::any_of(round.participants.begin(), round.participants.end(),
-                    [&](const auto& one) { return one.client == client && !one.ticket.journaled; });
-    if (goes_already) continue;  // a second begin_flush() would wrongly report it as clean
+  const std::vector<std::shared_ptr<FlushClient>> due = journal->due(loop.now(), kSyncsPerRound);
+  if (due.empty()) return;
+  absl::flat_hash_set<const FlushClient*> syncing;
+  for (const Participant& one : round.participants) {
+    if (!one.ticket.journaled) syncing.insert(one.client.get());
+  }
+  for (const std::shared_ptr<FlushClient>& client : due) {
+    // A second begin_flush() would wrongly report it as clean.
+    if (syncing.contains(client.get())) continue;
     const size_t before = round.participants.size();
     round.room = 0;
     collect(client, round);
@@ -260,7 +272,7 @@ void FlushScheduler::State::end_round(std::vector<Participant> round, const absl
     MutexLock lock(mutex);
     if (stopped) return;
     const bool has_due_logs =
-        journal != nullptr && failure.ok() && !journal->due(loop.now()).empty();
+        journal != nullptr && failure.ok() && !journal->due(loop.now(), 1).empty();
     busy = !dirty.empty() || !backlog.empty() || has_due_logs;
     if (busy) return begin_round_on(dirty.empty() || newest == nullptr ? loop : *newest);
     if (journal != nullptr && journal->holds_rounds() && !std::exchange(timer_set, true)) {

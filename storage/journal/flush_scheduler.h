@@ -9,8 +9,9 @@
 // Other appends are synced in their own files. Each round also syncs a few logs whose older records
 // are durable only in the journal.
 //
-// A round is bounded by kSyncsPerRound. Further clients wait in a backlog, and each later round
-// adds as many syncs for them, so a burst over many logs delays a busy log by one round only.
+// A round is bounded by kSyncsPerRound, and by its room in the journal. Further clients wait in a
+// backlog. Each later round adds as many syncs for them and leaves them half of its room, so a
+// burst over many logs delays a busy log by one round only.
 //
 // A completion carries (log incarnation, truncation generation, end) as they were when the round
 // began (S17): the client drops it if the generation has moved.
@@ -35,6 +36,8 @@ namespace barnabas::storage {
 class Journal;
 
 inline constexpr size_t kSyncsPerRound = 512;  // files and directories
+// Named limit: larger flushes bypass the journal, so their data is written only once.
+inline constexpr size_t kMaxJournaledBytes = size_t{32} << 10;
 
 struct FlushTicket {
   uint64_t incarnation = 0;       // of the log object and its directory

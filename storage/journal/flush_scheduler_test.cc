@@ -314,6 +314,74 @@ TEST_F(FlushScheduling, TheNextRoundBeginsWhereWhatCameMeanwhileIsServed) {
   EXPECT_TRUE(second->began_on_io);
 }
 
+// Appends of one size, and a count of the syncs of its own file.
+class CountingClient final : public FlushClient {
+ public:
+  CountingClient(FilePtr file, Buffer batch) : file_(std::move(file)), batch_(std::move(batch)) {}
+  std::optional<FlushWork> begin_flush(size_t journal_room) override {
+    const bool journaled = journal_room >= batch_.size();
+    FlushWork work = small_work(file_, journaled);
+    if (journaled) work.journal->batches = batch_;
+    return work;
+  }
+  void flushed(const FlushTicket& ticket, const absl::Status& status) override {
+    EXPECT_TRUE(status.ok()) << status;
+    ++(ticket.journaled ? journaled_flushes : syncs);
+  }
+  int journaled_flushes = 0;
+  int syncs = 0;
+
+ private:
+  const FilePtr file_;
+  const Buffer batch_;
+};
+
+class JournalLoad : public FlushScheduling, public testing::WithParamInterface<size_t> {
+ protected:
+  JournalLoad() {
+    scheduler_.use(*Journal::open(disk_, *seeded_random(1), {.directory = "/d"}), loop_);
+    // The first rounds create the journal's files.
+    const auto first = make_clients(1, 1);
+    for (int round = 0; round < 4; ++round) {
+      scheduler_.dirty(first[0]);
+      simulation_.run_for(milliseconds(25));
+    }
+  }
+  std::vector<std::shared_ptr<CountingClient>> make_clients(size_t count, size_t batch_bytes) {
+    const FilePtr file = *disk_.open("/d/log", OpenMode::kCreate);
+    const Buffer batch = Buffer::own(std::string(batch_bytes, 'b'));
+    std::vector<std::shared_ptr<CountingClient>> clients(count);
+    for (auto& one : clients) one = std::make_shared<CountingClient>(file, batch);
+    return clients;
+  }
+};
+
+TEST_P(JournalLoad, SmallBatchesNeedNoSyncOfTheirLogs) {
+  const auto clients = make_clients(GetParam(), 200);
+  const uint64_t before = disk_.syncs_completed();
+  for (size_t batch = 0; batch < 9000; ++batch) {
+    scheduler_.dirty(clients[batch % clients.size()]);
+    if (batch % 50 == 49) simulation_.run_for(milliseconds(11));
+  }
+  EXPECT_EQ(disk_.syncs_completed() - before, 9000u / 50);
+  for (const auto& one : clients) ASSERT_EQ(one->syncs, 0);
+  // Each log is synced once, when the file is old.
+  simulation_.run_for(2 * JournalOptions().age);
+  for (const auto& one : clients) ASSERT_EQ(one->syncs, 1);
+}
+
+TEST_P(JournalLoad, LogsThatDoNotFitIntoARoundWaitForTheNext) {
+  const auto clients = make_clients(GetParam(), 4000);
+  for (const auto& one : clients) scheduler_.dirty(one);
+  simulation_.run_for(milliseconds(200));
+  for (const auto& one : clients) {
+    ASSERT_EQ(one->journaled_flushes, 1);
+    ASSERT_EQ(one->syncs, 0);
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Partitions, JournalLoad, testing::Values(300, 3000));
+
 TEST(FlushScheduler, OnARealDiskWithManyThreadsEverythingBecomesDurable) {
   const char* base = std::getenv("TEST_TMPDIR");
   const std::string root = std::string(base != nullptr ? base : "/tmp") + "/flush_threads";

@@ -19,7 +19,7 @@ namespace {
 // Named limits: a round takes at most 1 / kRoundsAtLeast of a file, and at most kRoundBytes.
 constexpr uint64_t kRoundsAtLeast = 16;
 constexpr uint64_t kLeastBytes = uint64_t{256} << 10;
-constexpr uint64_t kRoundBytes = uint64_t{256} << 10;
+constexpr uint64_t kRoundBytes = uint64_t{4} << 20;
 constexpr uint64_t kWrittenAtOnce = uint64_t{1} << 20;
 constexpr Duration kTryAgain = std::chrono::seconds(10);
 
@@ -91,7 +91,7 @@ size_t Journal::room(Instant now) {
   const auto is_full = [&] {
     // A round with its headers and the padding.
     return current_->position + 2 * round_bytes_ > options_.file_bytes ||
-           current_->logs.size() >= kLogs;
+           current_->logs.size() >= options_.max_logs;
   };
   if (current_.has_value() && current_->rounds == 0) current_->begun = now;
   if (current_.has_value() && !old_.has_value()) {
@@ -107,7 +107,12 @@ void Journal::set_old(Instant since) {
   old_logs_ = old_->logs.size();
   if (old_->rounds > 0) end_ = {old_->use.number, old_->rounds};
   in_current_.clear();
+  index_old_logs();
   if (old_->logs.empty()) recycle();
+}
+
+void Journal::index_old_logs() {
+  for (size_t i = 0; i < old_->logs.size(); ++i) in_old_[old_->logs[i].get()] = i;
 }
 
 void Journal::begin_file(Instant now) {
@@ -136,6 +141,8 @@ const char* Journal::check_invariants() {
   invariants_.require(files <= 2, "the journal has more than two files");
   invariants_.require(!is_disabled_ || (!current_ && spares_.empty()),
                       "a disabled journal has a file to write to");
+  invariants_.require(in_old_.size() == (old_ ? old_->logs.size() : 0),
+                      "the journal has lost track of a log of its old file");
   if (!current_.has_value()) return invariants_.broken();
   invariants_.require(current_->position <= options_.file_bytes,
                       "a journal round passes the end of its file");
@@ -172,7 +179,7 @@ void Journal::synced() {
 
 // Spreads the syncs evenly, so that a round usually waits for at most one. All logs are due once
 // the current file is half full, or a third of `age` has passed.
-std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now) const {
+std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now, size_t at_most) const {
   if (!old_.has_value()) return {};
   const auto part = [](auto done, auto whole) {
     return static_cast<double>(done) / static_cast<double>(whole);
@@ -182,18 +189,18 @@ std::vector<std::shared_ptr<FlushClient>> Journal::due(Instant now) const {
   const double waited = part((now - old_since_).count(), (options_.age / 3).count());
   const double open = std::clamp(1.0 - std::max(written, waited), 0.0, 1.0);
   const auto may_wait = static_cast<size_t>(open * static_cast<double>(old_logs_));
-  const size_t count = old_->logs.size() - std::min(may_wait, old_->logs.size());
+  const size_t count = std::min(at_most, old_->logs.size() - std::min(may_wait, old_->logs.size()));
   return {old_->logs.end() - static_cast<std::ptrdiff_t>(count), old_->logs.end()};
 }
 
 void Journal::log_synced(const FlushClient* log) {
-  if (!old_.has_value()) return;
+  const auto found = in_old_.find(log);
+  if (found == in_old_.end()) return;
   std::vector<std::shared_ptr<FlushClient>>& logs = old_->logs;
-  // Search from the end, where the logs that due() returns are.
-  const auto found =
-      std::find_if(logs.rbegin(), logs.rend(), [log](const auto& one) { return one.get() == log; });
-  if (found == logs.rend()) return;
-  *found = std::move(logs.back());
+  const size_t position = found->second;
+  in_old_.at(logs.back().get()) = position;
+  in_old_.erase(found);
+  std::swap(logs[position], logs.back());
   logs.pop_back();
 }
 
@@ -219,7 +226,10 @@ void Journal::disable(const absl::Status& why) {
   spares_.clear();
   if (!current_.has_value()) return;
   if (!old_.has_value()) return set_old(Instant{});
-  std::move(current_->logs.begin(), current_->logs.end(), std::back_inserter(old_->logs));
+  for (std::shared_ptr<FlushClient>& log : current_->logs) {
+    if (!in_old_.contains(log.get())) old_->logs.push_back(std::move(log));
+  }
+  index_old_logs();
   current_.reset();
 }
 

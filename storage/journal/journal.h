@@ -14,6 +14,7 @@
 
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -43,13 +44,12 @@ struct JournalOptions {
   // After this time a file's logs are synced even if it is not full, so that recovery points
   // advance and little is left to replay after a crash.
   Duration age{std::chrono::seconds(30)};
+  // Named limit: a file counts as full with this many logs, as each unsynced log holds a file open.
+  size_t max_logs = 4096;
 };
 
 class Journal {
  public:
-  // Named limit: a file counts as full with this many logs, as each unsynced log holds a file open.
-  static constexpr size_t kLogs = 1024;
-
   // Preserves existing journal files.
   static absl::StatusOr<std::unique_ptr<Journal>> open(Disk& disk, Random& random,
                                                        JournalOptions options);
@@ -75,7 +75,7 @@ class Journal {
   void synced();
 
   // The logs of the old file that this round must sync, so that the file can be reused in time.
-  std::vector<std::shared_ptr<FlushClient>> due(Instant now) const;
+  std::vector<std::shared_ptr<FlushClient>> due(Instant now, size_t at_most = SIZE_MAX) const;
   bool is_done() const { return !old_.has_value() || old_->logs.empty(); }
   // Reports that everything `log` had at its last begin_flush() is durable in its own files.
   void log_synced(const FlushClient* log);
@@ -106,6 +106,7 @@ class Journal {
   Journal(Disk& disk, Random& random, JournalOptions options, uint64_t next_number);
   std::string path(const JournalUse& use) const;
   void set_old(Instant since);
+  void index_old_logs();
   void begin_file(Instant now);
   void add_spare(const std::string& name, FilePtr file);
   void recycle();
@@ -113,8 +114,9 @@ class Journal {
 
   Disk& disk_;
   const JournalOptions options_;
-  const size_t round_bytes_;                            // the most that one round holds
-  absl::flat_hash_set<const FlushClient*> in_current_;  // current_->logs as a set
+  const size_t round_bytes_;                                // the most that one round holds
+  absl::flat_hash_set<const FlushClient*> in_current_;      // current_->logs as a set
+  absl::flat_hash_map<const FlushClient*, size_t> in_old_;  // positions in old_->logs
   const std::unique_ptr<Random> random_;
   uint64_t next_number_;
   JournalEnd end_;  // of the most recently finished file

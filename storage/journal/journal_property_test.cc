@@ -32,6 +32,7 @@ using std::chrono::milliseconds;
 
 constexpr char kHome[] = "/data";
 constexpr int kLogs = 5;
+constexpr int kManyLogs = 24;  // their appends can exceed one round
 
 // A replica reduced to its log, and to a memory of what it should hold.
 class Replica final : public FlushClient {
@@ -80,7 +81,11 @@ class Replica final : public FlushClient {
 
 class World {
  public:
-  explicit World(uint64_t seed) : random_(seeded_random(seed)), simulation_(seed) {
+  World(uint64_t seed, size_t logs)
+      : logs_(logs),
+        random_(seeded_random(seed)),
+        simulation_(seed),
+        recovery_points_(logs, Offset{0}) {
     EXPECT_TRUE(disk_.make_directories(kHome).ok());
     EXPECT_TRUE(disk_.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     start({});
@@ -88,7 +93,7 @@ class World {
 
   void run(int steps) {
     for (int step = 0; step < steps && !testing::Test::HasFailure(); ++step) {
-      const size_t which = random_->below(kLogs);
+      const size_t which = random_->below(logs_);
       const std::shared_ptr<Replica>& replica = replicas_[which];
       switch (random_->below(20)) {
         case 0:
@@ -107,6 +112,13 @@ class World {
         case 2:
           replica->append(2, text() + std::string(3000, 'l'), epoch_);
           scheduler_->dirty(replica);
+          break;
+        case 3:
+          for (const std::shared_ptr<Replica>& each : replicas_) {
+            each->append(1, text() + std::string(random_->below(1500), 'b'), epoch_);
+            remember(each->expected());
+            scheduler_->dirty(each);
+          }
           break;
         default:
           replica->append(1 + static_cast<int>(random_->below(3)), text(), epoch_);
@@ -135,7 +147,7 @@ class World {
     disk_.set_sync_latency(microseconds(500));
     const auto tails = read_journals(disk_, kHome);
     ASSERT_TRUE(tails.ok()) << tails.status();
-    for (size_t i = 0; i < kLogs; ++i) {
+    for (size_t i = 0; i < logs_; ++i) {
       LogOptions options;
       options.segment_bytes = 20'000;
       RecoveryHints hints;
@@ -150,6 +162,7 @@ class World {
     ASSERT_TRUE(remove_journals(disk_, kHome).ok());
     scheduler_ = std::make_unique<FlushScheduler>(disk_, *loop_);
     JournalOptions options{.directory = kHome, .file_bytes = 256 << 10, .age = milliseconds(10)};
+    options.max_logs = 1 + random_->below(2 * logs_);
     auto journal = Journal::open(disk_, *random_, options);
     ASSERT_TRUE(journal.ok()) << journal.status();
     scheduler_->use(*std::move(journal), *loop_);
@@ -185,7 +198,7 @@ class World {
 
   void power_cut(bool power) {
     std::vector<std::vector<Replica::Batch>> durable;
-    for (size_t i = 0; i < kLogs; ++i) {
+    for (size_t i = 0; i < logs_; ++i) {
       const std::vector<Replica::Batch>& expected = replicas_[i]->expected();
       std::vector<Replica::Batch>& sure = durable.emplace_back();
       for (size_t j = 0; j < expected.size(); ++j) {
@@ -210,13 +223,14 @@ class World {
   inline static const std::vector<Replica::Batch> kNothing;
   inline static const std::string kNone;
 
+  const size_t logs_;
   const std::unique_ptr<Random> random_;
   Simulation simulation_;
   SimExecutor* loop_ = nullptr;
   MemoryDisk disk_;
   std::unique_ptr<FlushScheduler> scheduler_;
   std::vector<std::shared_ptr<Replica>> replicas_;
-  Offset recovery_points_[kLogs];
+  std::vector<Offset> recovery_points_;
   LeaderEpoch epoch_{2};  // every second one, and the one before it for older records
   int texts_ = 0;
   std::map<std::string, std::string> followed_;  // by a batch: the one before it
@@ -230,7 +244,7 @@ uint64_t seeds() {
 TEST(JournalProperty, S23_DurableRecordsSurviveEveryRestart) {
   for (uint64_t seed = 1; seed <= seeds() && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    World(seed).run(300);
+    World(seed, seed % 10 == 0 ? kManyLogs : kLogs).run(300);
   }
   for (const char* branch :
        {"journal: a start found rounds", "journal: a start brought records back",

@@ -200,7 +200,7 @@ TEST_F(Journals, AnOldFileIsSettledThoughItIsNotFull) {
 
 TEST_F(Journals, AFileThatHasVeryManyLogsIsFull) {
   std::vector<std::shared_ptr<FlushClient>> logs;
-  for (size_t i = 0; i < Journal::kLogs; ++i) logs.push_back(std::make_shared<NoLog>());
+  for (size_t i = 0; i < JournalOptions().max_logs; ++i) logs.push_back(std::make_shared<NoLog>());
   ASSERT_GT(room(), 0u);
   const std::vector<JournalEntry> entries = {entry(kBoard, 1, "v")};
   (void)journal->write(entries, logs);

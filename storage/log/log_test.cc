@@ -440,7 +440,7 @@ TEST_F(Logs, AnIdlePartitionKeepsNoDescriptorBeyondTheLimit) {
   for (const auto& log : logs) {
     ASSERT_TRUE(log->append_as_leader(client_batch(1, "y"), LeaderEpoch{0}, wall(0)).ok());
     const auto work = log->begin_flush(0);
-    EXPECT_EQ(work->set.files.size(), 2u) << "the file as first opened, and as opened again";
+    EXPECT_EQ(work->set.files.size(), 1u) << "an unsynced file is not opened again";
     ASSERT_TRUE(disk_.sync_and_wait(work->set).ok());
     EXPECT_FALSE(log->read(Offset{0}, 1, Offset{2}, true)->empty());
   }

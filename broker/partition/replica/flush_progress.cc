@@ -29,12 +29,11 @@ std::optional<storage::FlushWork> FlushProgress::begin_flush(size_t journal_room
   // A fenced replica still flushes: it may have acknowledged records that only the journal holds.
   if (!replica_.has_log()) return std::nullopt;
   flushing_bytes_ = appended_bytes_;
-  // Named limit: larger flushes bypass the journal, so their data is written only once. So do
-  // flushes in `replicated` mode, where no request waits for the disk.
-  constexpr size_t kJournaled = size_t{32} << 10;
-  if (!replica_.core().durable() || unflushed_bytes() > kJournaled) journal_room = 0;
+  // Flushes in `replicated` mode bypass the journal, because no request waits for the disk.
+  if (!replica_.core().durable() || unflushed_bytes() > storage::kMaxJournaledBytes)
+    journal_room = 0;
   std::optional<storage::FlushWork> work =
-      replica_.log().begin_flush(std::min(journal_room, kJournaled));
+      replica_.log().begin_flush(std::min(journal_room, storage::kMaxJournaledBytes));
   if (work.has_value()) {
     if (work->journal.has_value()) {
       work->journal->log = {replica_.context().id.topic, replica_.context().id.index};

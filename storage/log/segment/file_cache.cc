@@ -8,19 +8,23 @@ namespace barnabas::storage {
 
 absl::StatusOr<FilePtr> FileCache::get(Slot& slot, Disk& disk, OpenMode mode,
                                        absl::FunctionRef<std::string()> path, ColdBytes* cold) {
+  FilePtr file;
   {
     MutexLock lock(mutex_);
     if (slot.file != nullptr) {
       slot.touched = true;
       return slot.file;
     }
+    file = slot.evicted.lock();
   }
-  if (cold != nullptr && !disk.is_name_cached(path())) {
+  if (file == nullptr && cold != nullptr && !disk.is_name_cached(path())) {
     *cold = {.file = nullptr, .disk = &disk, .path = path()};
     return absl::UnavailableError("the file's name is not in memory");
   }
   // Not under the lock: opening may have to read the directory from disk.
-  ASSIGN_OR_RETURN(FilePtr file, disk.open(path(), mode));
+  if (file == nullptr) {
+    ASSIGN_OR_RETURN(file, disk.open(path(), mode));
+  }
   FilePtr evicted;  // closed after the lock is released
   MutexLock lock(mutex_);
   while (ring_.size() >= limit_ && !ring_.empty()) {
@@ -30,7 +34,7 @@ absl::StatusOr<FilePtr> FileCache::get(Slot& slot, Disk& disk, OpenMode mode,
       continue;
     }
     Slot& victim = *ring_[hand_];
-    evicted = victim.file;
+    victim.evicted = evicted = victim.file;
     remove(victim);
   }
   slot.file = file;
@@ -44,6 +48,7 @@ void FileCache::forget(Slot& slot) {
   FilePtr closed;
   MutexLock lock(mutex_);
   closed = slot.file;
+  slot.evicted.reset();
   if (slot.file != nullptr) remove(slot);
 }
 

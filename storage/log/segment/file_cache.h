@@ -33,6 +33,8 @@ class FileCache {
    private:
     friend class FileCache;
     FilePtr file;
+    // Reused while a log or a reader holds it, so that a file never has two descriptors.
+    std::weak_ptr<File> evicted;
     size_t position = 0;  // in the ring, if file != nullptr
     bool touched = false;
   };
@@ -46,6 +48,7 @@ class FileCache {
   // Call before a slot is destroyed, or before its path names another file.
   void forget(Slot& slot) EXCLUDES(mutex_);
   size_t open_files() const EXCLUDES(mutex_);
+  size_t limit() const { return limit_; }
 
  private:
   void remove(Slot& slot) REQUIRES(mutex_);
