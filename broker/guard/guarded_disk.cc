@@ -1,5 +1,6 @@
 #include "broker/guard/guarded_disk.h"
 
+#include <absl/container/inlined_vector.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -7,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/buffer_scope.h"
 #include "common/mutex.h"
 #include "common/process/call_thread.h"
 #include "common/status.h"
@@ -117,13 +119,15 @@ class GuardedDisk::GuardedFile final : public storage::File {
         .value_or(0);
   }
   absl::Status write(uint64_t at, absl::Span<const std::string_view> pieces) override {
-    size_t size = 0;
-    for (const std::string_view piece : pieces) size += piece.size();
-    std::string bytes;
-    bytes.reserve(size);
-    for (const std::string_view piece : pieces) bytes.append(piece);
-    return guard_->run([file = file_, at, bytes = std::move(bytes)] {
-      return file->write(at, {std::string_view(bytes)});
+    // Records are shared with their frame. A call that is left behind keeps that frame.
+    BufferChain owned;
+    for (const std::string_view piece : pieces) {
+      if (!piece.empty()) owned.push_back(BufferScope::share_or_copy(piece));
+    }
+    return guard_->run([file = file_, at, owned = std::move(owned)] {
+      absl::InlinedVector<std::string_view, 4> views;
+      for (const Buffer& piece : owned) views.push_back(piece.view());
+      return file->write(at, views);
     });
   }
   absl::Status truncate(uint64_t size) override {

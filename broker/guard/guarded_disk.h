@@ -2,7 +2,7 @@
 //
 // Even a write to the page cache blocks when the file system's journal hangs, and the writer holds
 // a network thread and a partition's lock. So each call runs on a companion thread of its caller,
-// on copies of its arguments. If it waits for `limit` while no sync returns, the disk is given up:
+// and owns its arguments. If it waits for `limit` while no sync returns, the disk is given up:
 // the waiting calls and all later ones return kInternal, as after an I/O error.
 //
 // A call that was left behind may still take effect. That is safe because no later call reaches the

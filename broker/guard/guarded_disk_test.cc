@@ -8,6 +8,7 @@
 
 #include <future>
 
+#include "common/buffer_scope.h"
 #include "common/net/event_loop.h"
 #include "storage/disk/posix_disk.h"
 
@@ -73,6 +74,18 @@ TEST_F(GuardedDiskTest, ASoundDiskWorksAsWithoutTheGuard) {
   EXPECT_TRUE(absl::IsNotFound(disk.unlink(path("a/b/file"))));
   ASSERT_TRUE(disk.remove_directory(path("a")).ok());
   EXPECT_FALSE(disk.exists(path("a")));
+}
+
+TEST_F(GuardedDiskTest, AWriteTakesPiecesOfAFrameAndOthersInOrder) {
+  const storage::FilePtr file =
+      *guarded(std::chrono::hours(1)).open(path("file"), OpenMode::kCreate);
+  const Buffer frame = Buffer::own("header records");
+  {
+    const BufferScope scope(frame);
+    ASSERT_TRUE(file->write(0, {"stamp ", "", frame.view().substr(7), "!"}).ok());
+  }
+  EXPECT_EQ(*storage::read_file(real(), path("file")), "stamp records!");
+  EXPECT_EQ(frame.owner().use_count(), 1);
 }
 
 TEST_F(GuardedDiskTest, AfterACallHasHungNoCallReachesTheDisk) {

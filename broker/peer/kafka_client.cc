@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/buffer_scope.h"
 #include "common/escape.h"
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
@@ -110,6 +111,7 @@ void KafkaClient::frame(Buffer bytes) {
   Call call = std::move(sent_.front());
   sent_.pop_front();
   if (phase_ == Phase::kDraining && sent_.empty()) begin_set_up();
+  const BufferScope scope(bytes);  // for the records that a follower appends
   call.complete(kafka::ResponseHeader().read(in, call.header_version), in);
 }
 

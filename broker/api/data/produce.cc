@@ -25,6 +25,7 @@
 #include "broker/api/table.h"
 #include "broker/clients/account.h"
 #include "broker/registry/service/service.h"
+#include "common/buffer_scope.h"
 #include "common/topic_names.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
@@ -310,6 +311,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
     return std::make_shared<HeldBatches>(services_, request, message, deadline, allowance);
   };
   std::shared_ptr<HeldBatches> held = HeldBatches::needed(request, message) ? hold() : nullptr;
+  const BufferScope scope(request.frame);  // for the records that are appended
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const std::string_view name = message.topic_data[t].name;
     const bool is_exempt =
