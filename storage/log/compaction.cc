@@ -18,6 +18,7 @@
 #include "kafka/records/marker.h"
 #include "kafka/records/record.h"
 #include "kafka/records/stamp.h"
+#include "storage/log/latest_offsets.h"
 #include "storage/log/segment/batch_scanner.h"
 #include "storage/log/segment/file_names.h"
 #include "storage/log/segment/segment_index.h"
@@ -30,8 +31,6 @@ namespace {
 constexpr size_t kPieceBytes = size_t{4} << 20;
 // Named limit, whatever segment.bytes allows.
 constexpr uint64_t kMergedBytesMax = uint64_t{1} << 30;
-
-absl::string_view key_of(std::string_view key) { return {key.data(), key.size()}; }
 
 // The parsed records of a batch. Valid as long as the batch is.
 class Contents {
@@ -243,7 +242,7 @@ class Compactor {
     return to;
   }
 
-  bool stays(const kafka::BatchView& batch, const kafka::RecordView& record) const {
+  bool stays(const kafka::BatchView& batch, const kafka::RecordView& record) {
     if (!record.key.has_value()) return true;  // nothing can replace it
     if (latest_.replaced(*record.key, record.offset)) return false;
     if (record.value.has_value()) return true;
@@ -472,17 +471,6 @@ class Compactor {
 };
 
 }  // namespace
-
-void LatestOffsets::add(std::string_view key, Offset offset) {
-  const auto [entry, fresh] = latest_.insert_or_assign(std::string(key), offset);
-  // The key's bytes, plus the memory per entry of a half-full table.
-  if (fresh) bytes_ += key.size() + 2 * sizeof(*entry);
-}
-
-bool LatestOffsets::replaced(std::string_view key, Offset offset) const {
-  const auto entry = latest_.find(key_of(key));
-  return entry != latest_.end() && entry->second > offset;
-}
 
 absl::StatusOr<CompactionResult> compact(const CompactionJob& job) { return Compactor(job).run(); }
 

@@ -38,23 +38,6 @@
 
 namespace barnabas::storage {
 
-// Maps each key to the offset of its last record. Stores whole keys, so keys never collide.
-class LatestOffsets {
- public:
-  // `bytes_max`: approximate memory limit (log.cleaner.dedupe.buffer.size).
-  explicit LatestOffsets(size_t bytes_max) : bytes_max_(bytes_max) {}
-
-  void add(std::string_view key, Offset offset);
-  bool full() const { return bytes_ >= bytes_max_; }
-  // Is there a later record with the key of the one at `offset`?
-  bool replaced(std::string_view key, Offset offset) const;
-
- private:
-  const size_t bytes_max_;
-  size_t bytes_ = 0;
-  absl::flat_hash_map<std::string, Offset> latest_;
-};
-
 struct CompactionJob {
   Disk& disk;
   const CompactionPlan& plan;
