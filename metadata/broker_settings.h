@@ -184,13 +184,15 @@ struct BrokerSettings {
           "Interval between checks for logs to compact.", .min = 1, .max = kYearInMs,
           .change = KeyChange::kRuntime, .kafka_min = 0);
   SETTING(size_t, compaction_keys_bytes, "log.cleaner.dedupe.buffer.size", kLong, "134217728",
-          "Memory for keys in one compaction pass.", .min = 1 << 20, .max = int64_t{1} << 40,
-          .change = KeyChange::kRuntime, .kafka_min = 0);
+          "Memory for keys, which the compaction threads divide. A MiB holds 36,000 keys.",
+          .min = 1 << 20, .max = int64_t{1} << 40, .change = KeyChange::kRuntime, .kafka_min = 0);
   SETTING(int64_t, compaction_bytes_per_second, "log.cleaner.io.max.bytes.per.second", kDouble,
           "1.7976931348623157E308",
-          "Average rate of compaction's reads and writes. Compaction pauses between partitions, "
-          "not within one.",
-          .min = 1, .change = KeyChange::kRuntime);
+          "Rate of compaction's reads and writes, for all its threads together.", .min = 1,
+          .change = KeyChange::kRuntime);
+  SETTING(size_t, compaction_threads, "log.cleaner.threads", kInt, "1",
+          "Threads that compact, divided among the log directories. Each directory gets 1 to 64.",
+          .min = 0, .max = INT32_MAX, .change = KeyChange::kRuntime);
   SETTING(size_t, scrub_bytes_per_second, "log.scrub.bytes.per.second", kLong, "4194304",
           "Rate at which the scrubber reads segments to find damage; 0: only reads find it.",
           .min = 0, .max = int64_t{1} << 40);

@@ -30,7 +30,6 @@ constexpr ConfigKey kIgnoredAtRuntime[] = {
     ignored("group.coordinator.cached.buffer.max.bytes", KeyType::kInt, kNotNeededHere, 1),
     ignored("log.cleaner.io.buffer.load.factor", KeyType::kDouble, kNotNeededHere, 0, 1),
     ignored("log.cleaner.io.buffer.size", KeyType::kInt, kNotNeededHere, 0),
-    ignored("log.cleaner.threads", KeyType::kInt, kNotNeededHere, 0),
     ignored("metric.reporters", KeyType::kList, kNoJava),
     ignored("num.io.threads", KeyType::kInt, kNotNeededHere, 1),
     ignored("num.recovery.threads.per.data.dir", KeyType::kInt, kNotNeededHere, 1),

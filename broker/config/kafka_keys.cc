@@ -53,7 +53,6 @@ constexpr KafkaKey kKafkaKeys[] = {
     {"leader.imbalance.check.interval.seconds", kLong, "300"},
     {"log.cleaner.io.buffer.load.factor", kDouble, "0.9"},
     {"log.cleaner.io.buffer.size", kInt, "524288"},
-    {"log.cleaner.threads", kInt, "1"},
     {"log.dir.failure.timeout.ms", kLong, "30000"},
     {"log.flush.offset.checkpoint.interval.ms", kInt, "60000"},
     {"log.flush.scheduler.interval.ms", kLong, "9223372036854775807"},

@@ -72,6 +72,7 @@ void LogDir::make_replicas(const ReplicaWiring& wiring, Random& random) {
   open_files_ =
       options.environment.log_options.resources->files().limit() / config_.directories.size();
   options.background = config_.compaction ? seams_.background_loop : nullptr;
+  options.cleaner_loop = seams_.cleaner_loop;
   options.files = seams_.files_loop;
   options.upkeep = seams_.upkeep_loop;
   options.conditions_subject = path_;

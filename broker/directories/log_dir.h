@@ -40,6 +40,9 @@ struct DiskSeams {
   std::function<absl::Status(const absl::Status& why)> give_up = [](const absl::Status& why) {
     return why;
   };
+  // The thread of a further cleaner, numbered from 1, which starts on first use. Called on the
+  // metadata loop. nullptr: all cleaners share background_loop.
+  std::function<Executor&(size_t number)> cleaner_loop = nullptr;
 };
 
 // The parts of the broker that replicas use.

@@ -85,7 +85,7 @@ class LogDirs final : public partition::Partitions, public partition::LogDirAcce
   void stop();
   // Not OK unless every directory that has served is on disk. A thread may then hang.
   absl::Status close();
-  // Ends compaction at the next batch; thread-safe. Before the background loops are stopped.
+  // Ends compaction after its current steps; thread-safe. Before the background loops are stopped.
   void stop_compaction();
   // Destroys them, while the parts in ReplicaWiring still exist.
   void drop_replicas();

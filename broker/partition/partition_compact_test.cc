@@ -17,6 +17,19 @@ class PartitionCompaction : public OneBroker {
     for (int i = 0; i < 200; ++i) EXPECT_EQ(produce(id), kafka::ErrorCode::kNone);
     return id;
   }
+  // One key, in segments of one record each.
+  TopicPartition create_with_bytes(const std::string& name, int kilobytes) {
+    const TopicPartition id = create(name);
+    configure(name, "cleanup.policy", "compact");
+    configure(name, "segment.bytes", "1500");
+    for (int i = 0; i < kilobytes; ++i) {
+      EXPECT_EQ(produce(id, std::string(930, 'k')), kafka::ErrorCode::kNone);
+    }
+    return id;
+  }
+  bool is_compacted(const TopicPartition& id, int kilobytes) {
+    return view(id).size_bytes < uint64_t{300} * static_cast<uint64_t>(kilobytes);
+  }
   PartitionView view(const TopicPartition& id) { return partitions->find(id)->view(); }
 };
 
@@ -96,6 +109,58 @@ TEST_F(PartitionCompaction, ConsumersAreSentOnlyBatchesWithRecords) {
   EXPECT_GE(records, 21);
   EXPECT_LT(records, 50);
   EXPECT_LT(answers, 50);
+}
+
+TEST_F(PartitionCompaction, ThePassesOfAllCleanersTogetherKeepToTheRate) {
+  constexpr uint64_t kRate = 4000;
+  upkeep_settings->compaction_bytes_per_second = kRate;
+  upkeep_settings->compaction_pause = seconds(1);
+  upkeep_settings->cleaners = 2;
+  for (const int kilobytes : {20, 200}) {
+    const TopicPartition one = create_with_bytes("one-" + std::to_string(kilobytes), kilobytes);
+    const TopicPartition two = create_with_bytes("two-" + std::to_string(kilobytes), kilobytes);
+    int passed = 0;
+    for (; !is_compacted(one, kilobytes) || !is_compacted(two, kilobytes); ++passed) {
+      ASSERT_LT(passed, 2 * kilobytes);
+      const uint64_t before = disk.bytes_read();
+      tick_for(seconds(1));
+      // Each cleaner may be a step ahead, and a step ends with a whole batch.
+      ASSERT_LE(disk.bytes_read() - before, kRate + 6000);
+    }
+    // Each log is read for its keys, and most of it again.
+    EXPECT_GE(passed, kilobytes * 3 / 4);
+  }
+}
+
+TEST_F(PartitionCompaction, ALongPassHoldsUpOnlyItsOwnCleaner) {
+  upkeep_settings->compaction_bytes_per_second = 10'000;
+  upkeep_settings->compaction_pause = seconds(1);
+  const TopicPartition large = create_with_bytes("large", 500);
+  tick_for(seconds(2));
+  const TopicPartition small = create_with_bytes("small", 20);
+  tick_for(seconds(20));
+  EXPECT_FALSE(is_compacted(small, 20));
+  EXPECT_TRUE(further_cleaners.empty());
+
+  upkeep_settings->cleaners = 2;
+  tick_for(seconds(20));
+  EXPECT_TRUE(is_compacted(small, 20));
+  EXPECT_FALSE(is_compacted(large, 500));
+  EXPECT_EQ(further_cleaners, std::set<size_t>{1});
+
+  upkeep_settings->compaction_bytes_per_second = uint64_t{1} << 30;
+  tick_for(seconds(2));
+  EXPECT_TRUE(is_compacted(large, 500));
+}
+
+TEST_F(PartitionCompaction, APassEndsWhenItsTopicIsNoLongerCompacted) {
+  upkeep_settings->compaction_bytes_per_second = 1000;
+  const TopicPartition id = create_with_bytes("t", 20);
+  const uint64_t size = view(id).size_bytes;
+  tick_for(seconds(3));
+  configure("t", "cleanup.policy", "delete");
+  tick_for(seconds(100));
+  EXPECT_EQ(view(id).size_bytes, size);
 }
 
 TEST_F(PartitionCompaction, ItEndsWhenTheBrokerStops) {

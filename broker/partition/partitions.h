@@ -65,6 +65,8 @@ struct PartitionsOptions {
   size_t quiet_rechecks = replication::kQuietRechecks;
   // Runs compaction, which blocks on file I/O; nullptr: nothing is compacted.
   Executor* background = nullptr;
+  // As in DiskSeams; nullptr: all cleaners share `background`.
+  std::function<Executor&(size_t number)> cleaner_loop = nullptr;
   replication::LostLeaders* lost_leaders = nullptr;  // told of leaders whose connection breaks
   metadata::ConfigMap topic_defaults = {};           // from this broker's config file
   RecoveryProgress* recovery = nullptr;              // counts the recovered partitions

@@ -61,7 +61,7 @@ class ReplicaManager final : public Partitions {
   replication::RateLimit* leader_throttle() override { return &throttles_.outgoing(); }
   uint64_t restore_files() override { return directory_.restore_files(); }
 
-  // Ends compaction at the next batch; thread-safe. Before the background loop is stopped.
+  // Ends compaction after its current steps; thread-safe. Before the background loop is stopped.
   void stop_compaction() { compaction_.stop(); }
   // A clean stop: closes every log, checkpoints; OK only if everything is on disk.
   absl::Status stop();

@@ -6,7 +6,7 @@
 // lost and retried. Its bytes are kept until the operator lists it in discard.damaged.offsets, or
 // the log start offset passes it.
 //
-// Runs on the loop that also compacts, so the two never work on a segment at the same time.
+// Compaction may copy the same segment meanwhile. The first copy to be swapped in voids the other.
 
 #pragma once
 

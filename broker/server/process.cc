@@ -54,15 +54,26 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
   return tcp;
 }
 
+// On Linux, id 0 means the calling thread.
+void lower_thread_priority() { ::setpriority(PRIO_PROCESS, 0, 10); }
+
 }  // namespace
 
 BrokerProcess::DiskThreads::DiskThreads(const std::string& suffix)
     : syncs("disk" + suffix),
       background("background" + suffix),
       files("files" + suffix),
-      upkeep("upkeep" + suffix) {
-  // Lowers the priority of the background thread only: on Linux, id 0 means the calling thread.
-  background.loop().post([] { ::setpriority(PRIO_PROCESS, 0, 10); });
+      upkeep("upkeep" + suffix),
+      name_suffix(suffix) {
+  background.loop().post(lower_thread_priority);
+}
+
+Executor& BrokerProcess::DiskThreads::cleaner_loop(size_t number) {
+  while (cleaners.size() < number) {
+    const std::string name = "background" + name_suffix + "." + std::to_string(cleaners.size() + 1);
+    cleaners.emplace_back(name).loop().post(lower_thread_priority);
+  }
+  return cleaners[number - 1].loop();
 }
 
 directories::DiskSeams BrokerProcess::DiskThreads::seams() {
@@ -72,7 +83,8 @@ directories::DiskSeams BrokerProcess::DiskThreads::seams() {
           &background.loop(),
           &files.loop(),
           &upkeep.loop(),
-          [this](const absl::Status& why) { return guard != nullptr ? guard->give_up(why) : why; }};
+          [this](const absl::Status& why) { return guard != nullptr ? guard->give_up(why) : why; },
+          std::bind_front(&DiskThreads::cleaner_loop, this)};
 }
 
 BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
@@ -151,6 +163,7 @@ BrokerProcess::~BrokerProcess() {
   }
   if (broker_ != nullptr) broker_->log_dirs().stop_compaction();
   for (DiskThreads& one : disks_) {
+    for (LoopThread& cleaner : one.cleaners) cleaner.stop();
     for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
       thread->stop();
   }

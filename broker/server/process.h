@@ -77,11 +77,14 @@ class BrokerProcess {
   struct DiskThreads {
     explicit DiskThreads(const std::string& suffix);
     directories::DiskSeams seams();
+    Executor& cleaner_loop(size_t number);
 
     LoopThread syncs;
     storage::PosixDisk disk{&syncs.loop()};
     std::unique_ptr<GuardedDisk> guard;  // null with one directory
     LoopThread background, files, upkeep;
+    const std::string name_suffix;
+    std::deque<LoopThread> cleaners;  // beside `background`; the metadata loop starts them
   };
 
   void start(BrokerConfig config, const std::string& host);

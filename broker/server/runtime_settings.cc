@@ -33,6 +33,7 @@ void RuntimeSettings::publish() {
   upkeep_->compaction_bytes_per_second = std::max<uint64_t>(
       static_cast<uint64_t>(current_.compaction_bytes_per_second) / directories_, 1);
   upkeep_->compaction_keys_bytes = current_.compaction_keys_bytes / directories_;
+  upkeep_->cleaners = (current_.compaction_threads + directories_ - 1) / directories_;
 }
 
 void RuntimeSettings::image_changed(const metadata::Image& image, const metadata::Delta& delta) {

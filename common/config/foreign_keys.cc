@@ -21,7 +21,6 @@ constexpr std::string_view kNotNeeded[] = {
     "kafka.metrics.polling.interval.secs",
     "log.cleaner.io.buffer.load.factor",
     "log.cleaner.io.buffer.size",
-    "log.cleaner.threads",
     "metrics.jmx.exclude",
     "metrics.jmx.include",
     "metrics.num.samples",

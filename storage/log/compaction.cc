@@ -4,6 +4,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/string_view.h>
 #include <absl/types/span.h>
+#include <glog/logging.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -31,6 +32,13 @@ namespace {
 constexpr size_t kPieceBytes = size_t{4} << 20;
 // Named limit, whatever segment.bytes allows.
 constexpr uint64_t kMergedBytesMax = uint64_t{1} << 30;
+// An unchanged segment of this size is not copied just to absorb much smaller neighbours.
+constexpr uint64_t kCostlyCopyBytes = uint64_t{1} << 20;
+
+std::string compacted_copy_path(const ClosedSegment& segment, std::string_view suffix) {
+  return offset_path(parent_directory(segment.path), segment.base, suffix) +
+         std::string(kCleanedSuffix);
+}
 
 // The parsed records of a batch. Valid as long as the batch is.
 class Contents {
@@ -110,8 +118,8 @@ class SegmentWriter {
  public:
   static absl::StatusOr<SegmentWriter> create(const CompactionJob& job,
                                               const ClosedSegment& segment) {
-    ASSIGN_OR_RETURN(FilePtr file, job.disk.open(segment.path + std::string(kTemporarySuffix),
-                                                 OpenMode::kCreate));
+    ASSIGN_OR_RETURN(FilePtr file,
+                     job.disk.open(compacted_copy_path(segment, kLogSuffix), OpenMode::kCreate));
     RETURN_IF_ERROR(file->truncate(0));
     return SegmentWriter(job, segment, std::move(file));
   }
@@ -127,11 +135,10 @@ class SegmentWriter {
   absl::Status finish() {
     RETURN_IF_ERROR(write_out());
     index_.seal();
-    const std::string stem = segment_.path.substr(0, segment_.path.size() - kLogSuffix.size());
     SyncSet set;
     for (const auto& [suffix, bytes] : {std::pair(kOffsetIndexSuffix, index_.offset_bytes()),
                                         std::pair(kTimeIndexSuffix, index_.time_bytes())}) {
-      const std::string path = stem + std::string(suffix) + std::string(kTemporarySuffix);
+      const std::string path = compacted_copy_path(segment_, suffix);
       ASSIGN_OR_RETURN(FilePtr file, write_file(job_.disk, path, bytes));
       set.files.push_back(std::move(file));
     }
@@ -159,29 +166,130 @@ class SegmentWriter {
   uint64_t written_ = 0;
 };
 
-class Compactor {
- public:
-  explicit Compactor(const CompactionJob& job) : job_(job), latest_(job.keys_bytes_max) {}
+}  // namespace
 
-  absl::StatusOr<CompactionResult> run() {
-    ASSIGN_OR_RETURN(const Offset to, find_latest());
-    if (job_.stopped()) return CompactionResult{};
-    for (Group rest = job_.plan.segments; !rest.empty() && rest.front().base < to;) {
-      const Group group = first_group(rest, to);
-      ASSIGN_OR_RETURN(const bool valid, renew(group));
-      if (!valid) return CompactionResult{};
-      rest.remove_prefix(group.size());
-    }
-    // Sync before compacted_to advances, which lets the next pass remove tombstones. Otherwise a
-    // crash could bring back a deleted record without its tombstone.
-    RETURN_IF_ERROR(sync_directory());
-    result_.compacted_to = to;
-    return result_;
+class Compactor::Pass {
+ public:
+  explicit Pass(CompactionJob job) : job_(std::move(job)), latest_(job_.keys_bytes_max) {
+    while (at_ < segments().size() && segments()[at_].end <= mapped_to_) ++at_;
   }
+
+  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace) {
+    CHECK(phase_ != Phase::kEnded) << "a step of a compaction that has ended";
+    const uint64_t before = io_bytes_;
+    do {
+      if (const absl::Status status = take_batch(replace); !status.ok()) {
+        cancel();
+        return status;
+      }
+      if (phase_ == Phase::kEnded) return std::optional(result_);
+    } while (io_bytes_ - before < bytes);
+    return std::optional<CompactionResult>();
+  }
+
+  void cancel() {
+    batches_.reset();
+    out_.reset();
+    if (std::exchange(phase_, Phase::kEnded) != Phase::kRewriting) return;
+    for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
+      // The next start removes it too.
+      job_.disk.unlink(compacted_copy_path(group_.front(), suffix)).IgnoreError();
+    }
+  }
+
+  const CompactionPlan& plan() const { return job_.plan; }
+  uint64_t io_bytes() const { return io_bytes_; }
 
  private:
   // Neighbours that become one segment.
   using Group = absl::Span<const ClosedSegment>;
+
+  enum class Phase {
+    kMapping,    // fills `latest_` from the dirty range, until it is full
+    kChecking,   // reads the first segment of `group_` up to its first change, and writes nothing
+    kRewriting,  // writes `group_` to `out_`
+    kEnded,
+  };
+
+  Group segments() const { return job_.plan.segments; }
+
+  // Handles the next batch of segment `at_`, or the end of that segment.
+  absl::Status take_batch(Replace replace) {
+    if (phase_ == Phase::kMapping && (at_ == segments().size() || latest_.full())) {
+      return begin_group(0);
+    }
+    if (!batches_.has_value()) {
+      ASSIGN_OR_RETURN(SegmentReader opened, SegmentReader::open(job_.disk, segments()[at_]));
+      batches_.emplace(std::move(opened));
+    }
+    ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches_->next());
+    if (!batch.has_value()) return end_segment(replace);
+    io_bytes_ += batch->size();
+    if (phase_ == Phase::kMapping) {
+      map_keys(*batch);
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(batch->control() ? add_marker(*batch) : add_retained_records(*batch));
+    return phase_ == Phase::kChecking && changed_ ? begin_rewrite() : absl::OkStatus();
+  }
+
+  absl::Status end_segment(Replace replace) {
+    batches_.reset();
+    const ClosedSegment& segment = segments()[at_++];
+    if (phase_ == Phase::kMapping) return absl::OkStatus();
+    if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(segment.base);
+    if (phase_ == Phase::kChecking) return begin_group(at_);
+    if (&segment != &group_.back()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const bool replaced, install(replace));
+    if (replaced) return begin_group(at_);
+    result_ = {};
+    cancel();
+    return absl::OkStatus();
+  }
+
+  // Continues with segment `first`, or ends the pass.
+  absl::Status begin_group(size_t first) {
+    phase_ = Phase::kChecking;
+    read_from(first);
+    if (first == segments().size() || segments()[first].base >= mapped_to_) {
+      // Sync before compacted_to advances, which lets the next pass remove tombstones. Otherwise a
+      // crash could bring back a deleted record without its tombstone.
+      RETURN_IF_ERROR(sync_directory());
+      result_.compacted_to = mapped_to_;
+      phase_ = Phase::kEnded;
+      return absl::OkStatus();
+    }
+    group_ = first_group(segments().subspan(first), mapped_to_);
+    whole_ = group_.front();
+    whole_.end = group_.back().end;
+    for (const ClosedSegment& absorbed : group_.subspan(1)) whole_.size += absorbed.size;
+    const uint64_t kept = group_.front().size;
+    const bool merge_pays = kept < kCostlyCopyBytes || kept < 2 * (whole_.size - kept);
+    return group_.size() > 1 && merge_pays ? begin_rewrite() : absl::OkStatus();
+  }
+
+  // While `at_` is the first segment of `group_`.
+  absl::Status begin_rewrite() {
+    phase_ = Phase::kRewriting;
+    read_from(at_);
+    ASSIGN_OR_RETURN(SegmentWriter created, SegmentWriter::create(job_, whole_));
+    out_.emplace(std::move(created));
+    return absl::OkStatus();
+  }
+
+  void read_from(size_t segment) {
+    at_ = segment;
+    batches_.reset();
+    out_.reset();
+    gap_.reset();
+    changed_ = kept_abort_ = false;
+  }
+
+  absl::Status emit(std::string_view batch) {
+    if (phase_ == Phase::kChecking) return absl::OkStatus();
+    io_bytes_ += batch.size();
+    return out_->add(batch);
+  }
 
   // Uses the sizes before this pass, so the next pass merges the segments that this one empties.
   Group first_group(Group segments, Offset to) const {
@@ -210,36 +318,24 @@ class Compactor {
   }
 
   bool is_aborted(const kafka::BatchView& batch) const {
-    if (!batch.transactional() || job_.aborted == nullptr) return false;
+    if (!batch.transactional()) return false;
     INJECTED_BUG("transactions: compaction takes aborted records for committed", return false);
-    return job_.aborted->find(batch.producer_id(), batch.base_offset()) != nullptr;
+    return job_.aborted.find(batch.producer_id(), batch.base_offset()) != nullptr;
   }
 
-  // Fills `latest_` from the dirty range until it is full. Returns the offset that it has reached.
-  absl::StatusOr<Offset> find_latest() {
-    Offset to = job_.plan.compacted_to;
-    for (const ClosedSegment& segment : job_.plan.segments) {
-      if (segment.end <= to) continue;
-      ASSIGN_OR_RETURN(SegmentReader batches, SegmentReader::open(job_.disk, segment));
-      while (true) {
-        if (latest_.full() || job_.stopped()) return to;
-        ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
-        if (!batch.has_value()) break;
-        if (batch->last_offset() < to) continue;
-        if (job_.producer_ends.contains(batch->producer_id().value())) {
-          auto& seen = batch->control() ? last_marker_seen_ : last_seen_;
-          seen[batch->producer_id().value()] = batch->last_offset();
-        }
-        const Contents contents(*batch);
-        if (contents.readable() && !batch->control() && !is_aborted(*batch)) {
-          for (const kafka::RecordView& record : contents.records()) {
-            if (record.key.has_value()) latest_.add(*record.key, record.offset);
-          }
-        }
-        to = batch->next_offset();
+  void map_keys(const kafka::BatchView& batch) {
+    if (batch.last_offset() < mapped_to_) return;
+    if (job_.producer_ends.contains(batch.producer_id().value())) {
+      auto& seen = batch.control() ? last_marker_seen_ : last_seen_;
+      seen[batch.producer_id().value()] = batch.last_offset();
+    }
+    const Contents contents(batch);
+    if (contents.readable() && !batch.control() && !is_aborted(batch)) {
+      for (const kafka::RecordView& record : contents.records()) {
+        if (record.key.has_value()) latest_.add(*record.key, record.offset);
       }
     }
-    return to;
+    mapped_to_ = batch.next_offset();
   }
 
   bool stays(const kafka::BatchView& batch, const kafka::RecordView& record) {
@@ -273,55 +369,22 @@ class Compactor {
     return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
   }
 
-  // Compacts one group and removes leftover temporary files. False: stopped, or an invalid plan.
-  absl::StatusOr<bool> renew(Group group) {
-    ClosedSegment segment = group.front();
-    segment.end = group.back().end;
-    for (const ClosedSegment& absorbed : group.subspan(1)) segment.size += absorbed.size;
-    absl::StatusOr<bool> valid = rewrite_segments(group, segment);
-    const std::string stem = segment.path.substr(0, segment.path.size() - kLogSuffix.size());
-    for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
-      const std::string copy =
-          absl::StrCat(stem, std::string(suffix), std::string(kTemporarySuffix));
-      const absl::Status removed = job_.disk.unlink(copy);
-      if (!removed.ok() && !absl::IsNotFound(removed) && valid.ok()) valid = removed;
-    }
-    return valid;
-  }
-
-  // `segment` spans the whole group.
-  absl::StatusOr<bool> rewrite_segments(Group group, const ClosedSegment& segment) {
-    ASSIGN_OR_RETURN(SegmentWriter out, SegmentWriter::create(job_, segment));
-    for (const ClosedSegment& part : group) {
-      ASSIGN_OR_RETURN(SegmentReader batches, SegmentReader::open(job_.disk, part));
-      while (true) {
-        if (job_.stopped()) return false;
-        ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches.next());
-        if (!batch.has_value()) break;
-        RETURN_IF_ERROR(batch->control() ? add_marker(*batch, out)
-                                         : add_retained_records(*batch, out));
-      }
-      if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(part.base);
-    }
-    RETURN_IF_ERROR(close_gap(out));
-    if (!std::exchange(changed_, false) && group.size() == 1) return true;
-    RETURN_IF_ERROR(out.finish());
-    ASSIGN_OR_RETURN(const bool replaced,
-                     group.size() == 1 ? job_.replace(segment) : merge(segment));
-    if (replaced) {
-      result_.bytes_before += segment.size;
-      result_.bytes_after += out.size();
-    }
-    return replaced;
+  // Swaps in the rewritten group. False: the plan is invalid.
+  absl::StatusOr<bool> install(Replace replace) {
+    RETURN_IF_ERROR(close_gap());
+    RETURN_IF_ERROR(out_->finish());
+    result_.bytes_before += whole_.size;
+    result_.bytes_after += out_->size();
+    return group_.size() == 1 ? replace(whole_) : merge(whole_, replace);
   }
 
   // Steps 2 to 4 of segment_merge.h. After an error the next start removes the mark.
-  absl::StatusOr<bool> merge(const ClosedSegment& segment) {
+  absl::StatusOr<bool> merge(const ClosedSegment& segment, Replace replace) {
     const std::string mark =
         offset_path(parent_directory(segment.path), segment.base, kMergingSuffix);
     RETURN_IF_ERROR(job_.disk.open(mark, OpenMode::kCreate).status());
     RETURN_IF_ERROR(sync_directory());
-    ASSIGN_OR_RETURN(const bool replaced, job_.replace(segment));
+    ASSIGN_OR_RETURN(const bool replaced, replace(segment));
     RETURN_IF_ERROR(sync_directory());
     RETURN_IF_ERROR(job_.disk.unlink(mark));
     return replaced;
@@ -334,7 +397,7 @@ class Compactor {
 
   // Like a tombstone, a marker waits for its horizon: a coordinator that is loading this log may
   // have read the transaction's batches before they were compacted.
-  absl::Status add_marker(const kafka::BatchView& batch, SegmentWriter& out) {
+  absl::Status add_marker(const kafka::BatchView& batch) {
     const std::optional<kafka::TransactionMarker> marker = kafka::read_marker(batch);
     const Offset needed_from =
         std::min({job_.all_compacted_to, job_.plan.compacted_to, job_.plan.oldest_snapshot});
@@ -345,20 +408,20 @@ class Compactor {
       if (!std::exchange(removed_marker_, true)) RETURN_IF_ERROR(sync_directory());
       reached("transactions: compaction removed a marker");
       changed_ = true;
-      return widen_gap(batch, out);
+      return widen_gap(batch);
     }
     kept_abort_ |= marker.has_value() && !marker->commit;
     note_kept(batch);
-    RETURN_IF_ERROR(close_gap(out));
+    RETURN_IF_ERROR(close_gap());
     const Contents contents(batch);
     if (!marker.has_value() || batch.has_delete_horizon() || !contents.readable()) {
-      return out.add(batch.bytes());
+      return emit(batch.bytes());
     }
     changed_ = true;
-    return out.add(rewritten(batch, {&contents.records().front()}, new_horizon()));
+    return emit(rewritten(batch, {&contents.records().front()}, new_horizon()));
   }
 
-  absl::Status add_retained_records(const kafka::BatchView& batch, SegmentWriter& out) {
+  absl::Status add_retained_records(const kafka::BatchView& batch) {
     const Contents contents(batch);
     const bool aborted = is_aborted(batch);
     if (aborted) reached("transactions: compaction removed an aborted batch");
@@ -371,12 +434,12 @@ class Compactor {
     const bool whole = untouched || (!aborted && left.size() == contents.records().size() &&
                                      horizon.has_value() == batch.has_delete_horizon());
     changed_ |= !whole || batch.transactional();
-    if (!untouched && left.empty() && !ends_producer(batch)) return widen_gap(batch, out);
+    if (!untouched && left.empty() && !ends_producer(batch)) return widen_gap(batch);
     note_kept(batch);
-    RETURN_IF_ERROR(close_gap(out));
-    if (!whole) return out.add(rewritten(batch, left, horizon));
-    if (batch.transactional()) return out.add(kafka::without_transactional_flag(batch));
-    return out.add(batch.bytes());
+    RETURN_IF_ERROR(close_gap());
+    if (!whole) return emit(rewritten(batch, left, horizon));
+    if (batch.transactional()) return emit(kafka::without_transactional_flag(batch));
+    return emit(batch.bytes());
   }
 
   void note_kept(const kafka::BatchView& batch) {
@@ -441,25 +504,33 @@ class Compactor {
     LeaderEpoch epoch;
   };
 
-  absl::Status widen_gap(const kafka::BatchView& batch, SegmentWriter& out) {
+  absl::Status widen_gap(const kafka::BatchView& batch) {
     if (gap_.has_value() && gap_->epoch == batch.leader_epoch()) {
       changed_ = true;
     } else {
-      RETURN_IF_ERROR(close_gap(out));
+      RETURN_IF_ERROR(close_gap());
       gap_ = {batch.base_offset(), Offset{0}, batch.leader_epoch()};
     }
     gap_->next = batch.next_offset();
     return absl::OkStatus();
   }
 
-  absl::Status close_gap(SegmentWriter& out) {
+  absl::Status close_gap() {
     if (!gap_.has_value()) return absl::OkStatus();
     const Gap gap = *std::exchange(gap_, std::nullopt);
-    return out.add(kafka::empty_batch(gap.first, gap.next, gap.epoch));
+    return emit(kafka::empty_batch(gap.first, gap.next, gap.epoch));
   }
 
-  const CompactionJob& job_;
+  const CompactionJob job_;
   LatestOffsets latest_;
+  Offset mapped_to_ = job_.plan.compacted_to;
+  Phase phase_ = Phase::kMapping;
+  size_t at_ = 0;  // the segment that `batches_` reads
+  std::optional<SegmentReader> batches_;
+  Group group_;
+  ClosedSegment whole_;  // spans `group_`
+  std::optional<SegmentWriter> out_;
+  uint64_t io_bytes_ = 0;
   absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
   absl::flat_hash_map<int64_t, Offset> last_marker_seen_;
   absl::flat_hash_set<int64_t> with_kept_batch_;  // producers with a batch kept so far
@@ -470,8 +541,18 @@ class Compactor {
   CompactionResult result_;
 };
 
-}  // namespace
+Compactor::Compactor(CompactionJob job) : pass_(std::make_unique<Pass>(std::move(job))) {}
 
-absl::StatusOr<CompactionResult> compact(const CompactionJob& job) { return Compactor(job).run(); }
+Compactor::~Compactor() = default;
+
+absl::StatusOr<std::optional<CompactionResult>> Compactor::step(uint64_t bytes, Replace replace) {
+  return pass_->step(bytes, replace);
+}
+
+void Compactor::cancel() { pass_->cancel(); }
+
+const CompactionPlan& Compactor::plan() const { return pass_->plan(); }
+
+uint64_t Compactor::io_bytes() const { return pass_->io_bytes(); }
 
 }  // namespace barnabas::storage

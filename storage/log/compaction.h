@@ -4,8 +4,8 @@
 //                      ^ plan.compacted_to            ^ never touched
 //
 //   1. read the dirty range, and map each key to the offset of its last record
-//   2. rewrite every closed segment without its superseded records; neighbours that fit into one
-//      segment are merged (segment_merge.h)
+//   2. read each closed segment, and rewrite it if it has superseded records; neighbours that fit
+//      into one segment are merged (segment_merge.h)
 //   3. Log::replace_segment() swaps in the new file, under the log's lock
 //
 // Offsets stay unchanged and contiguous: an empty batch of the same epoch spans those of removed
@@ -26,8 +26,8 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
-#include <string>
-#include <string_view>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "common/clock.h"
@@ -40,32 +40,49 @@ namespace barnabas::storage {
 
 struct CompactionJob {
   Disk& disk;
-  const CompactionPlan& plan;
+  CompactionPlan plan;
   CompactionRules rules;
   WallTime now;
   size_t keys_bytes_max = size_t{128} << 20;
   // The last offset of each known idempotent producer. That batch is kept, even without records,
   // because a replica that copies this log must learn the producer's last sequence number.
-  const absl::flat_hash_map<int64_t, Offset>& producer_ends;
-  // Swaps in the new file, under the log's lock; false: the plan is no longer valid.
-  absl::FunctionRef<absl::StatusOr<bool>(const ClosedSegment&)> replace;
-  // Polled between batches. True cancels the job, which is always safe.
-  absl::FunctionRef<bool()> stopped;
-  const AbortedLookup* aborted = nullptr;  // of the plan's segments; nullptr: none
-  Offset all_compacted_to{0};              // every replica has compacted up to here
+  absl::flat_hash_map<int64_t, Offset> producer_ends{};
+  AbortedLookup aborted{};     // of the plan's segments
+  Offset all_compacted_to{0};  // every replica has compacted up to here
   Offset remove_tombstones_below{INT64_MAX};
 };
 
 struct CompactionResult {
-  Offset compacted_to = kNoOffset;  // -1: stopped, or the plan became invalid
+  Offset compacted_to = kNoOffset;  // -1: the plan became invalid
   uint64_t bytes_before = 0;        // of the segments that were replaced
   uint64_t bytes_after = 0;
   std::vector<Offset> without_aborts{};  // base offsets of the segments left without ABORT markers
 };
 
-// Waits for the disk, so call it on a background thread. kDataLoss: the log is damaged.
-// kResourceExhausted: no space; the log is unchanged. kNotFound: retention or truncation has
-// deleted a segment.
-absl::StatusOr<CompactionResult> compact(const CompactionJob& job);
+// One pass, in steps, so that its caller can keep to a rate and share its thread. Each step waits
+// for the disk. One caller at a time, and one pass at a time in a directory.
+class Compactor {
+ public:
+  // Swaps in the new file, under the log's lock; false: the plan is no longer valid.
+  using Replace = absl::FunctionRef<absl::StatusOr<bool>(const ClosedSegment&)>;
+
+  explicit Compactor(CompactionJob job);
+  // Does not use the disk. The next start removes the copy of an unfinished pass.
+  ~Compactor();
+
+  // Reads and writes about `bytes`, and at least one batch. nullopt: the pass needs another step.
+  // An error ends the pass. kDataLoss: the log is damaged. kResourceExhausted: no space; the log is
+  // unchanged. kNotFound: retention or truncation has deleted a segment.
+  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace);
+  // Ends the pass between two steps, which is always safe, and removes its unfinished copy.
+  void cancel();
+
+  const CompactionPlan& plan() const;
+  uint64_t io_bytes() const;  // of batches, read and written so far
+
+ private:
+  class Pass;
+  const std::unique_ptr<Pass> pass_;
+};
 
 }  // namespace barnabas::storage

@@ -35,6 +35,7 @@ struct CompactionPlan {
   std::vector<ClosedSegment> segments;  // oldest first, without gaps
   Offset compacted_to;                  // below this offset, keys are already unique on disk
   uint64_t generation = 0;              // a truncation makes the plan invalid (S17)
+  uint64_t revision = 0;                // so does LogCompaction::redo_from() within its segments
   int32_t index_interval_bytes = 4096;
   // Recovery may replay the log from this producer snapshot on, and needs the markers there.
   Offset oldest_snapshot{INT64_MAX};

@@ -67,6 +67,22 @@ Contents contents_of(const Log& log) {
   return out;
 }
 
+// Takes steps of `bytes` until the pass ends, and cancels it after `steps`.
+absl::StatusOr<CompactionResult> compact(Log& log, CompactionJob job, uint64_t bytes = UINT64_MAX,
+                                         uint64_t steps = UINT64_MAX) {
+  Compactor pass(std::move(job));
+  const auto replace = [&](const ClosedSegment& old) {
+    return log.compaction().replace_segment(pass.plan(), old);
+  };
+  for (; steps > 0; --steps) {
+    const auto stepped = pass.step(bytes, replace);
+    if (!stepped.ok()) return stepped.status();
+    if (stepped->has_value()) return **stepped;
+  }
+  pass.cancel();
+  return CompactionResult{};
+}
+
 class History {
  public:
   explicit History(uint64_t seed) : random_(seeded_random(seed)) {
@@ -170,18 +186,13 @@ class History {
     ASSERT_TRUE(plan.ok()) << plan.status();
     if (!plan->has_value()) return;
     const uint64_t stop_after = random_->chance(20) ? random_->below(20) : UINT64_MAX;
-    uint64_t asked = 0;
-    const auto result = compact({.disk = disk_,
-                                 .plan = **plan,
-                                 .rules = rules,
-                                 .now = wall(now_),
-                                 .keys_bytes_max = 1 + random_->below(3000),
-                                 .producer_ends = producer_ends_,
-                                 .replace =
-                                     [&](const ClosedSegment& old) {
-                                       return log.compaction().replace_segment(**plan, old);
-                                     },
-                                 .stopped = [&] { return ++asked > stop_after; }});
+    const size_t keys_bytes = 1 + random_->below(600);
+    const auto result = compact(log, {disk_, **plan, rules, wall(now_), keys_bytes, producer_ends_},
+                                /*bytes=*/200, stop_after);
+    const std::vector<std::string> names = disk_.list(log.directory()).value();
+    for (const std::string& name : names) {
+      EXPECT_FALSE(name.ends_with(kCleanedSuffix)) << name;
+    }
     ASSERT_TRUE(result.ok()) << result.status();
     if (result->compacted_to != kNoOffset) {
       // How long tombstones are kept takes a few bytes of their batch.
@@ -241,16 +252,9 @@ class History {
       ASSERT_TRUE(plan.ok()) << plan.status();
       if (plan->has_value()) {
         disk_.power_off_after(1 + random_->below(40));
-        (void)compact({.disk = disk_,
-                       .plan = **plan,
-                       .rules = rules,
-                       .now = wall(now_),
-                       .producer_ends = producer_ends_,
-                       .replace =
-                           [&](const ClosedSegment& old) {
-                             return log.compaction().replace_segment(**plan, old);
-                           },
-                       .stopped = [] { return false; }});
+        const auto result =
+            compact(log, {disk_, **plan, rules, wall(now_), size_t{1} << 20, producer_ends_});
+        if (result.ok()) log.compaction().compacted(**plan, result->compacted_to);
       }
     }
     const Offset leader = leader_->durable_end();
@@ -296,16 +300,7 @@ class CompactedLogs : public Logs {
     flush();
   }
   absl::StatusOr<CompactionResult> compact_all(const CompactionPlan& plan, int64_t now = 1000) {
-    return compact({.disk = disk_,
-                    .plan = plan,
-                    .rules = rules_,
-                    .now = wall(now),
-                    .producer_ends = {},
-                    .replace =
-                        [&](const ClosedSegment& old) {
-                          return log_->compaction().replace_segment(plan, old);
-                        },
-                    .stopped = [] { return false; }});
+    return compact(*log_, {disk_, plan, rules_, wall(now)});
   }
   // One more record of the same key, in a new segment, and a pass.
   absl::Status put_and_compact() {
@@ -480,6 +475,56 @@ TEST_F(CompactedLogs, NoCopyIsLeftOfASegmentThatStaysAsItIs) {
   for (const std::string& name : names()) {
     EXPECT_EQ(name.find(".tmp"), std::string::npos) << name;
   }
+}
+
+TEST_F(CompactedLogs, APassThatRemovesNothingWritesNothing) {
+  rules_ = {.dirty_share = 0, .merged_bytes_max = 1000};
+  int keys = 0;
+  for (const int segments : {10, 100}) {
+    while (keys < segments) put(std::to_string(keys++), std::string(900, 'v'));
+    const uint64_t changes = disk_.changes();
+    const uint64_t syncs = disk_.syncs_completed();
+    const uint64_t read = disk_.bytes_read();
+    ASSERT_TRUE(run_pass().ok());
+    EXPECT_EQ(disk_.changes(), changes);
+    EXPECT_EQ(disk_.syncs_completed(), syncs + 1);
+    EXPECT_LE(disk_.bytes_read() - read, 2 * log_->size_bytes());
+  }
+}
+
+TEST_F(CompactedLogs, ALargeUnchangedSegmentIsNotCopiedToAbsorbSmallOnes) {
+  rules_ = {.dirty_share = 0, .merged_bytes_max = 10 << 20};
+  put("large", std::string(1 << 20, 'v'));
+  for (int i = 0; i < 5; ++i) put(std::to_string(i), std::string(900, 'v'));
+  const auto plan = log_->compaction().plan(rules_, log_->end(), wall(1000)).value();
+  const auto done = compact_all(*plan);
+  ASSERT_TRUE(done.ok()) << done.status();
+  EXPECT_LT(done->bytes_after, 5000U);
+  EXPECT_EQ(count_files(kLogSuffix), 3);
+  for (int i = 0; i < 2; ++i) put("large", std::string(900, 'v'));
+  ASSERT_TRUE(run_pass().ok());
+  EXPECT_EQ(count_files(kLogSuffix), 2);
+  EXPECT_LT(log_->size_bytes(), 10'000U);
+}
+
+TEST_F(CompactedLogs, ARepairBetweenTwoStepsKeepsItsCopyAndEndsThePass) {
+  for (int i = 0; i < 40; ++i) put("k", std::string(100, 'v'));
+  const Records written = contents_of(*log_).records;
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
+  const SegmentSnapshot first = log_->damage().segment_at(Offset{0}).value();
+  for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
+    const std::string bytes = read_file(disk_, file(0, suffix)).value();
+    ASSERT_TRUE(write_file(disk_, file(0, suffix) + std::string(kTemporarySuffix), bytes).ok());
+  }
+  Compactor pass({disk_, *plan, rules_, wall(1000)});
+  const auto replace = [&](const ClosedSegment& old) {
+    return log_->compaction().replace_segment(*plan, old);
+  };
+  while (count_files(kCleanedSuffix) == 0) ASSERT_FALSE(pass.step(1, replace).value().has_value());
+  ASSERT_TRUE(log_->damage().replace_segment(first, {}).value());
+  EXPECT_EQ(pass.step(UINT64_MAX, replace).value()->compacted_to, kNoOffset);
+  EXPECT_EQ(contents_of(*log_).records, written);
+  EXPECT_EQ(count_files(kTemporarySuffix), 0);
 }
 
 TEST_F(CompactedLogs, S17_APlanIsVoidOnceTheLogWasCut) {

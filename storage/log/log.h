@@ -294,9 +294,9 @@ class Log {
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);
-  // Replaces the files of `old` with those that were written and synced under temporary names.
+  // Replaces the files of `old` with those that were written and synced with `copy_suffix`.
   // False: the segment was deleted. If `old` spans several, they are merged (segment_merge.h).
-  absl::StatusOr<bool> replace_segment(const ClosedSegment& old);
+  absl::StatusOr<bool> replace_segment(const ClosedSegment& old, std::string_view copy_suffix);
   void dropped_tail(Offset new_end);
 
   // Position, within its segment, of the batch that holds `offset`.

@@ -19,6 +19,7 @@ absl::StatusOr<std::optional<CompactionPlan>> LogCompaction::plan(const Compacti
   CompactionPlan plan{.segments = {},
                       .compacted_to = std::max(compacted_to_, log_.segments_[0].base()),
                       .generation = log_.flush_.generation(),
+                      .revision = revision_,
                       .index_interval_bytes = log_.home_.index_interval_bytes};
   if (!log_.snapshots_.offsets().empty()) plan.oldest_snapshot = log_.snapshots_.offsets().front();
   uint64_t bytes = 0;
@@ -50,21 +51,29 @@ absl::StatusOr<std::optional<CompactionPlan>> LogCompaction::plan(const Compacti
   }
   const bool pays = static_cast<double>(dirty) >= rules.dirty_share * static_cast<double>(bytes);
   if (dirty == 0 || (!pays && !overdue)) return std::nullopt;
+  planned_end_ = plan.segments.back().end;
   return plan;
 }
 
 absl::StatusOr<bool> LogCompaction::replace_segment(const CompactionPlan& plan,
                                                     const ClosedSegment& segment) {
   if (!is_valid(plan)) return false;
-  return log_.replace_segment(segment);
+  return log_.replace_segment(segment, kCleanedSuffix);
 }
 
 bool LogCompaction::is_valid(const CompactionPlan& plan) const {
-  return plan.generation == log_.generation() && !log_.files_.closed();
+  return plan.generation == log_.generation() && plan.revision == revision_ &&
+         !log_.files_.closed();
 }
 
 void LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
   if (is_valid(plan)) compacted_to_ = std::max(compacted_to_, to);
+}
+
+void LogCompaction::redo_from(Offset offset) {
+  compacted_to_ = std::min(compacted_to_, offset);
+  // A lost gap is reported again and again, which must not end the passes before it.
+  if (offset < planned_end_) ++revision_;
 }
 
 }  // namespace barnabas::storage

@@ -135,9 +135,10 @@ absl::Status LogDamage::close_segment(Offset base) {
 absl::StatusOr<bool> LogDamage::replace_segment(const SegmentSnapshot& snapshot,
                                                 std::vector<Gap> gaps) {
   if (!is_current(snapshot)) return false;
-  ASSIGN_OR_RETURN(const bool replaced,
-                   log_.replace_segment(
-                       {snapshot.base, snapshot.end.offset, snapshot.end.position, snapshot.path}));
+  log_.compaction_.redo_from(snapshot.base);
+  ASSIGN_OR_RETURN(const bool replaced, log_.replace_segment({snapshot.base, snapshot.end.offset,
+                                                              snapshot.end.position, snapshot.path},
+                                                             kTemporarySuffix));
   if (replaced) set_gaps(snapshot.base, std::move(gaps));
   return replaced;
 }

@@ -228,7 +228,7 @@ absl::Status Log::roll_now() {
   return files_.failed_with(roll());
 }
 
-absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
+absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old, std::string_view copy_suffix) {
   RETURN_IF_ERROR(files_.usable());
   const size_t at = segments_.index_of(old.base);
   if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
@@ -238,14 +238,14 @@ absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
     return absl::FailedPreconditionError(invariants_.broken());
   }
   // Open the new file before renaming anything, because the process may be out of descriptors.
-  ASSIGN_OR_RETURN(const FilePtr file,
-                   home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),
-                                   OpenMode::kRead));
+  ASSIGN_OR_RETURN(
+      const FilePtr file,
+      home_.disk.open(segments_[at].path(kLogSuffix) + std::string(copy_suffix), OpenMode::kRead));
   // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
   // index entry is used only if the batch at its position matches.
   for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
     const std::string path = segments_[at].path(suffix);
-    const absl::Status renamed = home_.disk.rename(path + std::string(kTemporarySuffix), path);
+    const absl::Status renamed = home_.disk.rename(path + std::string(copy_suffix), path);
     if (!renamed.ok()) return files_.failed_halfway(renamed);
   }
   if (behind > at + 1) {

@@ -82,6 +82,7 @@ void Replica::update_settings(const metadata::TopicSettings& settings, Outcome& 
     write_policy_ = metadata::write_policy(core_.state(), settings);
   }
   set_log_options();
+  if (!settings.compacted) log_->compaction().suspend();
   core_.set_min_in_sync(settings.min_in_sync_replicas, log_view(), clock().now(), outcome.effects);
 }
 

@@ -19,6 +19,8 @@ struct UpkeepSettings {
   std::atomic<uint64_t> compaction_bytes_per_second =
       default_of<int64_t, metadata::BrokerSettings::compaction_bytes_per_second_row>();
   std::atomic<size_t> compaction_keys_bytes = metadata::BrokerSettings().compaction_keys_bytes;
+  // And of log.cleaner.threads. The cleaners of a directory divide its other two shares.
+  std::atomic<size_t> cleaners = 1;
 };
 
 }  // namespace barnabas::partition

@@ -1,7 +1,6 @@
 #include "broker/partition/shell/compaction_job.h"
 
 #include <absl/strings/match.h>
-#include <glog/logging.h>
 
 #include <algorithm>
 #include <utility>
@@ -10,20 +9,25 @@
 
 namespace barnabas::partition {
 
-std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTracker& producers,
-                                                 Offset all_compacted_to, Outcome& outcome) {
-  if (replica.is_out_of_service() || !replica.settings().compacted) return std::nullopt;
-  CompactionJob job;
-  job.rules_ = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
-                .lag_min_ms = replica.settings().min_compaction_lag_ms,
-                .lag_max_ms = replica.settings().max_compaction_lag_ms,
-                .tombstone_keep_ms = replica.settings().delete_retention_ms};
+std::unique_ptr<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTracker& producers,
+                                                   Offset all_compacted_to, storage::Disk& disk,
+                                                   size_t keys_bytes_max, Outcome& outcome) {
+  if (replica.is_out_of_service() || !replica.settings().compacted) return nullptr;
+  storage::CompactionJob job{.disk = disk,
+                             .plan = {},
+                             .rules = {},
+                             .now = replica.expiry_time(),
+                             .keys_bytes_max = keys_bytes_max};
+  job.rules = {.dirty_share = replica.settings().min_cleanable_dirty_ratio,
+               .lag_min_ms = replica.settings().min_compaction_lag_ms,
+               .lag_max_ms = replica.settings().max_compaction_lag_ms,
+               .tombstone_keep_ms = replica.settings().delete_retention_ms};
   const metadata::TopicSettings& settings = replica.settings();
   // Earlier releases cannot complete a merge that a crash has interrupted.
   if (replica.verified_data()) {
-    job.rules_.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
+    job.rules.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
   }
-  job.rules_.merge_only_emptied =
+  job.rules.merge_only_emptied =
       settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
   // A record must not replace older values while it may still be truncated (uncommitted) or aborted
   // (in an open transaction).
@@ -34,79 +38,57 @@ std::optional<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTrack
   if (const auto gap = replica.log().next_gap(Offset{0}))
     limit = std::min(limit, gap->begin.offset);
   absl::StatusOr<std::optional<storage::CompactionPlan>> plan =
-      replica.log().compaction().plan(job.rules_, limit, replica.expiry_time());
+      replica.log().compaction().plan(job.rules, limit, job.now);
   if (!plan.ok()) replica.read_failed(plan.status(), "planning compaction", outcome);
-  if (!plan.ok() || !plan->has_value()) return std::nullopt;
-  job.plan_ = **std::move(plan);
+  if (!plan.ok() || !plan->has_value()) return nullptr;
+  job.plan = **std::move(plan);
   absl::StatusOr<storage::AbortedLookup> aborted =
-      producers.aborted(job.plan_.segments.front().base, job.plan_.segments.back().end);
+      producers.aborted(job.plan.segments.front().base, job.plan.segments.back().end);
   if (!aborted.ok()) {
     replica.read_failed(aborted.status(), "planning compaction", outcome);
-    return std::nullopt;
+    return nullptr;
   }
-  job.aborted_ = *std::move(aborted);
-  for (storage::ClosedSegment& segment : job.plan_.segments) {
+  job.aborted = *std::move(aborted);
+  for (storage::ClosedSegment& segment : job.plan.segments) {
     segment.has_aborts = producers.has_aborts_in(segment.base);
   }
-  job.all_compacted_to_ = all_compacted_to;
+  job.all_compacted_to = all_compacted_to;
   // A replica that misses a tombstone would keep the deleted value. Followers report their
   // compaction progress only from the feature level that enables transactions.
-  if (replica.transactions_enabled()) job.tombstones_go_below_ = all_compacted_to;
+  if (replica.transactions_enabled()) job.remove_tombstones_below = all_compacted_to;
   INJECTED_BUG("partition: compaction removes a tombstone that a replica needs",
-               job.tombstones_go_below_ = Offset{INT64_MAX});
-  job.now_ = replica.expiry_time();
+               job.remove_tombstones_below = Offset{INT64_MAX});
   // Tombstones and markers expire by time (S64). New ones still get their delete horizon.
-  if (job.now_ == kBeforeAnyExpiry) {
-    job.now_ = replica.clock().wall();
-    job.all_compacted_to_ = job.tombstones_go_below_ = Offset{0};
+  if (job.now == kBeforeAnyExpiry) {
+    job.now = replica.clock().wall();
+    job.all_compacted_to = job.remove_tombstones_below = Offset{0};
   }
-  job.producer_ends_ = producers.state().ends();
-  return job;
+  job.producer_ends = producers.state().ends();
+  return std::make_unique<CompactionJob>(std::move(job));
 }
 
-absl::StatusOr<storage::CompactionResult> CompactionJob::run(
-    const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
-    absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
-    absl::FunctionRef<bool()> stopped) const {
-  absl::StatusOr<storage::CompactionResult> done =
-      storage::compact({.disk = disk,
-                        .plan = plan_,
-                        .rules = rules_,
-                        .now = now_,
-                        .keys_bytes_max = keys_bytes_max,
-                        .producer_ends = producer_ends_,
-                        .replace = replace,
-                        .stopped = stopped,
-                        .aborted = &aborted_,
-                        .all_compacted_to = all_compacted_to_,
-                        .remove_tombstones_below = tombstones_go_below_});
-  if (!done.ok() || done->compacted_to == kNoOffset) return done;
-  LOG(INFO) << context << " is compacted up to offset " << done->compacted_to << ": "
-            << done->bytes_before << " bytes became " << done->bytes_after;
-  return done;
+bool CompactionJob::is_valid(Replica& replica) const {
+  return !replica.is_out_of_service() && replica.log().compaction().is_valid(compactor_.plan());
 }
 
 absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
                                                     const storage::ClosedSegment& segment) const {
   if (replica.is_out_of_service()) return false;
-  return replica.log().compaction().replace_segment(plan_, segment);
+  return replica.log().compaction().replace_segment(compactor_.plan(), segment);
 }
 
 void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
                               const storage::CompactionResult& result) const {
   if (!replica.require(result.compacted_to != kNoOffset, "a compaction has no end")) return;
-  if (!replica.has_log() || !replica.log().compaction().is_valid(plan_)) return;
-  replica.log().compaction().compacted(plan_, result.compacted_to);
+  if (!replica.has_log() || !replica.log().compaction().is_valid(compactor_.plan())) return;
+  replica.log().compaction().compacted(compactor_.plan(), result.compacted_to);
   if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
   // Retention, truncation and topic deletion may remove or shorten files during the job.
-  if (replica.is_out_of_service() || !replica.log().compaction().is_valid(plan_) ||
-      absl::IsNotFound(status)) {
-    return false;
-  }
-  for (const storage::ClosedSegment& segment : plan_.segments) {
+  if (!is_valid(replica) || absl::IsNotFound(status)) return false;
+  for (const storage::ClosedSegment& segment : compactor_.plan().segments) {
     if (absl::IsDataLoss(status) && absl::StrContains(status.message(), segment.path)) {
       replica.log().damage().suspect(segment.base);
     }

@@ -3,10 +3,8 @@
 
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-#include <absl/functional/function_ref.h>
-
-#include <optional>
+#include <memory>
+#include <utility>
 
 #include "broker/partition/replica/outcome.h"
 #include "broker/partition/replica/producer_tracker.h"
@@ -18,40 +16,27 @@ namespace barnabas::partition {
 
 class CompactionJob {
  public:
-  // Returns nullopt if no compaction is due. Every replica has compacted to `all_compacted_to`.
-  static std::optional<CompactionJob> plan(Replica& replica, ProducerTracker& producers,
-                                           Offset all_compacted_to, Outcome& outcome);
+  // Returns nullptr if no compaction is due. Every replica has compacted to `all_compacted_to`.
+  static std::unique_ptr<CompactionJob> plan(Replica& replica, ProducerTracker& producers,
+                                             Offset all_compacted_to, storage::Disk& disk,
+                                             size_t keys_bytes_max, Outcome& outcome);
+  explicit CompactionJob(storage::CompactionJob job) : compactor_(std::move(job)) {}
 
-  // `replace` must take the lock and call replace_segment().
-  absl::StatusOr<storage::CompactionResult> run(
-      const PartitionContext& context, storage::Disk& disk, size_t keys_bytes_max,
-      absl::FunctionRef<absl::StatusOr<bool>(const storage::ClosedSegment&)> replace,
-      absl::FunctionRef<bool()> stopped) const;
+  // Its `replace` must take the lock and call replace_segment().
+  storage::Compactor& compactor() { return compactor_; }
+  // False: the pass must be cancelled.
+  bool is_valid(Replica& replica) const;
   absl::StatusOr<bool> replace_segment(Replica& replica,
                                        const storage::ClosedSegment& segment) const;
 
-  // For the result of run(). failed() returns false if the error is harmless and was ignored.
+  // For the result of the last step. failed() returns false if the error is harmless and was
+  // ignored.
   void succeeded(Replica& replica, ProducerTracker& producers,
                  const storage::CompactionResult& result) const;
   bool failed(Replica& replica, const absl::Status& status, Outcome& outcome) const;
 
-  // Estimates the bytes that run() reads and writes: each segment once in each direction.
-  uint64_t io_bytes() const {
-    uint64_t bytes = 0;
-    for (const storage::ClosedSegment& segment : plan_.segments) bytes += 2 * segment.size;
-    return bytes;
-  }
-
  private:
-  CompactionJob() = default;
-
-  storage::CompactionPlan plan_;
-  storage::CompactionRules rules_;
-  absl::flat_hash_map<int64_t, Offset> producer_ends_;
-  storage::AbortedLookup aborted_;
-  WallTime now_;
-  Offset all_compacted_to_;
-  Offset tombstones_go_below_{INT64_MAX};
+  storage::Compactor compactor_;
 };
 
 }  // namespace barnabas::partition

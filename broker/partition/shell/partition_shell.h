@@ -1,5 +1,5 @@
 // Implements Partition, and the calls of replication and upkeep, on the parts in locked_replica.h.
-// produce_validation.h, replica_reads.h and compaction_job.h keep no state between calls.
+// produce_validation.h and replica_reads.h keep no state between calls.
 
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "broker/partition/replica/partition.h"
+#include "broker/partition/shell/compaction_job.h"
 #include "broker/partition/shell/locked_replica.h"
 #include "broker/replication/follower.h"
 #include "storage/disk/disk.h"
@@ -97,12 +98,12 @@ class PartitionShell final : public Partition, public Follower {
   std::optional<Offset> start_due();
   void move_log_start(Offset to);
 
-  // ---- Compaction (a background thread that serves no requests) ----
+  // ---- Compaction (background threads, one pass at a time) ----
   bool is_compacted() const;
-  // Compacts the log if its topic is compacted and a pass is due. `stopped` is polled per batch.
-  // Adds an estimate of its reads and writes to `io_bytes`.
-  void compact(storage::Disk& disk, size_t keys_bytes_max, absl::FunctionRef<bool()> stopped,
-               uint64_t& io_bytes);
+  // Returns nullptr unless the topic is compacted and a pass is due.
+  std::unique_ptr<CompactionJob> plan_compaction(storage::Disk& disk, size_t keys_bytes_max);
+  // Reads and writes about `bytes`. False: the pass has ended.
+  bool continue_compaction(CompactionJob& job, uint64_t bytes);
 
   // ---- For checkpoints ----
   // The values to checkpoint now. `valid` is false if the replica has no log.

@@ -1,5 +1,7 @@
 // PartitionShell: ticks, retention, DeleteRecords and compaction.
 
+#include <glog/logging.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -125,29 +127,43 @@ bool PartitionShell::is_compacted() const {
   return parts_.replica.settings().compacted;
 }
 
-void PartitionShell::compact(storage::Disk& disk, size_t keys_bytes_max,
-                             absl::FunctionRef<bool()> stopped, uint64_t& io_bytes) {
-  std::optional<CompactionJob> job;
-  {
-    ReplicaStep step(parts_);
-    job = CompactionJob::plan(parts_.replica, parts_.producers, all_compacted_to(), step.outcome);
-    parts_.after_step(step.outcome);
-  }
-  if (!job.has_value()) return;
-  io_bytes += job->io_bytes();
+std::unique_ptr<CompactionJob> PartitionShell::plan_compaction(storage::Disk& disk,
+                                                               size_t keys_bytes_max) {
+  ReplicaStep step(parts_);
+  std::unique_ptr<CompactionJob> job = CompactionJob::plan(
+      parts_.replica, parts_.producers, all_compacted_to(), disk, keys_bytes_max, step.outcome);
+  parts_.after_step(step.outcome);
+  return job;
+}
+
+bool PartitionShell::continue_compaction(CompactionJob& job, uint64_t bytes) {
+  const auto is_valid = [&] {
+    MutexLock lock(parts_.mutex);
+    return job.is_valid(parts_.replica);
+  };
   const auto replace = [&](const storage::ClosedSegment& segment) {
     MutexLock lock(parts_.mutex);
-    return job->replace_segment(parts_.replica, segment);
+    return job.replace_segment(parts_.replica, segment);
   };
-  const auto result = job->run(parts_.context, disk, keys_bytes_max, replace, stopped);
-  if (result.ok() && result->compacted_to == kNoOffset) return;
-  ReplicaStep step(parts_);
-  if (result.ok()) {
-    job->succeeded(parts_.replica, parts_.producers, *result);
-  } else if (!job->failed(parts_.replica, result.status(), step.outcome)) {
-    return;
+  if (!is_valid()) {
+    job.compactor().cancel();
+    return false;
   }
+  const auto stepped = job.compactor().step(bytes, replace);
+  if (!stepped.ok()) {
+    ReplicaStep step(parts_);
+    if (job.failed(parts_.replica, stepped.status(), step.outcome)) parts_.after_step(step.outcome);
+    return false;
+  }
+  if (!stepped->has_value()) return true;
+  const storage::CompactionResult& result = **stepped;
+  if (result.compacted_to == kNoOffset) return false;
+  LOG(INFO) << parts_.context << " is compacted up to offset " << result.compacted_to << ": "
+            << result.bytes_before << " bytes became " << result.bytes_after;
+  ReplicaStep step(parts_);
+  job.succeeded(parts_.replica, parts_.producers, result);
   parts_.after_step(step.outcome);
+  return false;
 }
 
 }  // namespace barnabas::partition

@@ -7,6 +7,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -71,6 +72,11 @@ class OneBroker : public ::testing::Test {
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);
     options.background = loop;
+    options.cleaner_loop = [this](size_t number) -> Executor& {
+      further_cleaners.insert(number);
+      return *loop;
+    };
+    options.environment.upkeep = upkeep_settings;
     options.quiet_rechecks = quiet_rechecks;
     if (use_threads) {
       options.files = &files.emplace(*loop, disk);
@@ -194,6 +200,8 @@ class OneBroker : public ::testing::Test {
   storage::DataDirectory* directory = nullptr;
   size_t quiet_rechecks = replication::kQuietRechecks;  // applies from the next start
   bool use_threads = false;                             // use the next two, from the next start
+  const std::shared_ptr<UpkeepSettings> upkeep_settings = std::make_shared<UpkeepSettings>();
+  std::set<size_t> further_cleaners;  // that have asked for a thread
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;
   std::unique_ptr<ReplicaManager> partitions;

@@ -100,8 +100,8 @@ class TransactionalNodes : public TwoNodes {
   }
 
   static void compact(Node& node) {
-    uint64_t io_bytes = 0;
-    node.partition->compact(node.disk, size_t{1} << 20, [] { return false; }, io_bytes);
+    const auto job = node.partition->plan_compaction(node.disk, size_t{1} << 20);
+    for (bool more = job != nullptr; more;) more = node.partition->continue_compaction(*job, 100);
   }
   void configure(const metadata::TopicSettings& settings) {
     for (Node* node : {&a, &b}) {

@@ -17,6 +17,8 @@ inline constexpr std::string_view kTxnIndexSuffix = ".txnindex";
 inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
 inline constexpr std::string_view kDeletedSuffix = ".deleted";
 inline constexpr std::string_view kTemporarySuffix = ".tmp";
+// Compaction's copies have names of their own, because a repair may copy the same segment.
+inline constexpr std::string_view kCleanedSuffix = ".cleaned.tmp";
 // In place of kLogSuffix while the name of the log's first segment is not durable.
 inline constexpr std::string_view kStagedSuffix = ".staged.tmp";
 inline constexpr std::string_view kEpochCheckpointName = "leader-epoch-checkpoint";

@@ -1,8 +1,8 @@
 // Makes a merge of segments safe against a crash. Compaction merges B and C into A like this:
 //
-//   1. write and sync A.log.tmp, which holds the offsets of all three
+//   1. write and sync A.log.cleaned.tmp, which holds the offsets of all three
 //   2. create the empty file A.merging, and sync the directory
-//   3. rename A.log.tmp to A.log, and sync the directory
+//   3. rename it to A.log, and sync the directory
 //   4. remove B and C, sync the directory, and remove A.merging
 //
 // No offset is missing at any moment. While A.merging exists, A may overlap the segments after it.

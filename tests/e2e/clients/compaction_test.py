@@ -23,7 +23,7 @@ def text(number):
 
 @unittest.skipIf(confluent is None, "tests/run.sh installs tests/requirements.txt")
 class CompactionTest(harness.ClusterTest):
-    settings = {"log.cleaner.backoff.ms": "50"}
+    settings = {"log.cleaner.backoff.ms": "50", "log.cleaner.threads": "3"}
     topic = "latest"
 
     def write(self, values):
