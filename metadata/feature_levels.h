@@ -44,6 +44,8 @@ enum class Level : int32_t {
   kRuntimeSettings = 9,
   // Streams groups store the instance ids of static members.
   kStaticStreamsMembers = 10,
+  // Logs store how far they are compacted.
+  kCompactionMarks = 10,
   // The quorum stores the keys that Kafka 4.4 added (key_levels.cc).
   kKafka44Settings = 10,
   // The metadata identifies its history, and brokers store how much of it they have seen.

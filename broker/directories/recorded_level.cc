@@ -13,7 +13,7 @@ static_assert(static_cast<int32_t>(Level::kVerifiedData) == storage::kLevelWithC
 
 // The highest finalized level that changes a broker's files; 0: none.
 int32_t level_to_record(const metadata::Image& image) {
-  for (const Level level : {Level::kVerifiedData, Level::kTransactions}) {
+  for (const Level level : {Level::kCompactionMarks, Level::kVerifiedData, Level::kTransactions}) {
     if (metadata::is_finalized(image, level)) return static_cast<int32_t>(level);
   }
   return 0;
@@ -23,7 +23,12 @@ int32_t level_to_record(const metadata::Image& image) {
 
 void RecordedLevel::read(const storage::DataDirectory& directory) {
   recorded_ = directory.identity().metadata_version;
-  transactions_ = recorded_ >= static_cast<int32_t>(Level::kTransactions);
+  enable_features_of(recorded_);
+}
+
+void RecordedLevel::enable_features_of(int32_t level) {
+  transactions_ = level >= static_cast<int32_t>(Level::kTransactions);
+  compaction_marks_ = level >= static_cast<int32_t>(Level::kCompactionMarks);
 }
 
 void RecordedLevel::update(const metadata::Image& image, storage::DataDirectory& directory,
@@ -34,7 +39,7 @@ void RecordedLevel::update(const metadata::Image& image, storage::DataDirectory&
   files.run([this, &directory, level]() -> Task {
     const absl::Status status = directory.record_metadata_version(level);
     if (status.ok()) {
-      transactions_ = true;
+      enable_features_of(level);
     } else {
       LOG_EVERY_N(WARNING, 60) << "cannot record metadata.version " << level << " in "
                                << directory.path() << ": " << status.message()

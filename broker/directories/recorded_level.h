@@ -22,12 +22,16 @@ class RecordedLevel {
 
   // For any thread.
   const std::atomic<bool>& transactions() const { return transactions_; }
+  const std::atomic<bool>& compaction_marks() const { return compaction_marks_; }
   // Why the last attempt to record failed; empty if it did not.
   const std::string& trouble() const { return trouble_; }
 
  private:
+  void enable_features_of(int32_t level);
+
   std::string trouble_;
   std::atomic<bool> transactions_{false};
+  std::atomic<bool> compaction_marks_{false};
   int32_t recorded_ = 0;
   bool writing_ = false;
 };

@@ -163,6 +163,39 @@ TEST_F(PartitionCompaction, APassEndsWhenItsTopicIsNoLongerCompacted) {
   EXPECT_EQ(view(id).size_bytes, size);
 }
 
+TEST_F(PartitionCompaction, ARestartRepeatsNoPassButAChangeOfPolicyDoes) {
+  upkeep_settings->compaction_pause = seconds(1);
+  const auto bytes_read_in_three_seconds = [&] {
+    const uint64_t before = disk.bytes_read();
+    tick_for(seconds(3));
+    return disk.bytes_read() - before;
+  };
+  const auto restart_and_lead = [&](const TopicPartition& id) {
+    restart(/*power_cut=*/true);
+    apply_whole(true);
+    bump(id);
+  };
+  for (const int records : {20, 200}) {
+    const std::string name = "t" + std::to_string(records);
+    const TopicPartition id = create_with_bytes(name, 0);
+    for (int i = 0; i < records; ++i) {
+      ASSERT_EQ(produce(id, std::to_string(i) + std::string(930, 'k')), kafka::ErrorCode::kNone);
+    }
+    const uint64_t size = view(id).size_bytes;
+    EXPECT_GT(bytes_read_in_three_seconds(), size);
+    restart_and_lead(id);
+    EXPECT_LT(bytes_read_in_three_seconds(), 5000u);
+
+    for (const bool restarts : {false, true}) {
+      configure(name, "cleanup.policy", "delete");
+      tick_for(seconds(2));
+      configure(name, "cleanup.policy", "compact");
+      if (restarts) restart_and_lead(id);
+      EXPECT_GT(bytes_read_in_three_seconds(), size);
+    }
+  }
+}
+
 TEST_F(PartitionCompaction, ItEndsWhenTheBrokerStops) {
   const TopicPartition id = create_with_records("compact");
   partitions->stop_compaction();

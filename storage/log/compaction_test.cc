@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
@@ -67,6 +68,16 @@ Contents contents_of(const Log& log) {
   return out;
 }
 
+// Below `to` no key has two records.
+void expect_one_each(const Log& log, Offset to) {
+  std::map<std::string, int64_t> seen;
+  for (const auto& [offset, record] : contents_of(log).records) {
+    if (offset >= to.value()) break;
+    EXPECT_TRUE(seen.emplace(record.key, offset).second)
+        << record.key << " at " << seen[record.key] << " and " << offset;
+  }
+}
+
 // Takes steps of `bytes` until the pass ends, and cancels it after `steps`.
 absl::StatusOr<CompactionResult> compact(Log& log, CompactionJob job, uint64_t bytes = UINT64_MAX,
                                          uint64_t steps = UINT64_MAX) {
@@ -90,6 +101,7 @@ class History {
     EXPECT_TRUE(disk_.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     options_.segment_bytes = static_cast<int64_t>(400 + random_->below(2000));
     options_.index_interval_bytes = static_cast<int32_t>(random_->below(300));
+    options_.compaction_marks = &marks_;
     leader_ = open(kLeader, Offset{0});
     follower_ = open(kFollower, Offset{0});
   }
@@ -107,7 +119,7 @@ class History {
         return crash();
       case 3:
       case 4:
-        return follow();
+        return random_->chance(5) ? copy_again() : follow();
       default:
         return append();
     }
@@ -174,6 +186,12 @@ class History {
     caught_up_at_ = now_;
   }
 
+  // The leader may have compacted less.
+  void copy_again() {
+    ASSERT_TRUE(follower_->restart_at(Offset{0}).ok());
+    catch_up();
+  }
+
   CompactionRules draw_rules() {
     return {.dirty_share = 0,
             .tombstone_keep_ms = kTombstonesKept,
@@ -198,25 +216,16 @@ class History {
       // How long tombstones are kept takes a few bytes of their batch.
       EXPECT_LE(result->bytes_after, result->bytes_before + result->bytes_before / 10 + 20);
       EXPECT_GT(result->compacted_to, (*plan)->compacted_to);
-      log.compaction().compacted(**plan, result->compacted_to);
-      expect_one_each(log, result->compacted_to);
+      EXPECT_TRUE(log.compaction().compacted(**plan, result->compacted_to).ok());
+      EXPECT_EQ(log.compaction().compacted_to(), result->compacted_to);
     }
     check(log);
-  }
-
-  // Below `to` no key has two records.
-  static void expect_one_each(const Log& log, Offset to) {
-    std::map<std::string, int64_t> seen;
-    for (const auto& [offset, record] : contents_of(log).records) {
-      if (offset >= to.value()) break;
-      EXPECT_TRUE(seen.emplace(record.key, offset).second)
-          << record.key << " at " << seen[record.key] << " and " << offset;
-    }
   }
 
   // What is there was written, and the last record of each key is there, unless the log ends before
   // it: a follower that is behind may be given neither that record nor those that it has replaced.
   void check(const Log& log) {
+    expect_one_each(log, log.compaction().compacted_to());
     const Contents found = contents_of(log);
     std::map<std::string, int64_t> last;
     for (const auto& [offset, record] : written_) last[record.key] = offset;
@@ -254,7 +263,7 @@ class History {
         disk_.power_off_after(1 + random_->below(40));
         const auto result =
             compact(log, {disk_, **plan, rules, wall(now_), size_t{1} << 20, producer_ends_});
-        if (result.ok()) log.compaction().compacted(**plan, result->compacted_to);
+        if (result.ok()) log.compaction().compacted(**plan, result->compacted_to).IgnoreError();
       }
     }
     const Offset leader = leader_->durable_end();
@@ -270,6 +279,7 @@ class History {
 
   std::unique_ptr<Random> random_;
   MemoryDisk disk_;
+  const std::atomic<bool> marks_ = true;
   LogOptions options_;
   std::unique_ptr<Log> leader_;
   std::unique_ptr<Log> follower_;
@@ -402,7 +412,7 @@ TEST_F(CompactedLogs, ItBeginsWhenItPaysAndEndsBelowWhatIsTooYoung) {
 
   const auto done = compact_all(*plan({}));
   ASSERT_TRUE(done.ok()) << done.status();
-  log_->compaction().compacted(*plan({}), done->compacted_to);
+  EXPECT_TRUE(log_->compaction().compacted(*plan({}), done->compacted_to).ok());
   EXPECT_FALSE(plan({}).has_value());
   put("k", std::string(900, 'v'));
   put("k", std::string(900, 'v'));
@@ -453,7 +463,7 @@ TEST_F(CompactedLogs, ATombstoneIsKeptFromTheFirstPassOn) {
     const auto plan = log_->compaction().plan({.dirty_share = 0}, log_->durable_end(), wall(now));
     const auto done = compact_all(**plan, now);
     EXPECT_TRUE(done.ok()) << done.status();
-    log_->compaction().compacted(**plan, done->compacted_to);
+    EXPECT_TRUE(log_->compaction().compacted(**plan, done->compacted_to).ok());
     for (const auto& [offset, record] : contents_of(*log_).records) {
       if (record.key == "gone") return !record.value.has_value() && record.timestamp == 1000;
     }
@@ -575,6 +585,113 @@ TEST_F(CompactedLogs, WithoutSpaceTheLogIsAsItWas) {
   disk_.set_capacity(UINT64_MAX);
   EXPECT_EQ(contents_of(*log_).records, before);
   EXPECT_TRUE(compact_all(*plan).ok());
+}
+
+// Ten segments with one key each, of which nine are compacted.
+class CompactionMarks : public CompactedLogs {
+ protected:
+  CompactionMarks() {
+    options_.compaction_marks = &finalized_;
+    log_->set_options(options_);
+    for (int i = 0; i < 10; ++i) put(std::to_string(i), std::string(900, 'v'));
+  }
+  ~CompactionMarks() override { log_.reset(); }
+
+  void compact_and_flush() {
+    const auto plan = log_->compaction().plan(rules_, log_->end(), wall(1000)).value();
+    ASSERT_TRUE(plan.has_value());
+    ASSERT_TRUE(log_->compaction().compacted(*plan, compact_all(*plan).value().compacted_to).ok());
+    flush();
+  }
+  Offset progress_after_power_cut() {
+    disk_.crash(*random_);
+    open({});
+    return log_->compaction().compacted_to();
+  }
+  std::vector<std::string> marks() {
+    std::vector<std::string> found = names();
+    std::erase_if(found, [](const auto& name) { return !name.starts_with(kCompactionMarkPrefix); });
+    return found;
+  }
+
+  std::atomic<bool> finalized_ = true;
+  const std::unique_ptr<Random> random_ = seeded_random(1);
+};
+
+TEST_F(CompactionMarks, NoPassIsDueAfterARestart) {
+  compact_and_flush();
+  EXPECT_EQ(marks(), std::vector<std::string>{"compacted-to.9.1a2cc12c"});
+  EXPECT_EQ(progress_after_power_cut(), Offset{9});
+  EXPECT_FALSE(log_->compaction().plan({.dirty_share = 0}, log_->end(), wall(1000))->has_value());
+}
+
+TEST_F(CompactionMarks, NothingIsStoredBeforeTheLevelIsFinalized) {
+  finalized_ = false;
+  compact_and_flush();
+  EXPECT_TRUE(marks().empty());
+  EXPECT_EQ(progress_after_power_cut(), Offset{0});
+}
+
+TEST_F(CompactionMarks, ADamagedMarkIsRemoved) {
+  compact_and_flush();
+  const std::string path = std::string(kDirectory) + "/" + marks().at(0);
+  std::string damaged = path;
+  damaged[damaged.find(".9.") + 1] = '8';
+  ASSERT_TRUE(disk_.rename(path, damaged).ok());
+  open({});
+  EXPECT_EQ(log_->compaction().compacted_to(), Offset{0});
+  EXPECT_TRUE(marks().empty());
+}
+
+TEST_F(CompactionMarks, AMarkAboveARecoveredEndOrGapIsRemoved) {
+  compact_and_flush();
+  const MemoryDisk::Image before = disk_.image();
+  for (const bool keep_gaps : {false, true}) {
+    log_.reset();
+    disk_.restore(before);
+    disk_.flip_bit(file(4), 100, 3);
+    ASSERT_NO_FATAL_FAILURE(open({.keep_gaps = keep_gaps}));
+    EXPECT_EQ(log_->end(), Offset{keep_gaps ? 10 : 4});
+    EXPECT_EQ(log_->compaction().compacted_to(), Offset{0});
+    EXPECT_TRUE(marks().empty());
+  }
+}
+
+TEST_F(CompactionMarks, ATruncationAboveTheMarkKeepsIt) {
+  compact_and_flush();
+  ASSERT_TRUE(log_->truncate(Offset{9}).ok());
+  EXPECT_EQ(progress_after_power_cut(), Offset{9});
+}
+
+TEST_F(CompactionMarks, S98_DamageRevokesTheMark) {
+  compact_and_flush();
+  log_->damage().set_gaps(Offset{4}, {{{0, Offset{4}}, {900, Offset{5}}}});
+  EXPECT_EQ(log_->compaction().compacted_to(), Offset{4});
+  EXPECT_EQ(progress_after_power_cut(), Offset{0});
+}
+
+TEST_F(CompactionMarks, S98_NoPowerCutLeavesAMarkOverOtherRecords) {
+  compact_and_flush();
+  const MemoryDisk::Image before = disk_.image();
+  for (const bool restarts : {false, true}) {
+    bool completed = false;
+    for (uint64_t round = 0; !completed; ++round) {
+      SCOPED_TRACE(round);
+      log_.reset();
+      disk_.restore(before);
+      ASSERT_NO_FATAL_FAILURE(open({}));
+      disk_.power_off_after(1 + round / 4);
+      completed = (restarts ? log_->restart_at(Offset{0}) : log_->truncate(Offset{3})).ok();
+      while (completed && log_->end() < Offset{10}) {
+        kafka::BatchBuilder batch;
+        batch.append(1000, "same", "v");
+        completed =
+            log_->append_as_leader(batch.finish(), LeaderEpoch{0}, wall(1000)).ok() && flush();
+      }
+      const Offset progress = progress_after_power_cut();
+      expect_one_each(*log_, progress);
+    }
+  }
 }
 
 }  // namespace

@@ -77,6 +77,7 @@ absl::Status Log::recover(const RecoveryHints& hints) {
   end_ = found.end;
   flush_.set_synced_end(end_);
   check_offsets();
+  RETURN_IF_ERROR(compaction_.recover(found.compaction_marks));
   if (found.names_unsynced) {
     flush_.void_journal_from(
         local_start_);  // it may hold batches of an earlier log of this partition

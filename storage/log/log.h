@@ -86,6 +86,8 @@ struct LogOptions {
   std::shared_ptr<LogResources> resources = nullptr;
   // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
   const std::atomic<bool>* checksums = nullptr;
+  // Likewise for storing compaction's progress, which an older release would not revoke.
+  const std::atomic<bool>* compaction_marks = nullptr;
 };
 
 // Input to recovery. Data below the recovery point is known to be durable, so damage there is
@@ -315,7 +317,7 @@ class Log {
   FlushState flush_;
   mutable PageCacheAdvice page_cache_;
   TailCache tail_;
-  LogCompaction compaction_{*this};
+  LogCompaction compaction_{*this, files_};
   LogDamage damage_{*this};
 
   Offset local_start_{0};

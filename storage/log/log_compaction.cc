@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "common/status.h"
 #include "storage/log/log.h"
@@ -11,9 +12,21 @@
 
 namespace barnabas::storage {
 
+absl::Status LogCompaction::recover(const std::vector<std::string>& marks) {
+  if (marks.empty()) return absl::OkStatus();
+  // Whatever follows a cut or fills a gap has not been compacted here.
+  Offset limit = log_.recovery().cut_at == kNoOffset ? log_.end()
+                                                     : std::min(log_.end(), log_.recovery().cut_at);
+  if (const std::optional<Gap> gap = log_.next_gap(Offset{0}))
+    limit = std::min(limit, gap->begin.offset);
+  ASSIGN_OR_RETURN(compacted_to_, mark_.recover(marks, limit));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::optional<CompactionPlan>> LogCompaction::plan(const CompactionRules& rules,
                                                                   Offset limit, WallTime now) {
   RETURN_IF_ERROR(log_.files_.usable());
+  if (std::exchange(is_suspended_, false)) RETURN_IF_ERROR(redo_from(Offset{0}));
   const int64_t now_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
   CompactionPlan plan{.segments = {},
@@ -66,14 +79,26 @@ bool LogCompaction::is_valid(const CompactionPlan& plan) const {
          !log_.files_.closed();
 }
 
-void LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
-  if (is_valid(plan)) compacted_to_ = std::max(compacted_to_, to);
+absl::Status LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
+  if (!is_valid(plan)) return absl::OkStatus();
+  compacted_to_ = std::max(compacted_to_, to);
+  const std::atomic<bool>* const may_store = log_.options_.compaction_marks;
+  if (may_store == nullptr || !*may_store) return absl::OkStatus();
+  RETURN_IF_ERROR(log_.files_.usable());
+  // A pass does not sync the segments that it leaves unchanged.
+  return mark_.store(std::min(compacted_to_, log_.file_synced_end()));
 }
 
-void LogCompaction::redo_from(Offset offset) {
+absl::Status LogCompaction::redo_from(Offset offset) {
   compacted_to_ = std::min(compacted_to_, offset);
   // A lost gap is reported again and again, which must not end the passes before it.
   if (offset < planned_end_) ++revision_;
+  return mark_.revoke_above(offset);
+}
+
+void LogCompaction::suspend() {
+  is_suspended_ = true;
+  ++revision_;
 }
 
 }  // namespace barnabas::storage

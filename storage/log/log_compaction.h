@@ -7,10 +7,13 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/ids.h"
 #include "storage/log/compaction_plan.h"
+#include "storage/log/state/compaction_mark.h"
 
 namespace barnabas::storage {
 
@@ -18,7 +21,9 @@ class Log;
 
 class LogCompaction {
  public:
-  explicit LogCompaction(Log& log) : log_(log) {}
+  LogCompaction(Log& log, LogFiles& files) : log_(log), mark_(files) {}
+  // Once the log is recovered. `marks`: as in RecoveredLog.
+  absl::Status recover(const std::vector<std::string>& marks);
 
   // The segments to compact below `limit`; nullopt if compaction is not due under `rules`.
   absl::StatusOr<std::optional<CompactionPlan>> plan(const CompactionRules& rules, Offset limit,
@@ -29,21 +34,28 @@ class LogCompaction {
   // False: the log was truncated, repaired or closed. Ignore any error that compaction has met
   // since.
   bool is_valid(const CompactionPlan& plan) const;
-  // Records that the plan has been carried out, durably, up to `to`.
-  void compacted(const CompactionPlan& plan, Offset to);
+  // Records that the plan has been carried out, durably, up to `to`. The next flush round syncs
+  // that.
+  absl::Status compacted(const CompactionPlan& plan, Offset to);
 
-  // The offset that compaction has reached since this process started; 0 before the first pass.
+  // The offset that compaction has reached; 0 before the first pass.
   Offset compacted_to() const { return compacted_to_; }
-  // The records from `offset` on were truncated, or may come back from another replica.
-  void redo_from(Offset offset);
-  // The topic is not compacted. A pass in progress ends.
-  void suspend() { ++revision_; }
+  // Call before the records from `offset` on are truncated, or may come back from another replica.
+  // Waits for the disk if they were compacted.
+  absl::Status redo_from(Offset offset);
+  // The topic is not compacted. A pass in progress ends, and the next plan starts over. Until then
+  // compacted_to() still tells that the log was compacted (S32). Does not use the disk.
+  void suspend();
+  // Removes the stored progress after suspend(). Waits for the disk if there was any.
+  absl::Status tick() { return is_suspended_ ? mark_.revoke_above(Offset{0}) : absl::OkStatus(); }
 
  private:
   Log& log_;
-  Offset compacted_to_{0};  // not persisted: one extra pass after a restart is cheap
-  Offset planned_end_{0};   // of the last plan
+  CompactionMark mark_;
+  Offset compacted_to_{0};
+  Offset planned_end_{0};  // of the last plan
   uint64_t revision_ = 0;
+  bool is_suspended_ = false;
 };
 
 }  // namespace barnabas::storage

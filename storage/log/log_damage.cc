@@ -73,8 +73,9 @@ std::vector<Offset> LogDamage::take_suspects() {
 void LogDamage::set_gaps(Offset base, std::vector<Gap> gaps) {
   Segment& segment = log_.segments_.holding(base);
   if (!log_.invariants_.require(segment.base() == base, "damage is noted for no segment")) return;
-  // A repair may bring back records that compaction had removed here.
-  if (!gaps.empty()) log_.compaction_.redo_from(base);
+  // A repair may bring back records that compaction had removed here, and so may a restored
+  // backup. An error fails the log, or else the repair meets it again.
+  if (!gaps.empty()) log_.compaction_.redo_from(base).IgnoreError();
   segment.set_gaps(std::move(gaps));
 }
 
@@ -135,7 +136,7 @@ absl::Status LogDamage::close_segment(Offset base) {
 absl::StatusOr<bool> LogDamage::replace_segment(const SegmentSnapshot& snapshot,
                                                 std::vector<Gap> gaps) {
   if (!is_current(snapshot)) return false;
-  log_.compaction_.redo_from(snapshot.base);
+  RETURN_IF_ERROR(log_.compaction_.redo_from(snapshot.base));
   ASSIGN_OR_RETURN(const bool replaced, log_.replace_segment({snapshot.base, snapshot.end.offset,
                                                               snapshot.end.position, snapshot.path},
                                                              kTemporarySuffix));

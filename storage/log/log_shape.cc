@@ -20,6 +20,7 @@ absl::Status Log::truncate(Offset to) {
   const size_t keep = segments_.index_of(to);
   Segment& last = segments_[keep];
   ASSIGN_OR_RETURN(const Boundary at, damage_.find_cut(last, to));
+  RETURN_IF_ERROR(compaction_.redo_from(at.offset));
   // From here on the files change, so any error fails the log.
   RETURN_IF_ERROR(drop_segments_from(keep + 1));
   const Offset new_end = at.offset;
@@ -56,6 +57,7 @@ bool lacked_space(const absl::Status& rolled) {
 
 absl::Status Log::restart_at(Offset at) {
   RETURN_IF_ERROR(files_.usable());
+  RETURN_IF_ERROR(compaction_.redo_from(Offset{0}));
   // After a crash, this snapshot would pass for the state of the new, empty log.
   if (std::ranges::binary_search(snapshots_.offsets(), at)) RETURN_IF_ERROR(snapshots_.drop_all());
   RETURN_IF_ERROR(drop_segments_from(0));
@@ -90,7 +92,6 @@ void Log::dropped_tail(Offset new_end) {
   end_ = new_end;
   flush_.truncated(new_end);
   files_.mark_truncated();
-  compaction_.redo_from(new_end);
   files_.mark_directory_dirty();
   tail_.clear();
   segments_.forget_positions();

@@ -14,6 +14,7 @@
 #include "storage/log/segment/file_checks.h"
 #include "storage/log/segment/file_names.h"
 #include "storage/log/segment/segment_merge.h"
+#include "storage/log/state/compaction_mark.h"
 
 namespace barnabas::storage {
 namespace {
@@ -88,6 +89,8 @@ class Recovery {
         indexes_.push_back(*indexed);
       } else if (const auto restart = parse_offset_name(name, kRestartSuffix)) {
         restarts_.push_back(*restart);
+      } else if (name.starts_with(kCompactionMarkPrefix)) {
+        log_.compaction_marks.push_back(name);
       } else if (is_epoch_checksum_name(name)) {
         if (!log_.epoch_checksum.empty()) {
           RETURN_IF_ERROR(home_.disk.unlink(absl::StrCat(home_.directory, "/", name)));

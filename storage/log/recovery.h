@@ -38,6 +38,7 @@ struct RecoveredLog {
   EpochCache epochs;
   std::vector<Offset> snapshots;  // ascending
   std::vector<Offset> txn_indexes;
+  std::vector<std::string> compaction_marks;  // their file names
   Offset start;
   Offset end;                   // everything below is on disk
   bool names_unsynced = false;  // the directory is new: the first flush round syncs it

@@ -107,6 +107,9 @@ std::vector<storage::DeletedFile> Replica::tick(Instant now, Outcome& outcome) {
   if (absl::Status status = log_->roll_if_old(clock().wall()); !status.ok()) {
     log_failed(status, "starting a new segment", outcome);
   }
+  if (absl::Status status = log_->compaction().tick(); !status.ok()) {
+    log_failed(status, "removing compaction's progress", outcome);
+  }
   absl::StatusOr<std::vector<storage::DeletedFile>> taken = log_->take_deleted(1, now);
   if (taken.ok()) return *std::move(taken);
   log_failed(taken.status(), "dropping old segments", outcome);

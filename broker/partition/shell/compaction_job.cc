@@ -78,11 +78,14 @@ absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
 }
 
 void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
-                              const storage::CompactionResult& result) const {
+                              const storage::CompactionResult& result, Outcome& outcome) const {
   if (!replica.require(result.compacted_to != kNoOffset, "a compaction has no end")) return;
-  if (!replica.has_log() || !replica.log().compaction().is_valid(compactor_.plan())) return;
-  replica.log().compaction().compacted(compactor_.plan(), result.compacted_to);
-  if (!replica.is_out_of_service()) producers.aborts_compacted(result.without_aborts);
+  if (!is_valid(replica)) return;
+  const absl::Status stored =
+      replica.log().compaction().compacted(compactor_.plan(), result.compacted_to);
+  if (!stored.ok()) return replica.log_failed(stored, "storing compaction's progress", outcome);
+  producers.aborts_compacted(result.without_aborts);
+  outcome.dirty = true;
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {

@@ -32,7 +32,7 @@ class CompactionJob {
   // For the result of the last step. failed() returns false if the error is harmless and was
   // ignored.
   void succeeded(Replica& replica, ProducerTracker& producers,
-                 const storage::CompactionResult& result) const;
+                 const storage::CompactionResult& result, Outcome& outcome) const;
   bool failed(Replica& replica, const absl::Status& status, Outcome& outcome) const;
 
  private:

@@ -161,7 +161,7 @@ bool PartitionShell::continue_compaction(CompactionJob& job, uint64_t bytes) {
   LOG(INFO) << parts_.context << " is compacted up to offset " << result.compacted_to << ": "
             << result.bytes_before << " bytes became " << result.bytes_after;
   ReplicaStep step(parts_);
-  job.succeeded(parts_.replica, parts_.producers, result);
+  job.succeeded(parts_.replica, parts_.producers, result, step.outcome);
   parts_.after_step(step.outcome);
   return false;
 }

@@ -78,6 +78,7 @@ class Node {
     environment.damage = damage;
     environment.recovery_points = recovery_points;
     environment.verified_data = &verified_data;
+    environment.log_options.compaction_marks = &verified_data;
     environment.disk = &disk;
     environment.disk_room = &disk_room;
     if (feature != nullptr) environment.features = {feature};

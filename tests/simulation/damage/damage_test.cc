@@ -12,6 +12,7 @@
 #include <string>
 #include <tuple>
 
+#include "metadata/feature_levels.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/topic_catalog_file.h"
 #include "storage/format/newer_formats.h"
@@ -153,9 +154,9 @@ TEST_F(DamageSchedule, S35_ABadVersionDigitIsNoNewerFormat) {
   trial.end(Ending::kCleanStop);
   Damage{"/broker/broker-epoch", Kind::kBit, 0}.apply(trial.disk());
   Damage{in_replica("partition.metadata"), Kind::kBit, 9}.apply(trial.disk());
-  EXPECT_TRUE(storage::check_formats(trial.disk(), "/broker", storage::kLevelWithChecksums).ok());
-  EXPECT_FALSE(
-      storage::check_formats(trial.disk(), "/broker", storage::kLevelWithChecksums - 1).ok());
+  constexpr auto kRecorded = static_cast<int32_t>(metadata::Level::kCompactionMarks);
+  EXPECT_TRUE(storage::check_formats(trial.disk(), "/broker", kRecorded).ok());
+  EXPECT_FALSE(storage::check_formats(trial.disk(), "/broker", kRecorded - 1).ok());
 }
 
 TEST_F(DamageSchedule, S35_ADamagedJournalDoesNotStopTheBroker) {
