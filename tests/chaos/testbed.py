@@ -89,6 +89,7 @@ class Testbed(harness.Barnabas):
                          "share.coordinator.state.topic.num.partitions": 6,
                          "log.scrub.interval.ms": 3000, "num.network.threads": network_threads,
                          "group.initial.rebalance.delay.ms": 0, "log.cleaner.backoff.ms": 1000,
+                         "log.cleaner.threads": 4,
                          "group.consumer.session.timeout.ms": 6000, "group.consumer.heartbeat.interval.ms": 500,
                          "group.streams.min.session.timeout.ms": 6000, "group.streams.session.timeout.ms": 6000,
                          "group.streams.min.heartbeat.interval.ms": 500, "group.streams.heartbeat.interval.ms": 500}

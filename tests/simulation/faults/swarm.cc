@@ -329,6 +329,11 @@ SwarmOptions draw(uint64_t seed) {
     out.rollback = rollback->chance(50) ? Rollback::kToStart : Rollback::kToLastTenure;
   }
   draw_moves(*seeded_random(seed)->fork("moves"), out);
+  // Throttled passes take time, so that faults and repairs fall between their steps.
+  if (const auto cleaners = seeded_random(seed)->fork("cleaners"); cleaners->chance(30)) {
+    cluster.broker.compaction_threads = 1 + cleaners->below(4);
+    cluster.broker.compaction_bytes_per_second = int64_t{20'000} << cleaners->below(5);
+  }
   draw_combinations(*seeded_random(seed)->fork("combinations"), out);
   draw_damage(*seeded_random(seed)->fork("damage"), out);
   cluster.secure = seeded_random(seed)->fork("security")->chance(30);

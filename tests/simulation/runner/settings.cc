@@ -181,6 +181,13 @@ const std::vector<Setting>& settings() {
        number(
            [](int64_t v, SwarmOptions& o) { o.cluster.broker.retention_check = milliseconds(v); },
            1)},
+      {"cleaners", "log.cleaner.threads",
+       number([](int64_t v,
+                 SwarmOptions& o) { o.cluster.broker.compaction_threads = static_cast<size_t>(v); },
+              1)},
+      {"compaction_rate", "log.cleaner.io.max.bytes.per.second",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.broker.compaction_bytes_per_second = v; },
+              1)},
       {"compaction_pause_ms", "log.cleaner.backoff.ms",
        number(
            [](int64_t v, SwarmOptions& o) { o.cluster.broker.compaction_pause = milliseconds(v); },
