@@ -40,6 +40,9 @@ struct DiskSeams {
   std::function<absl::Status(const absl::Status& why)> give_up = [](const absl::Status& why) {
     return why;
   };
+  // The thread of a further cleaner, numbered from 1, which starts on first use. Called on the
+  // metadata loop. nullptr: all cleaners share background_loop.
+  std::function<Executor&(size_t number)> cleaner_loop = nullptr;
 };
 
 // The parts of the broker that replicas use.
@@ -122,6 +125,7 @@ class LogDir {
   std::atomic<bool> online_ = false;
   std::atomic<bool> cordoned_ = false;
   bool is_new_disk_ = false;
+  size_t open_files_ = 0;  // this directory's share of the broker's open segment files
   // Before the members that use it, so that it outlives them and their jobs.
   std::unique_ptr<partition::LogDirStorage> storage_;
   proto::LastStop last_stop_;

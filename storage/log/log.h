@@ -86,6 +86,8 @@ struct LogOptions {
   std::shared_ptr<LogResources> resources = nullptr;
   // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
   const std::atomic<bool>* checksums = nullptr;
+  // Likewise for storing compaction's progress, which an older release would not revoke.
+  const std::atomic<bool>* compaction_marks = nullptr;
 };
 
 // Input to recovery. Data below the recovery point is known to be durable, so damage there is
@@ -313,9 +315,9 @@ class Log {
   absl::Status drop_unreadable();
   absl::Status drop_segments_from(size_t first);
   absl::Status set_aside(const Segment& segment);
-  // Replaces the files of `old` with those that were written and synced under temporary names.
+  // Replaces the files of `old` with those that were written and synced with `copy_suffix`.
   // False: the segment was deleted. If `old` spans several, they are merged (segment_merge.h).
-  absl::StatusOr<bool> replace_segment(const ClosedSegment& old);
+  absl::StatusOr<bool> replace_segment(const ClosedSegment& old, std::string_view copy_suffix);
   void dropped_tail(Offset new_end);
 
   // Position, within its segment, of the batch that holds `offset`.
@@ -337,7 +339,7 @@ class Log {
   FlushState flush_;
   mutable PageCacheAdvice page_cache_;
   TailCache tail_;
-  LogCompaction compaction_{*this};
+  LogCompaction compaction_{*this, files_};
   LogDamage damage_{*this};
 
   Offset local_start_{0};

@@ -21,6 +21,7 @@ absl::Status Log::truncate(Offset to) {
   Segment& last = segments_[keep];
   ASSIGN_OR_RETURN(const Boundary at, damage_.find_cut(last, to));
   RETURN_IF_ERROR(detach_pinned(last, at));
+  RETURN_IF_ERROR(compaction_.redo_from(at.offset));
   // From here on the files change, so any error fails the log.
   RETURN_IF_ERROR(drop_segments_from(keep + 1));
   const Offset new_end = at.offset;
@@ -66,6 +67,7 @@ bool lacked_space(const absl::Status& rolled) {
 
 absl::Status Log::restart_at(Offset at) {
   RETURN_IF_ERROR(files_.usable());
+  RETURN_IF_ERROR(compaction_.redo_from(Offset{0}));
   // After a crash, this snapshot would pass for the state of the new, empty log.
   if (std::ranges::binary_search(snapshots_.offsets(), at)) RETURN_IF_ERROR(snapshots_.drop_all());
   RETURN_IF_ERROR(drop_segments_from(0));
@@ -100,7 +102,6 @@ void Log::dropped_tail(Offset new_end) {
   end_ = new_end;
   flush_.truncated(new_end);
   files_.mark_truncated();
-  compaction_.redo_from(new_end);
   files_.mark_directory_dirty();
   tail_.clear();
   segments_.forget_positions();
@@ -239,7 +240,7 @@ absl::Status Log::roll_now() {
   return files_.failed_with(roll());
 }
 
-absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
+absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old, std::string_view copy_suffix) {
   RETURN_IF_ERROR(files_.usable());
   const size_t at = segments_.index_of(old.base);
   if (at + 1 >= segments_.size() || segments_[at].base() != old.base) return false;
@@ -249,14 +250,14 @@ absl::StatusOr<bool> Log::replace_segment(const ClosedSegment& old) {
     return absl::FailedPreconditionError(invariants_.broken());
   }
   // Open the new file before renaming anything, because the process may be out of descriptors.
-  ASSIGN_OR_RETURN(const FilePtr file,
-                   home_.disk.open(segments_[at].path(kLogSuffix) + std::string(kTemporarySuffix),
-                                   OpenMode::kRead));
+  ASSIGN_OR_RETURN(
+      const FilePtr file,
+      home_.disk.open(segments_[at].path(kLogSuffix) + std::string(copy_suffix), OpenMode::kRead));
   // A crash may keep the new indexes without the new log file, or the reverse. That is safe: an
   // index entry is used only if the batch at its position matches.
   for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
     const std::string path = segments_[at].path(suffix);
-    const absl::Status renamed = home_.disk.rename(path + std::string(kTemporarySuffix), path);
+    const absl::Status renamed = home_.disk.rename(path + std::string(copy_suffix), path);
     if (!renamed.ok()) return files_.failed_halfway(renamed);
   }
   if (behind > at + 1) {

@@ -82,6 +82,7 @@ void Replica::update_settings(const metadata::TopicSettings& settings, Outcome& 
     write_policy_ = metadata::write_policy(core_.state(), settings);
   }
   set_log_options();
+  if (!settings.compacted) log_->compaction().suspend();
   core_.set_min_in_sync(settings.min_in_sync_replicas, log_view(), clock().now(), outcome.effects);
 }
 
@@ -105,6 +106,9 @@ std::vector<storage::DeletedFile> Replica::tick(Instant now, Outcome& outcome) {
   core_.tick(log_view(), now, outcome.effects);
   if (absl::Status status = log_->roll_if_old(clock().wall()); !status.ok()) {
     log_failed(status, "starting a new segment", outcome);
+  }
+  if (absl::Status status = log_->compaction().tick(); !status.ok()) {
+    log_failed(status, "removing compaction's progress", outcome);
   }
   absl::StatusOr<std::vector<storage::DeletedFile>> taken = log_->take_deleted(1, now);
   if (taken.ok()) return *std::move(taken);
