@@ -68,4 +68,25 @@ std::optional<RecordAt> newest_record(const kafka::BatchView& batch, Offset from
   return found;
 }
 
+std::optional<RecordAt> DeferredSearches::search(const kafka::BatchView& batch,
+                                                 std::optional<int64_t> timestamp, Offset from) {
+  const Key key{batch.base_offset(), batch.stored_crc(), std::max(from, batch.base_offset())};
+  if (const auto known = results_.find(key); known != results_.end()) return known->second;
+  if (!batch.compressed() || results_.size() >= kMaxDeferredBatches) {
+    return timestamp.has_value() ? find_record(batch, *timestamp, from)
+                                 : newest_record(batch, from);
+  }
+  due_ = Due{key, std::string(batch.bytes()), timestamp};
+  return std::nullopt;
+}
+
+void DeferredSearches::run() {
+  const Due& due = due_.value();
+  const kafka::BatchView batch = kafka::BatchView::parse(due.batch).value();
+  const Offset from = std::get<2>(due.key);
+  results_[due.key] = due.timestamp.has_value() ? find_record(batch, *due.timestamp, from)
+                                                : newest_record(batch, from);
+  due_.reset();
+}
+
 }  // namespace barnabas::storage

@@ -46,6 +46,7 @@
 #include "storage/disk/disk.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/journal/replay.h"
+#include "storage/log/batch_search.h"
 #include "storage/log/log_compaction.h"
 #include "storage/log/log_damage.h"
 #include "storage/log/retention.h"
@@ -146,6 +147,10 @@ struct TimestampSearch {
   uint64_t generation = 0;
   Offset resume{0};  // the segments below this offset have no match
   size_t segments_visited = 0;
+  // If `deferred` is due after an attempt, the caller runs it and tries again.
+  DeferredSearches deferred{};
+  Offset below{
+      INT64_MAX};  // set with a deferral, so that max_timestamp() does not chase a producer
 };
 
 class Log {

@@ -96,7 +96,10 @@ absl::StatusOr<std::optional<TimestampHit>> Log::find_timestamp(int64_t timestam
       if (batch->base_offset() >= below) return std::nullopt;
       if (batch->max_timestamp() < timestamp_ms || batch->last_offset() < readable_start())
         continue;
-      const std::optional<RecordAt> hit = find_record(*batch, timestamp_ms, readable_start());
+      const std::optional<RecordAt> hit =
+          search == nullptr ? find_record(*batch, timestamp_ms, readable_start())
+                            : search->deferred.search(*batch, timestamp_ms, readable_start());
+      if (search != nullptr && search->deferred.is_due()) return std::nullopt;
       if (!hit.has_value()) continue;
       if (hit->offset >= below) return std::nullopt;
       return TimestampHit{hit->offset, hit->timestamp, epochs_.cache().epoch_at(hit->offset)};
@@ -109,6 +112,7 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below, Col
                                                                TimestampSearch* search) const {
   RETURN_IF_ERROR(files_.usable());
   const NonBlockingReads scope(home_, cold);
+  if (search != nullptr) below = std::min(below, search->below);
   // Loads the largest timestamp of each segment, so that the search below rarely starts again.
   RETURN_IF_ERROR(skip_older_segments(INT64_MAX, below, search).status());
   // A header may promise a timestamp that no readable record has: the log starts inside the batch,
@@ -131,7 +135,13 @@ absl::StatusOr<std::optional<TimestampHit>> Log::max_timestamp(Offset below, Col
                      segment.next_sound(batch_there, expected));
     if (!batch.has_value()) continue;
     ++opened;
-    const std::optional<RecordAt> hit = newest_record(*batch, readable_start());
+    const std::optional<RecordAt> hit =
+        search == nullptr ? newest_record(*batch, readable_start())
+                          : search->deferred.search(*batch, std::nullopt, readable_start());
+    if (search != nullptr && search->deferred.is_due()) {
+      search->below = below;
+      return std::nullopt;
+    }
     if (hit.has_value() && hit->timestamp >= 0 &&
         (!best.has_value() || hit->timestamp > best->timestamp ||
          (hit->timestamp == best->timestamp && hit->offset < best->offset))) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "kafka/records/compression.h"
 #include "storage/log/testing/log_fixture.h"
 
 namespace barnabas::storage {
@@ -106,6 +107,32 @@ TEST_F(UncachedLog, ASearchVisitsEachOfTenTimesTheSegmentsAsOften) {
       EXPECT_GE(attempts_, segments - 1) << "each closed segment misses";
       EXPECT_LE(progress.segments_visited, 5 * segments);
     }
+  }
+}
+
+TEST_F(UncachedLog, ASearchLeavesDecompressionToItsCaller) {
+  reopen_log();
+  const auto append_packed = [&](int64_t timestamp) {
+    const std::string plain = record_at(timestamp, "v");
+    const std::string block = *kafka::compress(
+        kafka::Codec::kZstd, std::string_view(plain).substr(kafka::kBatchHeaderSize));
+    const std::string batch = with_payload(plain, kafka::Codec::kZstd, block);
+    EXPECT_TRUE(log_->append_as_leader(batch, LeaderEpoch{0}, wall(1000)).ok());
+    flush();
+  };
+  append_packed(2000);
+  for (const bool by_time : {false, true}) {
+    TimestampSearch progress;
+    const auto find = [&] {
+      return by_time ? log_->find_timestamp(2000, log_->end(), nullptr, &progress)
+                     : log_->max_timestamp(log_->end(), nullptr, &progress);
+    };
+    EXPECT_FALSE(find().value().has_value());
+    ASSERT_TRUE(progress.deferred.is_due());
+    progress.deferred.run();
+    append_packed(3000);
+    EXPECT_EQ(find().value().value().offset, Offset{40});
+    EXPECT_FALSE(progress.deferred.is_due());
   }
 }
 

@@ -210,14 +210,19 @@ bool PartitionShell::await_acknowledged(Offset end, Instant deadline, Executor& 
 ListOffsetsResult PartitionShell::list_offsets(const ListOffsetsArgs& args) {
   std::shared_ptr<const RemoteReader> remote;
   storage::TimestampSearch search;
-  ListOffsetsResult answer = storage::read_around_lock([&](storage::ColdBytes* cold) {
+  const auto attempt = [&](storage::ColdBytes* cold) {
     ReplicaStep step(parts_);
     ListOffsetsResult local =
         serve_list_offsets(parts_.replica, parts_.producers, args, cold, search, step.outcome);
     remote = parts_.replica.remote_reader();
     parts_.after_step(step.outcome);
     return local;
-  });
+  };
+  ListOffsetsResult answer = storage::read_around_lock(attempt);
+  while (search.deferred.is_due()) {
+    search.deferred.run();
+    answer = storage::read_around_lock(attempt);
+  }
   if (remote != nullptr && answer.error == ErrorCode::kNone) remote->list_offsets(args, answer);
   return answer;
 }
