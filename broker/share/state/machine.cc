@@ -150,6 +150,13 @@ void Machine::drop(ErrorCode error, Effects& effects) {
 
 void Machine::topic_deleted(const std::string& /*topic*/, Now now, Effects& effects) {
   for (auto entry = entries_.begin(); entry != entries_.end();) {
+    // If a topic's last partition exists, so do its others.
+    const auto next_topic =
+        entries_.lower_bound({{entry->first.partition.topic, PartitionIndex{INT32_MAX}}, ""});
+    if (next_topic != entry && options_.partition_exists(std::prev(next_topic)->first.partition)) {
+      entry = next_topic;
+      continue;
+    }
     entry = options_.partition_exists(entry->first.partition) ? std::next(entry)
                                                               : erase(entry, now, effects);
   }

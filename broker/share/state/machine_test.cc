@@ -171,6 +171,23 @@ TEST_F(ShareCoordinatorTest, DeletedTopicLeavesOnlyTombstones) {
   EXPECT_EQ(initialize(), ErrorCode::kUnknownTopicOrPartition);
 }
 
+TEST_F(ShareCoordinatorTest, ADeletionChecksEachOtherTopicOnce) {
+  for (const int32_t states : {10, 100}) {
+    int checks = 0;
+    machine.emplace(MachineOptions{100, [&checks](auto&) { return ++checks > 0; }}, *random);
+    Machine::Effects effects;
+    machine->loaded(now, effects);
+    for (int32_t i = 0; i < states; ++i) {
+      ASSERT_EQ(initialize(0, -1, {{kKey.partition.topic, PartitionIndex{i}}, "g"}),
+                ErrorCode::kNone);
+    }
+    checks = 0;
+    machine->topic_deleted("other", now, effects);
+    EXPECT_EQ(checks, 1);
+    EXPECT_TRUE(effects.appends.empty());
+  }
+}
+
 TEST_F(ShareCoordinatorTest, CompactionAtAnyPointLosesNothing) {
   initialize(0);
   const Result leader = read(1);
