@@ -15,6 +15,7 @@ import argparse
 import contextlib
 import statistics
 import sys
+import urllib.request
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
@@ -28,6 +29,7 @@ LARGE_BATCH_RECORDS = 950
 SMALL_BATCH_BYTES, REQUEST_PARTITIONS = 200, 50
 CORES, FETCHERS, THREAD_PARTITIONS = 16, 8, 64
 NO_SCRUBBER = {"log.scrub.bytes.per.second": 0}  # its reads would count
+SPLICED_BYTES = "barnabas_fetch_zero_copy_bytes_total"
 
 
 class Use(NamedTuple):
@@ -53,6 +55,14 @@ def placed_topic(system: System, partitions: int, replicas: str) -> Iterator[str
 
 def pid_of(system: System, broker: int) -> int:
     return int(system.cluster.node("broker", broker).pid)
+
+
+def bytes_read_or_spliced(system: System, broker: int) -> float:
+    """The kernel does not count spliced bytes as read, so the broker's counter adds those that it has sent."""
+    address = system.cluster.metrics_of(system.cluster.node("broker", broker))
+    with urllib.request.urlopen(f"http://{address}/metrics", timeout=10) as page:
+        [spliced] = [line.split()[-1] for line in page.read().decode().splitlines() if line.startswith(SPLICED_BYTES)]
+    return int(machine.bytes_read(pid_of(system, broker))) + float(spliced)
 
 
 def use_of_brokers(system: System, write: Callable[[], int], brokers: tuple[int, ...]) -> list[Use]:
@@ -93,11 +103,12 @@ class Scaling(Bench):  # type: ignore[misc, unused-ignore]
             leader, sent = pid_of(system, 1), records * RECORD_BYTES
             for reader, read in readers.items():
                 system.settle()
-                before, cpu = machine.bytes_read(leader), machine.cpu_seconds(leader)
+                before, cpu = bytes_read_or_spliced(system, 1), machine.cpu_seconds(leader)
                 read()
                 label = f"catch-up over {partitions} partitions, {reader}"
-                self.note(f"{label}: bytes read per byte sent", round((machine.bytes_read(leader) - before) / sent, 2))
                 self.note(f"{label}: CPU-s per GB", round((machine.cpu_seconds(leader) - cpu) / sent * 1e9, 2))
+                total = bytes_read_or_spliced(system, 1) - before
+                self.note(f"{label}: bytes read per byte sent", round(total / sent, 2))
 
     def partitions(self) -> None:
         few, many = self.args.partitions, 10 * self.args.partitions
