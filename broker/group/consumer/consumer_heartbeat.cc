@@ -113,7 +113,9 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
   }
   if (group == nullptr && command.member_epoch != kJoinEpoch) {
     if (base == nullptr) {
-      return {ErrorCode::kGroupIdNotFound,
+      // Apache Kafka returns GROUP_ID_NOT_FOUND to a running member too, which stops librdkafka.
+      return {command.member_epoch > kJoinEpoch ? ErrorCode::kUnknownMemberId
+                                                : ErrorCode::kGroupIdNotFound,
               absl::StrCat("Consumer group ", shown_id(command.group), " not found.")};
     }
     // Removing this member may have downgraded the group. This error makes the member join again.

@@ -153,7 +153,7 @@ TEST_F(ConsumerProtocolTest, InvalidRequestsCreateNothing) {
   EXPECT_EQ(error_with([](auto& c) { c.regex = "["; }), ErrorCode::kInvalidRegularExpression);
   EXPECT_EQ(error_with([](auto& c) { c.regex = "(abcdefgh){900}"; }),
             ErrorCode::kInvalidRegularExpression);
-  EXPECT_EQ(error_with([](auto& c) { c.member_epoch = 5; }), ErrorCode::kGroupIdNotFound);
+  EXPECT_EQ(error_with([](auto& c) { c.member_epoch = 5; }), ErrorCode::kUnknownMemberId);
   EXPECT_THAT(world.log(), testing::IsEmpty());
 }
 
