@@ -25,13 +25,17 @@ void StoreView::drop_outdated() {
   if (lost_manifest_ != manifest.key()) lost_manifest_.clear();
   std::vector<Loss> kept;
   unreadable_.clear();
-  for (Loss& loss : losses_) {
-    const int index = object_at(manifest, std::max(loss.first, start_));
-    if (index == manifest.objects_size()) continue;
-    if (key_of(manifest, manifest.objects(index)) != loss.key) continue;
-    loss.end = Offset{manifest.objects(index).end()};
-    if (loss.needs_read) unreadable_.insert(loss.key);
-    kept.push_back(std::move(loss));
+  for (const Loss& loss : losses_) {
+    // After a partial repair, the manifest lists the object for the records before or after it.
+    for (int i = object_at(manifest, std::max(loss.first, start_));
+         i < manifest.objects_size() && manifest.objects(i).first() < loss.end.value(); ++i) {
+      const proto::TierObject& object = manifest.objects(i);
+      if (key_of(manifest, object) != loss.key) continue;
+      Loss& part = kept.emplace_back(loss);
+      part.first = std::max(loss.first, Offset{object.first()});
+      part.end = Offset{object.end()};
+      if (loss.needs_read) unreadable_.insert(loss.key);
+    }
   }
   losses_ = std::move(kept);
   marked_.clear();
@@ -69,7 +73,9 @@ void StoreView::add(Audit found) {
   if (found.losses.empty() && found.lost_manifest.empty()) return;
   if (!found.lost_manifest.empty()) lost_manifest_ = std::move(found.lost_manifest);
   for (Loss& loss : found.losses) {
-    std::erase_if(losses_, [&](const Loss& known) { return known.key == loss.key; });
+    std::erase_if(losses_, [&](const Loss& known) {
+      return known.key == loss.key && known.first < loss.end && loss.first < known.end;
+    });
     losses_.push_back(std::move(loss));
   }
   std::ranges::sort(losses_, {}, &Loss::first);
