@@ -1,10 +1,13 @@
 #include "broker/tier/import_source.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "broker/tier/objects/names.h"
+#include "broker/tier/rebuild.h"
 #include "common/status.h"
 #include "metadata/tiered_store.h"
 
@@ -13,7 +16,8 @@ namespace {
 
 using ImportSource = absl::StatusOr<std::optional<FoundManifest>>;
 
-ImportSource find_in_folder(Store& store, const std::string& folder, Offset reach) {
+ImportSource find_in_folder(Store& store, const std::string& folder, Offset reach,
+                            bool is_restore = false) {
   std::vector<storage::ObjectEntry> listing;
   RETURN_IF_ERROR(store.list(folder, [&](const std::vector<storage::ObjectEntry>& page) {
     listing.insert(listing.end(), page.begin(), page.end());
@@ -23,12 +27,14 @@ ImportSource find_in_folder(Store& store, const std::string& folder, Offset reac
   const auto has_records = [](const storage::ObjectEntry& entry) {
     return entry.key.ends_with(kRecordsSuffix);
   };
+  if (!found.ok() || found->has_value() || std::ranges::none_of(listing, has_records)) return found;
+  // A recovered log that starts at 0 needs no object, and these may be of a failed first upload.
+  if (reach == Offset{0}) return is_restore ? derive_manifest(store, listing) : found;
+  found = derive_manifest(store, listing, reach);
+  if (found.ok() ? found->has_value() : !absl::IsDataLoss(found.status())) return found;
   // Going on would declare records lost that may be intact.
-  if (found.ok() && !found->has_value() && reach > Offset{0} &&
-      std::ranges::any_of(listing, has_records)) {
-    return absl::FailedPreconditionError(folder + " has records but no manifest; put it back");
-  }
-  return found;
+  return absl::FailedPreconditionError(absl::StrCat(
+      folder, " has damaged objects and no manifest; put them back. ", found.status().message()));
 }
 
 // Searches the owner's last generation of the topic, unless that is older than `least`. Enabling
@@ -58,7 +64,7 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
   const Uuid named_owner = metadata::owner_of_tier_key(from).value_or(Uuid());
   ImportSource found = std::nullopt;
   if (is_restore) {
-    found = find_in_folder(store, from, local_start);
+    found = find_in_folder(store, from, local_start, is_restore);
   } else if (!named_owner.is_none()) {
     found = find_at_owner(store, named_owner, least, partition, local_start);
   }
@@ -68,7 +74,7 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
   // kFailedPrecondition: the store has nothing of that owner, or no manifest.
   if (!found.ok() && !absl::IsFailedPrecondition(found.status())) return found;
   // Another owner may be a rehearsal with other records, so it counts only if the log needs it.
-  if (local_start == Offset{0} || reaches(found)) return found;
+  if (local_start == Offset{0} || (reaches(found) && !is_derived(**found))) return found;
 
   // The local log shows that uploads were committed up to `local_start`. So the metadata is older
   // than an earlier recovery, the end of a restore, or the first owner.
@@ -78,6 +84,8 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
     ImportSource other = find_at_owner(store, owner, least, partition, local_start);
     if (absl::IsDataLoss(other.status()) || absl::IsFailedPrecondition(other.status())) continue;
     RETURN_IF_ERROR(other.status());
+    // A derived manifest lacks the objects that its owner had imported, so it is the last choice.
+    if (reaches(other) && is_derived(**other) && found.ok() && found->has_value()) continue;
     if (reaches(other) &&
         (!reaches(found) || (*other)->manifest.written_ms() > (*found)->manifest.written_ms())) {
       found = std::move(other);

@@ -11,6 +11,7 @@
 #include "broker/tier/closing_markers.h"
 #include "broker/tier/import_source.h"
 #include "broker/tier/objects/names.h"
+#include "broker/tier/rebuild.h"
 #include "common/probe.h"
 #include "common/random.h"
 #include "common/status.h"
@@ -98,7 +99,15 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
           "release cannot read the repaired objects of ",
           found->manifest.key()));
     }
-    LOG(INFO) << "importing " << store.url() << found->manifest.key();
+    if (is_derived(*found)) {
+      LOG(WARNING) << "importing " << store.url() << found->manifest.folders(0)
+                   << " from the footers of its objects, because it has no manifest";
+      for (proto::TierObject& object : *manifest.mutable_objects()) {
+        object.set_uploaded_ms(manifest.written_ms());
+      }
+    } else {
+      LOG(INFO) << "importing " << store.url() << found->manifest.key();
+    }
     if (!found->missing.empty()) {
       manifest.set_lost_end(
           std::max(manifest.lost_end(), found->manifest.objects(found->missing.back()).end()));

@@ -334,8 +334,12 @@ TEST_F(TierJobs, S46_AnImportDoesNotGiveUpObjectsWhoseManifestIsLost) {
   std::erase_if(bucket.objects,
                 [](const auto& object) { return object.first.ends_with(kManifestSuffix); });
   claim(/*same_topic=*/true);
-  const absl::Status status = import(store, from, next_manifest(), Offset{10}).status();
-  EXPECT_NE(status.message().find("has records but no manifest"), std::string::npos) << status;
+  const absl::StatusOr<Written> imported = import(store, from, next_manifest(), Offset{10});
+  ASSERT_TRUE(imported.ok()) << imported.status();
+  EXPECT_EQ(imported->manifest->lost_end(), 0);
+  image.leader_epoch = image.leader_epoch.next();
+  commit_manifest(*imported);
+  EXPECT_EQ(consume_all(a).values(), "0123456789");
 }
 
 TEST_F(TierJobs, AnAmbiguousEndpointRefusesOnlyANewOwner) {

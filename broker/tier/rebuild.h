@@ -4,8 +4,10 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "broker/tier/writes.h"
 
@@ -32,5 +34,14 @@ using KnownFooters = std::map<std::string, DescribedObject>;
 absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica,
                                          const LostManifest& lost, const NextManifest& next,
                                          KnownFooters& footers);
+
+// Derives a manifest from the listing of one partition's folder, for an import that knows no
+// committed tier. It writes nothing, so the result has no key, and no settings or times of upload.
+// Offsets between objects are listed as missing. A `reach` above 0 is the start of a local log:
+// then so are the offsets before the first object, and a gap from `reach` on ends the manifest.
+// nullopt: no object has a readable footer. kDataLoss: the leader epochs cannot be read.
+absl::StatusOr<std::optional<FoundManifest>> derive_manifest(
+    Store& store, const std::vector<storage::ObjectEntry>& listing, Offset reach = Offset{0});
+inline bool is_derived(const FoundManifest& found) { return found.manifest.key().empty(); }
 
 }  // namespace barnabas::tier

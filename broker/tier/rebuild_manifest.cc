@@ -1,6 +1,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <tuple>
 #include <utility>
@@ -203,6 +204,17 @@ class EpochSearch {
   EpochStarts starts_;
 };
 
+void list_epochs(const EpochStarts& starts, Offset end, Manifest& manifest) {
+  for (const auto& [start, epoch] : starts) {
+    if (start >= end) break;
+    if (!manifest.epochs().empty() && epoch.value() <= manifest.epochs().rbegin()->epoch())
+      continue;
+    Manifest::Epoch& added = *manifest.add_epochs();
+    added.set_epoch(epoch.value());
+    added.set_start(start.value());
+  }
+}
+
 absl::Status add_epochs(Store& store, const TierSource& replica, const LostManifest& lost,
                         const NextManifest& next, const std::vector<TierPiece>& pieces,
                         Manifest& manifest) {
@@ -212,14 +224,7 @@ absl::Status add_epochs(Store& store, const TierSource& replica, const LostManif
     ASSIGN_OR_RETURN(EpochStarts stored, EpochSearch(store, pieces, lost.tier.start, local).run());
     starts.merge(stored);
   }
-  for (const auto& [start, epoch] : starts) {
-    if (start >= lost.tier.end) break;
-    if (!manifest.epochs().empty() && epoch.value() <= manifest.epochs().rbegin()->epoch())
-      continue;
-    Manifest::Epoch& added = *manifest.add_epochs();
-    added.set_epoch(epoch.value());
-    added.set_start(start.value());
-  }
+  list_epochs(starts, lost.tier.end, manifest);
   // S44 compares each new leader's log with this epoch.
   if (epoch_at(manifest, advance(lost.tier.end, int64_t{-1})) == lost.tier.last_epoch) {
     return absl::OkStatus();
@@ -227,7 +232,85 @@ absl::Status add_epochs(Store& store, const TierSource& replica, const LostManif
   return absl::DataLossError("the objects end in another leader epoch than the committed ones");
 }
 
+ObjectName name_of_known(KnownObject object) { return *ObjectName::parse(object->first); }
+
+// The readable objects that a commit may have listed, by offset, and then the newest first. A
+// leader that writes a version shows that no earlier leader has committed it (S43).
+absl::StatusOr<std::vector<KnownObject>> import_candidates(Store& store, const Listing& listing,
+                                                           KnownFooters& footers) {
+  std::vector<KnownObject> objects;
+  std::map<int64_t, int32_t> last_epochs;  // by version
+  for (const storage::ObjectEntry& entry : listing) {
+    const std::optional<ObjectName> name = ObjectName::parse(entry.key);
+    if (!name.has_value() || !entry.key.ends_with(kRecordsSuffix)) continue;
+    last_epochs[name->version] = std::max(last_epochs[name->version], name->epoch.value());
+    RETURN_IF_ERROR(add_described(store, entry, Offset{INT64_MAX}, footers, objects));
+  }
+  std::erase_if(objects, [&](KnownObject object) {
+    const ObjectName name = name_of_known(object);
+    const proto::TierObject& entry = object->second.entry;
+    return name.epoch.value() < last_epochs[name.version] || entry.first() < 0 ||
+           entry.end() <= entry.first();
+  });
+  std::ranges::sort(objects, std::greater(), [](KnownObject object) {
+    const proto::TierObject& entry = object->second.entry;
+    return std::tuple(-entry.first(), name_of_known(object).version, entry.end(), object->first);
+  });
+  return objects;
+}
+
+// Follows the objects from the first one, and takes the newest at each offset.
+absl::StatusOr<std::vector<TierPiece>> chain_pieces(Store& store,
+                                                    const std::vector<KnownObject>& objects,
+                                                    Offset reach) {
+  std::vector<TierPiece> pieces;
+  for (const KnownObject object : objects) {
+    const Offset first{object->second.entry.first()};
+    const Offset end = !pieces.empty() ? pieces.back().end : reach > Offset{0} ? Offset{0} : first;
+    if (first < end) continue;
+    if (first > end && reach > Offset{0} && end >= reach) break;
+    // An earlier leader's object can follow a repair. It cannot follow records of a later epoch:
+    // an unclean election has then replaced its records.
+    const LeaderEpoch writer = name_of_known(object).epoch;
+    if (!pieces.empty() && writer < name_of_known(pieces.back().object).epoch) {
+      ASSIGN_OR_RETURN(const EpochStarts before,
+                       EpochSearch(store, {pieces.back()}, Offset{end.value() - 1}, end).run());
+      if (!before.empty() && before.rbegin()->second > writer) continue;
+    }
+    if (first > end) pieces.push_back({end, first});
+    pieces.push_back({first, Offset{object->second.entry.end()}, object});
+  }
+  return pieces;
+}
+
 }  // namespace
+
+absl::StatusOr<std::optional<FoundManifest>> derive_manifest(Store& store, const Listing& listing,
+                                                             Offset reach) {
+  KnownFooters footers;
+  ASSIGN_OR_RETURN(const auto objects, import_candidates(store, listing, footers));
+  ASSIGN_OR_RETURN(const std::vector<TierPiece> pieces, chain_pieces(store, objects, reach));
+  if (pieces.empty()) return std::nullopt;
+  const std::string folder = folder_of(pieces.back().object->first);
+  FoundManifest found;
+  Manifest& manifest = found.manifest;
+  if (const auto name = metadata::tier_name_of(folder)) manifest.set_topic_id(name->topic.bytes());
+  manifest.set_start(pieces.front().first.value());
+  for (const TierPiece& piece : pieces) {
+    if (piece.object != nullptr) {
+      append(manifest, piece.object->first, {"", piece.object->second.entry, {}}, WallTime());
+      continue;
+    }
+    found.missing.push_back(manifest.objects_size());
+    append(manifest, folder + ObjectName{.offset = piece.first}.text(0, kRecordsSuffix),
+           absent_object(piece.first, piece.end, /*newest_ms=*/-1), WallTime());
+  }
+  const Offset end = pieces.back().end;
+  ASSIGN_OR_RETURN(const EpochStarts starts, EpochSearch(store, pieces, Offset{0}, end).run());
+  list_epochs(starts, end, manifest);
+  if (!is_encodable(manifest)) return absl::DataLossError(folder + " has invalid objects");
+  return found;
+}
 
 absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica,
                                          const LostManifest& lost, const NextManifest& next,

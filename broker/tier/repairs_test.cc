@@ -5,6 +5,7 @@
 #include "broker/tier/rebuild.h"
 #include "broker/tier/store_view.h"
 #include "broker/tier/testing/tiered_nodes.h"
+#include "kafka/records/builder.h"
 
 namespace barnabas::tier {
 namespace {
@@ -154,9 +155,13 @@ TEST_F(TierRepairs, S87_AFollowerUploadsItsPartOfAnObjectBeforeItStartsAgain) {
   replicate(a, b);
   EXPECT_EQ(b.partition->view().log_end, Offset{12});
 
+  StoreView view;
+  audit_into(view);
   const absl::StatusOr<Written> written = upload_from_follower(lost.key());
   ASSERT_TRUE(written.ok()) << written.status();
   commit_manifest(*written);
+  view.follow(manifest, image.tier->start);
+  EXPECT_THAT(damage_in(view), testing::StartsWith("offsets 12 to "));
   replicate(a, b);
   EXPECT_EQ(start_of_follower(), Offset{25});
   // The lost object stays listed for the rest, in case it is put back.
@@ -280,6 +285,45 @@ TEST_F(TierRepairs, ALostManifestIsNotRebuiltAroundRecordsWithoutACopy) {
   ASSERT_TRUE(rebuilt.ok()) << rebuilt.status();
   commit_manifest(*rebuilt);
   EXPECT_EQ(consume_all(a, end.value()).values(), kAllValues + end.value());
+}
+
+TEST_F(TierRepairs, AnImportWithoutAManifestListsAGapAsLost) {
+  produce_records(25);
+  tier_all(a);
+  const ManifestPtr before = manifest;
+  ASSERT_GT(before->objects_size(), 2);
+  bucket.objects.erase(key_of_object(1));
+  std::erase_if(bucket.objects,
+                [](const auto& object) { return object.first.ends_with(kManifestSuffix); });
+  const std::string from = folder;
+  claim();
+  const absl::StatusOr<Written> imported = import(store, from, next_manifest());
+  ASSERT_TRUE(imported.ok()) << imported.status();
+  EXPECT_EQ(imported->manifest->lost_end(), before->objects(1).end());
+  EXPECT_EQ(end_of(*imported->manifest), Offset{25});
+  EXPECT_EQ(epoch_at(*imported->manifest, Offset{24}), epoch_at(*before, Offset{24}));
+}
+
+TEST_F(TierRepairs, ADerivedManifestLeavesOutTheUploadsOfADeposedLeader) {
+  std::vector<storage::ObjectEntry> listing;
+  const auto put = [&](int64_t version, int32_t epoch, int64_t first) {
+    const ObjectName name{version, LeaderEpoch{epoch}, Offset{first}};
+    ObjectBuilder builder(/*block_bytes=*/1, /*expected_bytes=*/0);
+    const std::string batch = kafka::empty_batch(name.offset, Offset{first + 10}, name.epoch);
+    EXPECT_TRUE(builder.add(*kafka::BatchView::parse(batch)).ok());
+    const std::string key = folder + name.text(0, kRecordsSuffix);
+    const std::string bytes = std::move(builder).finish({}, "").bytes;
+    bucket.objects[key] = bytes;
+    listing.push_back({key, bytes.size()});
+  };
+  put(1, 0, 0);
+  put(2, 0, 10);  // never committed, as is the next one
+  put(2, 0, 20);
+  put(3, 1, 10);
+  const Manifest derived = derive_manifest(store, listing).value().value().manifest;
+  ASSERT_EQ(derived.objects_size(), 2);
+  EXPECT_EQ(key_of(derived, derived.objects(1)), listing.back().key);
+  EXPECT_EQ(epoch_at(derived, Offset{19}), LeaderEpoch{1});
 }
 
 TEST_F(TierRepairs, TheNextLeaderReportsAnUnreadableObjectUntilItIsPutBack) {

@@ -314,6 +314,30 @@ TEST_F(TierVerbTest, RestoreNeedsNoMarkerAndNamesTheOffsetsOfANewerDamagedManife
   EXPECT_THAT(out.str(), HasSubstr("offsets 30 to 49 of partition 0 are left out"));
 }
 
+TEST_F(TierVerbTest, RestoreAndFoldersNameAFolderWithoutAManifest) {
+  const std::string owner = new_owner();
+  upload(owner, "t", 1);
+  const std::string key = upload(owner, "solo", 1).key();
+  const std::string folder = key.substr(0, key.rfind("/0/") + 1);
+  std::filesystem::remove(directory + "/" + key);
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();
+  EXPECT_THAT(err.str(), HasSubstr("may be incomplete: it skips " + folder));
+  EXPECT_EQ(run_on_store({"restore", "--topic", "solo"}), code(ExitCode::kNotFound));
+  EXPECT_THAT(err.str(), HasSubstr(folder));
+  EXPECT_EQ(run_on_store({"folders"}), code(ExitCode::kPartial));
+  EXPECT_THAT(out.str(), HasSubstr(folder + "  (no manifest)"));
+}
+
+TEST_F(TierVerbTest, RestorePlansTheRecordsOfAPartitionWithoutAManifest) {
+  const std::string key = upload(new_owner(), "t", 1).key();
+  const std::string folder = directory + "/" + key.substr(0, key.rfind("/0/") + 1);
+  std::filesystem::copy(folder + "0", folder + "1");
+  std::filesystem::remove(folder + "1" + key.substr(key.rfind('/')));
+  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();
+  EXPECT_THAT(out.str(), HasSubstr("partition 1 will be rebuilt"));
+  EXPECT_THAT(out.str(), testing::AllOf(HasSubstr(" 60 "), Not(HasSubstr("start empty"))));
+}
+
 TEST_F(TierVerbTest, FoldersTellsImportedOnesFromThoseOfOtherOwners) {
   given(Kind::kDescribeCluster, R"(describe_cluster { cluster_id: "here" })");
   tier::Manifest imported = upload(new_owner(), "t", 1);

@@ -156,6 +156,8 @@ void append(Manifest& manifest, const std::string& key, const ObjectBuilder::Bui
   }
 }
 
+bool is_encodable(const Manifest& manifest) { return is_sound(manifest); }
+
 std::string encode(const Manifest& manifest) {
   CHECK(is_sound(manifest)) << manifest.key();
   return seal(manifest, kManifestFormat);

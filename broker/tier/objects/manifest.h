@@ -46,6 +46,8 @@ void trim(Manifest& manifest, Offset start);
 void append(Manifest& manifest, const std::string& key, const ObjectBuilder::Built& object,
             WallTime now);
 
+// Whether encode() accepts it.
+bool is_encodable(const Manifest& manifest);
 std::string encode(const Manifest& manifest);
 // kDataLoss: the bytes are damaged, or belong to another key.
 absl::StatusOr<Manifest> parse_manifest(std::string_view bytes, const std::string& key);

@@ -76,7 +76,12 @@ Result<FoldersByName> find_folders(tier::Store& store, const TargetCluster& clus
       // After a recovery, such a folder may have records that the topic lacks.
       if (options.prefix.empty() && cluster.has_topic_of(topic)) continue;
       if (topic.name.empty()) {
-        plan.warnings.push_back(topic.folder + " is skipped: all its manifests are damaged");
+        plan.skipped_folders.push_back(topic.folder);
+        plan.warnings.push_back(absl::StrCat(
+            topic.folder, " is skipped: ",
+            topic.damaged.empty() ? "it has records but no manifest. Put a manifest back, unless "
+                                    "its topic was deleted or its first upload failed"
+                                  : "all its manifests are damaged"));
       } else {
         out[topic.name].push_back(std::move(topic));
       }
@@ -146,11 +151,20 @@ void warn_of_gaps(PlannedRestore& planned) {
   const StoredTopic& stored = planned.stored;
   std::vector<int32_t> empty;
   for (int32_t i = 0; i < stored.partitions && empty.size() < kMaxNamedPartitions; ++i) {
-    if (!stored.with_manifest.contains(i)) empty.push_back(i);
+    if (!stored.with_manifest.contains(i) && !stored.ranges.contains(i)) empty.push_back(i);
+  }
+  std::vector<int32_t> derived = stored.manifest_lost;
+  std::erase_if(derived, [&](int32_t index) { return !stored.ranges.contains(index); });
+  if (!derived.empty()) {
+    planned.warnings.push_back(
+        partitions_text(derived, std::ssize(derived)) +
+        " will be rebuilt from the objects: the store has no manifest. Trimmed records can return, "
+        "and records that the other cluster had imported are left out");
   }
   if (!empty.empty()) {
     planned.warnings.push_back(
-        partitions_text(empty, stored.partitions - std::ssize(stored.with_manifest)) +
+        partitions_text(
+            empty, stored.partitions - std::ssize(stored.with_manifest) - std::ssize(derived)) +
         " will start empty: the store has no manifest");
   }
   for (const StoredTopic::MissingObject& one : stored.missing) {
@@ -267,6 +281,11 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
                              stored.folder, " are damaged"),
                 "the store has changed them, or a newer release wrote them",
                 "put a sound copy back, or move them away to restore those partitions empty"};
+  } else if (!stored.derive_error.empty()) {
+    planned.problem = Problem{
+        ExitCode::kPrecondition, tried, stored.derive_error,
+        "a partition has no manifest, and a damaged object prevents its rebuild",
+        "put the manifest or the object back, or move the object away to restore the others"};
   } else if (stored.has_cut_objects && !cluster.has_repair_formats) {
     planned.problem = Problem{
         ExitCode::kPrecondition, tried,
@@ -310,7 +329,10 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
     return Problem{
         ExitCode::kNotFound, kRestoreTried,
         absl::StrCat(store.url(), " has no ", what, " of another cluster",
-                     plan.warnings.empty() ? "" : "; " + plan.warnings.front()),
+                     plan.warnings.empty() ? "" : "; " + plan.warnings.front(),
+                     plan.warnings.size() > 1
+                         ? "; barnabas tier folders lists the other skipped folders"
+                         : ""),
         "nothing had been uploaded, this is another store, or this cluster has the topic",
         "compare it with remote.storage.url in the other cluster's files; for the "
         "records from before a quorum recovery, add --prefix"};

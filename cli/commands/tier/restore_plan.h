@@ -32,7 +32,8 @@ struct PlannedRestore {
 };
 
 struct RestorePlan {
-  std::vector<PlannedRestore> topics;  // by name
+  std::vector<PlannedRestore> topics;        // by name
+  std::vector<std::string> skipped_folders;  // no manifest names their topic
   std::vector<std::string> warnings;
 };
 

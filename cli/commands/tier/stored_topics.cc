@@ -10,6 +10,7 @@
 #include "broker/tier/closing_markers.h"
 #include "broker/tier/objects/manifest.h"
 #include "broker/tier/objects/names.h"
+#include "broker/tier/rebuild.h"
 #include "cli/commands/tier/store_access.h"
 #include "common/status.h"
 #include "metadata/tiered_store.h"
@@ -47,10 +48,13 @@ int64_t newest_named_end(const std::vector<storage::ObjectEntry>& listing) {
 }
 
 NewestManifest read_newest_manifest(tier::Store& store, const std::string& folder,
-                                    int64_t& named_end) {
+                                    int64_t& named_end, bool& has_records) {
   for (int reads = 1;; ++reads) {
     ASSIGN_OR_RETURN(const auto listing, list_objects(store, folder));
     named_end = newest_named_end(listing);
+    has_records = std::ranges::any_of(listing, [](const storage::ObjectEntry& entry) {
+      return entry.key.ends_with(tier::kRecordsSuffix);
+    });
     NewestManifest found = tier::find_newest_manifest(store, listing);
     const bool suspect =
         found.ok() ? found->has_value() && (!(*found)->missing.empty() ||
@@ -129,19 +133,36 @@ absl::Status describe_end(tier::Store& store, int32_t index, const tier::Manifes
   return is_cut.status();
 }
 
+absl::Status add_derived_partition(tier::Store& store, int32_t index, StoredTopic& topic) {
+  ASSIGN_OR_RETURN(const auto listing, list_objects(store, absl::StrCat(topic.folder, index, "/")));
+  const NewestManifest found = tier::derive_manifest(store, listing);
+  if (absl::IsDataLoss(found.status())) {
+    topic.derive_error = std::string(found.status().message());
+    return absl::OkStatus();
+  }
+  if (!found.ok() || !found->has_value()) return found.status();
+  add_stored_partition(index, **found, topic);
+  topic.partitions = std::max(topic.partitions, index + 1);
+  return describe_end(store, index, (*found)->manifest, /*named_end=*/0, topic);
+}
+
 // False if the topic is not wanted, or has just been deleted.
 absl::StatusOr<bool> read_stored_topic(tier::Store& store, const std::set<int32_t>& partitions,
                                        absl::FunctionRef<bool(const std::string&)> is_wanted,
                                        StoredTopic& topic) {
   for (const int32_t index : partitions) {
     int64_t named_end = 0;
+    bool has_records = false;
     NewestManifest found =
-        read_newest_manifest(store, absl::StrCat(topic.folder, index, "/"), named_end);
+        read_newest_manifest(store, absl::StrCat(topic.folder, index, "/"), named_end, has_records);
     if (absl::IsDataLoss(found.status())) {
       topic.damaged.push_back(index);
     } else {
       RETURN_IF_ERROR(found.status());
-      if (!found->has_value()) continue;
+      if (!found->has_value()) {
+        if (has_records) topic.manifest_lost.push_back(index);
+        continue;
+      }
       if (!is_wanted((*found)->manifest.topic())) return false;
       RETURN_IF_ERROR(add_missing_imports(store, **found));
       add_stored_partition(index, **found, topic);
@@ -150,7 +171,12 @@ absl::StatusOr<bool> read_stored_topic(tier::Store& store, const std::set<int32_
     topic.with_manifest.insert(index);
     topic.partitions = std::max(topic.partitions, index + 1);
   }
-  return !topic.with_manifest.empty();
+  // Only a manifest has the topic's name and settings.
+  if (topic.name.empty()) return !topic.with_manifest.empty() || !topic.manifest_lost.empty();
+  for (const int32_t index : topic.manifest_lost) {
+    RETURN_IF_ERROR(add_derived_partition(store, index, topic));
+  }
+  return true;
 }
 
 }  // namespace

@@ -42,9 +42,11 @@ struct StoredTopic {
   int64_t written_ms = -1;
 
   int32_t partitions = 0;
-  std::set<int32_t> with_manifest;  // readable or not
-  std::vector<int32_t> damaged;     // none of their manifests is readable
-  std::map<int32_t, Range> ranges;  // of the partitions that have records
+  std::set<int32_t> with_manifest;     // readable or not
+  std::vector<int32_t> damaged;        // none of their manifests is readable
+  std::vector<int32_t> manifest_lost;  // they have records, but no manifest
+  std::string derive_error;            // why the objects of one of those cannot be imported
+  std::map<int32_t, Range> ranges;     // of the partitions that have records
   // Offsets after a partition's range that only a damaged or incomplete manifest lists.
   std::map<int32_t, Range> left_out;
   std::vector<int32_t> transactional;  // a transaction may span the end of their ranges
@@ -62,8 +64,8 @@ struct StoredTopic {
 // "OWNER/TOPIC_ID-GENERATION/" of a key or a partition's folder.
 std::string topic_folder_of(const std::string& key);
 
-// Only folders whose topic name `is_wanted` are read to their end and returned, and those without a
-// readable manifest.
+// Only folders whose topic name `is_wanted` are read to their end and returned, and those that have
+// objects but no readable manifest.
 absl::StatusOr<std::vector<StoredTopic>> find_stored_topics(
     tier::Store& store, const std::string& owner,
     absl::FunctionRef<bool(const std::string& name)> is_wanted);

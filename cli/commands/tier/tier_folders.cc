@@ -53,7 +53,7 @@ class FolderUses {
       }
     }
     for (const StoredTopic& one : stored) {
-      unseen.erase(one.folder);
+      if (!one.with_manifest.empty()) unseen.erase(one.folder);
       is_certain_ = is_certain_ && one.damaged.empty();
       for (const std::string& folder : one.object_folders) {
         if (folder != one.folder) imported_.insert(folder);
@@ -65,7 +65,7 @@ class FolderUses {
   std::string of(const StoredTopic& stored) const {
     if (stored.owner == owner_) return "this cluster";
     if (imported_.contains(stored.folder)) return "imported";
-    if (!is_certain_) return "unknown";
+    if (!is_certain_ || stored.with_manifest.empty()) return "unknown";
     if (stored.cluster_id != cluster_id_) return "other cluster";
     return owner_.empty() ? "unknown" : "earlier owner";
   }
@@ -93,7 +93,7 @@ int tier_folders(const Context& context, tier::Store& store) {
   for (const StoredTopic& one : *stored) {
     const std::string use = uses.of(one);
     any_unknown = any_unknown || use == "unknown";
-    table.add({one.folder, escape_text(one.name), use,
+    table.add({one.folder, one.with_manifest.empty() ? "(no manifest)" : escape_text(one.name), use,
                one.written_ms < 0 ? "" : written_text(one.written_ms),
                escape_text(one.cluster_id)});
     folders.push_back(client::packed({{"folder", one.folder},

@@ -152,6 +152,7 @@ Json restore_json(const RestorePlan& plan, bool dry_run, bool imported) {
   return {{"dry_run", dry_run},
           {"imported", imported},
           {"topics", topics},
+          {"skipped_folders", plan.skipped_folders},
           {"warnings", plan.warnings}};
 }
 
@@ -188,6 +189,11 @@ int tier_restore(const Context& context, tier::Store& store, const RestoreOption
     output.note(counted(std::ssize(names), "topic is", "topics are") +
                 " restored. Keep the other owner's objects: this cluster reads them, and never "
                 "copies or deletes them");
+  }
+  // A deletion or a failed first upload leaves such a folder too, so it is not an error.
+  for (const std::string& folder : plan.skipped_folders) {
+    output.err << "warning: the restore may be incomplete: it skips " << escape_text(folder)
+               << ", which has no readable manifest\n";
   }
   return tally.exit();
 }
