@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,12 @@ ImportSource find_in_folder(Store& store, const std::string& folder, Offset reac
   // Going on would declare records lost that may be intact.
   return absl::FailedPreconditionError(absl::StrCat(
       folder, " has damaged objects and no manifest; put them back. ", found.status().message()));
+}
+
+// The end of the offsets that a derived manifest lists as lost before its first object.
+Offset leading_gap(const FoundManifest& found) {
+  const bool has_gap = is_derived(found) && !found.missing.empty() && found.missing.front() == 0;
+  return Offset{has_gap ? found.manifest.objects(0).end() : 0};
 }
 
 // Searches the owner's last generation of the topic, unless that is older than `least`. Enabling
@@ -79,17 +86,33 @@ ImportSource search_owners(Store& store, const std::string& from, const Uuid& to
   // The local log shows that uploads were committed up to `local_start`. So the metadata is older
   // than an earlier recovery, the end of a restore, or the first owner.
   ASSIGN_OR_RETURN(const std::vector<Uuid> owners, store.owners());
+  std::map<Offset, Uuid> starts;  // of each owner's records
+  const auto note_start = [&](const Uuid& owner, const ImportSource& one) {
+    if (!one.ok() || !one->has_value() || (*one)->manifest.objects().empty()) return;
+    starts.emplace(std::max(Offset{(*one)->manifest.start()}, leading_gap(**one)), owner);
+  };
+  note_start(named_owner, found);
   for (const Uuid& owner : owners) {
     if (owner == named_owner) continue;
     ImportSource other = find_at_owner(store, owner, least, partition, local_start);
     if (absl::IsDataLoss(other.status()) || absl::IsFailedPrecondition(other.status())) continue;
     RETURN_IF_ERROR(other.status());
+    note_start(owner, other);
     // A derived manifest lacks the objects that its owner had imported, so it is the last choice.
     if (reaches(other) && is_derived(**other) && found.ok() && found->has_value()) continue;
     if (reaches(other) &&
         (!reaches(found) || (*other)->manifest.written_ms() > (*found)->manifest.written_ms())) {
       found = std::move(other);
     }
+  }
+  // Only the lost manifest proves which of another owner's records belong in the gap.
+  if (found.ok() && found->has_value() && !starts.empty() &&
+      starts.begin()->first < leading_gap(**found)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        (*found)->manifest.folders(0), " has no manifest, and the offsets below ",
+        leading_gap(**found).value(), " are in the folder of owner ", starts.begin()->second.text(),
+        ". Put the manifest back, or move this partition out of that folder to go on without "
+        "them"));
   }
   return found;
 }

@@ -39,7 +39,7 @@ absl::StatusOr<Written> rebuild_manifest(Store& store, const TierSource& replica
 // committed tier. It writes nothing, so the result has no key, and no settings or times of upload.
 // Offsets between objects are listed as missing. A `reach` above 0 is the start of a local log:
 // then so are the offsets before the first object, and a gap from `reach` on ends the manifest.
-// nullopt: no object has a readable footer. kDataLoss: the leader epochs cannot be read.
+// nullopt: it has no object. kDataLoss: the first or the last object, or an epoch, is unreadable.
 absl::StatusOr<std::optional<FoundManifest>> derive_manifest(
     Store& store, const std::vector<storage::ObjectEntry>& listing, Offset reach = Offset{0});
 inline bool is_derived(const FoundManifest& found) { return found.manifest.key().empty(); }

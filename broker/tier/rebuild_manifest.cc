@@ -283,6 +283,24 @@ absl::StatusOr<std::vector<TierPiece>> chain_pieces(Store& store,
   return pieces;
 }
 
+// An unreadable object between others shows as a gap. Before or after them, it would go unnoticed.
+absl::Status check_outer_objects(const Listing& listing, const KnownFooters& footers,
+                                 const std::vector<TierPiece>& pieces) {
+  for (const storage::ObjectEntry& entry : listing) {
+    const std::optional<ObjectName> name = ObjectName::parse(entry.key);
+    if (!name.has_value() || !entry.key.ends_with(kRecordsSuffix) || footers.contains(entry.key)) {
+      continue;
+    }
+    if (pieces.empty() || name->offset < pieces.front().first ||
+        name->offset >= pieces.back().end) {
+      return absl::DataLossError(absl::StrCat(
+          entry.key, " is damaged, and no manifest lists it. Put it back, or delete it to go on ",
+          "without its records, which start at offset ", name->offset.value()));
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<FoundManifest>> derive_manifest(Store& store, const Listing& listing,
@@ -290,6 +308,7 @@ absl::StatusOr<std::optional<FoundManifest>> derive_manifest(Store& store, const
   KnownFooters footers;
   ASSIGN_OR_RETURN(const auto objects, import_candidates(store, listing, footers));
   ASSIGN_OR_RETURN(const std::vector<TierPiece> pieces, chain_pieces(store, objects, reach));
+  RETURN_IF_ERROR(check_outer_objects(listing, footers, pieces));
   if (pieces.empty()) return std::nullopt;
   const std::string folder = folder_of(pieces.back().object->first);
   FoundManifest found;

@@ -304,6 +304,42 @@ TEST_F(TierRepairs, AnImportWithoutAManifestListsAGapAsLost) {
   EXPECT_EQ(epoch_at(*imported->manifest, Offset{24}), epoch_at(*before, Offset{24}));
 }
 
+TEST_F(TierRepairs, AnImportWithoutAManifestNamesADamagedLastObject) {
+  produce_records(25);
+  tier_all(a);
+  const int last = manifest->objects_size() - 1;
+  const std::string key = key_of_object(last);
+  bucket.objects.at(key).pop_back();
+  std::erase_if(bucket.objects,
+                [](const auto& object) { return object.first.ends_with(kManifestSuffix); });
+  const std::string from = folder;
+  claim();
+  EXPECT_THAT(import(store, from, next_manifest()).status().ToString(), testing::HasSubstr(key));
+  bucket.objects.erase(key);
+  EXPECT_EQ(end_of(*import(store, from, next_manifest()).value().manifest).value(),
+            manifest->objects(last).first());
+}
+
+TEST_F(TierRepairs, ASecondRecoveryWaitsForTheManifestThatListsTheFirstOwnersObjects) {
+  produce_records(25);
+  tier_all(a);
+  import_folder(/*same_topic=*/true);
+  produce_records(25);
+  tier_all(a);
+  const std::string from = folder;
+  const auto whole = bucket.objects;
+  std::erase_if(bucket.objects, [&](const auto& object) {
+    return object.first.starts_with(from) && object.first.ends_with(kManifestSuffix);
+  });
+  claim(/*same_topic=*/true);
+  EXPECT_THAT(import(store, from, next_manifest(), local_start()).status().ToString(),
+              testing::HasSubstr("the offsets below 25 are in the folder of owner"));
+  bucket.objects.insert(whole.begin(), whole.end());
+  const absl::StatusOr<Written> imported = import(store, from, next_manifest(), local_start());
+  ASSERT_TRUE(imported.ok()) << imported.status();
+  EXPECT_EQ(imported->manifest->lost_end(), 0);
+}
+
 TEST_F(TierRepairs, ADerivedManifestLeavesOutTheUploadsOfADeposedLeader) {
   std::vector<storage::ObjectEntry> listing;
   const auto put = [&](int64_t version, int32_t epoch, int64_t first) {
