@@ -308,7 +308,7 @@ std::string PartitionTier::damage_of_follower(const Now& now) const {
       has_repair_formats(now.image) ? "If it cannot upload them"
                                     : "It uploads them after barnabas upgrade finalize. Otherwise",
       ", put back what is lost, or give up all earlier records with barnabas topic trim ",
-      now.image.topic(id_.topic)->name, " -p ", id_.index.value(), " --before ",
+      now.image.topic(id_.topic)->name, ":", id_.index.value(), " --before ",
       (lacks_manifest ? end : std::min(end, missed_.losses.front().end)).value(), "; ",
       lacks_manifest ? missed_.lost_manifest + " cannot be read" : missed_.losses.front().error);
 }

@@ -30,7 +30,7 @@ struct TierPiece {
 absl::Status unrecoverable(const NextManifest& next, const std::string& why, Offset end) {
   return absl::DataLossError(absl::StrCat(
       why, ". Put the manifest back, or give up the earlier records: barnabas topic trim ",
-      next.head.topic(), " -p ", next.head.partition(), " --before ", end.value()));
+      next.head.topic(), ":", next.head.partition(), " --before ", end.value()));
 }
 
 std::string why_no_object(const metadata::TierState& tier, Offset first, Offset end) {

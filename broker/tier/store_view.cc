@@ -109,7 +109,7 @@ std::string StoreView::damage(const std::string& topic, PartitionIndex index,
     way_out = absl::StrCat(
         "the leader has no copy. Start any replica that is down, put the object back, or give up "
         "all earlier records with barnabas topic trim ",
-        topic, " -p ", index.value(), " --before ", std::min(end, local_start).value());
+        topic, ":", index.value(), " --before ", std::min(end, local_start).value());
   }
   // The error comes last, because a long detail is cut.
   return absl::StrCat(

@@ -1,5 +1,6 @@
 """A store that is down, damaged or not shared loses no record, and shows in `status` and `doctor`."""
 
+import re
 from pathlib import Path
 
 import harness
@@ -134,7 +135,9 @@ class Repairs(TierTest):
         for path in contents:
             path.unlink(missing_ok=True)
         self.restart_brokers()
-        self.assertIn("barnabas topic trim unlisted", self.wait_status("tiered_object_damaged"))
+        advice = re.search(r"barnabas (topic trim unlisted\S* .*?--before \d+)",
+                           self.wait_status("tiered_object_damaged"))
+        self.assertIn("would go", self.run_cli(*advice[1].split(), "--dry-run"))
         for path, data in contents.items():
             path.write_bytes(data)
         self.wait_no_tier_condition()
