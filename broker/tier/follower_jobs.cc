@@ -36,7 +36,7 @@ absl::StatusOr<Written> upload_last_copies(Store& store, const broker::TierSetti
                                            const TierSource& replica, AuditScope scope,
                                            const NextManifest& next, const std::string& suspect,
                                            Offset below) {
-  const absl::Status outdated = absl::AbortedError("the tier has changed");
+  absl::Status outdated = absl::AbortedError("the tier has changed");
   const absl::Status read = add_committed_manifest(store, scope);
   if (absl::IsDataLoss(read)) return outdated;
   RETURN_IF_ERROR(read);

@@ -19,7 +19,8 @@ if [[ ! -d $bin ]]; then
     # Only upgrade tests run these. Benchmarks compare with the latest release, so that one is optimized.
     349bd24 | 31ae2deb) options+=(--copt=-O0 '--per_file_copt=.*@-O0' --copt=-U_FORTIFY_SOURCE --cxxopt=-w) ;;
   esac
-  "$bazel" build --config=opt "${options[@]}" //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
+  "$bazel" build --config=opt "${options[@]}" \
+    //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
   mkdir -p "$bin.new"
   cp -f bazel-bin/broker/barnabas-broker bazel-bin/controller/barnabas-controller bazel-bin/cli/barnabas "$bin.new"
   "$bazel" clean --expunge >&2
