@@ -140,11 +140,10 @@ TEST_F(LastCopyScenario, S87_AFollowerUploadsALostObjectBeforeItStartsAgain) {
       << run_->report();
 
   cluster().start(away_);
-  ASSERT_TRUE(reaches([&] { return stored_below(Offset{100}) == before; }, seconds(40)))
-      << run_->report();
   ASSERT_TRUE(
-      reaches([&] { return !leader_reports(Condition::kTieredObjectDamaged); }, seconds(20)))
+      reaches([&] { return !leader_reports(Condition::kTieredObjectDamaged); }, seconds(60)))
       << run_->report();
+  EXPECT_EQ(stored_below(Offset{100}), before);
   finish();
   EXPECT_EQ(reached_branches().count("tier: a follower uploads its copy of a lost object"), 1U);
 }
