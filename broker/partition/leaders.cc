@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "broker/partition/partitions.h"
@@ -157,10 +158,12 @@ void Leaders::commit(const metadata::Image& image, BrokerEpoch own_epoch) {
       to.replication->connect(*at);
     }
     if (broker != nullptr) to.fenced = broker->fenced;
-    // A partition may have been queued here and then moved on.
+    // A partition may have been queued here and then moved on, or moved back.
+    std::set<const replication::Follower*> queued;
     std::erase_if(to.to_assign, [&](const auto& partition) {
       const auto known = followed_.find(partition->id());
-      return known == followed_.end() || known->second.source != source;
+      return known == followed_.end() || known->second.source != source ||
+             !queued.insert(partition.get()).second;
     });
     if (!to.to_assign.empty()) {
       to.replication->assign(std::exchange(to.to_assign, {}));

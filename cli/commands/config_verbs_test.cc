@@ -121,11 +121,11 @@ TEST_F(ConfigVerbs, ANodeIsAskedItselfForWhatItsFileSays) {
 TEST_F(ConfigVerbs, ANodeShowsTheValuesThatDescribeConfigsLeavesOut) {
   brokers.node_values = {{"log.retention.hours", "2", 4, true, false, 3, ""},
                          {"log.retention.ms", std::nullopt, 5, false, false, 5, ""},
-                         {"num.io.threads", "8", 5, true, false, 3, ""}};
+                         {"background.threads", "8", 5, true, false, 3, ""}};
   EXPECT_EQ(config_get(client, brokers, output(), of({node("1")})), 0);
   EXPECT_NE(out.str().find(" 7200000 "), std::string::npos) << out.str();
   EXPECT_NE(out.str().find("leader.replication.throttled.rate"), std::string::npos);
-  EXPECT_EQ(out.str().find("num.io.threads"), std::string::npos);
+  EXPECT_EQ(out.str().find("background.threads"), std::string::npos);
 }
 
 TEST_F(ConfigVerbs, ANodeThatDoesNotAnswerIsShownAsTheControllersKnowIt) {
