@@ -58,13 +58,28 @@ void Machine::erase(Entry& entry) {
   CHECK(entry.completion == nullptr) << "an id is erased before its markers are written";
   timers_.remove(entry.timer);
   idle_.remove(entry.place, entry.id);
+  uncount(entry);
   entries_.erase(entries_.find(entry.id));
 }
 
-void Machine::note_idleness(Entry& entry) {
+void Machine::note_change(Entry& entry) {
   const Metadata& metadata = entry.metadata;
   idle_.set_idle_since(entry.place, entry.id,
                        metadata.open() ? std::nullopt : std::optional(metadata.updated_ms));
+  uncount(entry);
+  entry.counted = Counted{metadata.state, metadata.started_ms, metadata.updated_ms};
+  ++totals_.ids_by_state[static_cast<size_t>(metadata.state)];
+  if (metadata.open()) totals_.open_since_ms.insert(metadata.started_ms);
+  if (metadata.prepared()) totals_.prepared_since_ms.insert(metadata.updated_ms);
+}
+
+void Machine::uncount(Entry& entry) {
+  if (!entry.counted.has_value()) return;
+  const auto [state, started_ms, updated_ms] = *std::exchange(entry.counted, std::nullopt);
+  --totals_.ids_by_state[static_cast<size_t>(state)];
+  const bool prepared = state == State::kPrepareCommit || state == State::kPrepareAbort;
+  if (prepared || state == State::kOngoing) totals_.open_since_ms.extract(started_ms);
+  if (prepared) totals_.prepared_since_ms.extract(updated_ms);
 }
 
 // Evicts at most one id. A user who is short of memory loses one of that user's own ids.
@@ -97,6 +112,7 @@ void Machine::loading(LeaderEpoch epoch) {
   leader_epoch_ = epoch;
   kept_.clear();
   idle_.clear();
+  totals_ = {};
   entries_.clear();
   timers_.clear();
 }
@@ -113,7 +129,7 @@ absl::Status Machine::replay(std::string_view key, std::optional<std::string_vie
   if (record.metadata.has_value()) {
     if (entry == nullptr) entry = &create(std::move(record.id), /*user=*/"");
     entry->metadata = *std::move(record.metadata);
-    note_idleness(*entry);
+    note_change(*entry);
   } else if (entry != nullptr) {
     erase(*entry);
   }
@@ -172,7 +188,7 @@ AppendId Machine::append(coordinator::LogRecord record, Now now, Effects& effect
 void Machine::store(Entry& entry, Now now, Effects& effects) {
   CHECK_EQ(entry.metadata.prepared(), entry.completion != nullptr);
   entry.metadata.updated_ms = now.wall.time_since_epoch().count();
-  note_idleness(entry);
+  note_change(entry);
   entry.last_append = append(encode_record(entry.id, &entry.metadata), now, effects);
 }
 
@@ -211,6 +227,7 @@ void Machine::drop(ErrorCode error, Effects& effects) {
   preparing_.clear();
   kept_.clear();
   idle_.clear();
+  totals_ = {};
   entries_.clear();
   timers_.clear();
 }
@@ -354,14 +371,12 @@ void Machine::perform(const Effects& effects) {
 void Machine::add_facts(Facts& facts) const {
   facts.add(counted_);
   if (closed_ != ErrorCode::kNone) return;
-  for (const auto& [id, entry] : entries_) {
-    const Metadata& metadata = entry.metadata;
-    ++facts.ids_by_state[static_cast<size_t>(metadata.state)];
-    if (metadata.open()) facts.oldest_open_ms = std::min(facts.oldest_open_ms, metadata.started_ms);
-    if (metadata.prepared()) {
-      facts.oldest_prepared_ms = std::min(facts.oldest_prepared_ms, metadata.updated_ms);
-    }
-  }
+  const auto oldest = [](const std::multiset<int64_t>& times) {
+    return times.empty() ? INT64_MAX : *times.begin();
+  };
+  facts.add({.ids_by_state = totals_.ids_by_state,
+             .oldest_open_ms = oldest(totals_.open_since_ms),
+             .oldest_prepared_ms = oldest(totals_.prepared_since_ms)});
 }
 
 }  // namespace barnabas::transaction

@@ -27,6 +27,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -124,6 +125,17 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
     Backoff backoff{kFirstMarkerBackoff, kMaxMarkerBackoff};
     std::vector<Parked> parked;  // by arrival
   };
+  // The values with which an id is counted in `totals_`.
+  struct Counted {
+    State state;
+    int64_t started_ms;
+    int64_t updated_ms;
+  };
+  // Kept up to date, so that a scrape visits no id.
+  struct Totals {
+    std::array<uint64_t, kStateCount> ids_by_state{};
+    std::multiset<int64_t> open_since_ms, prepared_since_ms;
+  };
   struct Entry {
     std::string_view id;  // the key in entries_
     Metadata metadata;    // committed plus appended
@@ -131,6 +143,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
     uint32_t timer = 0;  // Ongoing: the timeout. Prepared: the next retry or parked request.
     std::unique_ptr<Completion> completion;
     IdleIds::Place place;
+    std::optional<Counted> counted;
   };
 
   // ---- machine_requests.cc ----
@@ -152,7 +165,9 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   Entry* find(std::string_view id);
   Entry& create(std::string id, const std::string& user);
   void erase(Entry& entry);
-  void note_idleness(Entry& entry);
+  // Call it after each change of the metadata. Updates `idle_` and `totals_`.
+  void note_change(Entry& entry);
+  void uncount(Entry& entry);
   // Evicts an idle id if the new one needs the room. False: the new id does not fit.
   bool make_room(const InitCommand& command, Now now, Effects& effects);
   AppendId append(coordinator::LogRecord record, Now now, Effects& effects);
@@ -172,6 +187,7 @@ class Machine final : public coordinator::StateMachine<Command, Effects, Facts> 
   kafka::ErrorCode closed_ = kafka::ErrorCode::kCoordinatorLoadInProgress;  // kNone: active
   std::map<std::string, Entry, std::less<>> entries_;
   IdleIds idle_{options_.memory};
+  Totals totals_;
   KeptMarkers kept_;
   coordinator::Deadlines<Entry*> timers_;
   Instant next_expiry_{};

@@ -194,7 +194,7 @@ bool Machine::add_partitions(Entry& entry, const AddCommand& command, Now now, E
   coordinator::LogRecord record = encode_record(entry.id, &next);
   if (size_in_batch(record) + kPrepareReserve > max_append_bytes_) return false;
   entry.metadata = std::move(next);
-  note_idleness(entry);
+  note_change(entry);
   entry.last_append = append(std::move(record), now, effects);
   if (starts) {
     timers_.set(entry.timer, now.steady + std::chrono::milliseconds(entry.metadata.timeout_ms));

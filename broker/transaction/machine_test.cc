@@ -130,6 +130,33 @@ TEST_F(TxnMachine, FailedMarkersAreRetriedWithTheSameStampAndParkingIsBounded) {
   EXPECT_EQ(markers.at(0).stamp, stamp);
 }
 
+TEST_F(TxnMachine, TheTotalsOfAScrapeFollowEachChange) {
+  const auto expect = [&](const std::map<State, uint64_t>& ids, int64_t open, int64_t prepared) {
+    Facts facts;
+    machine->add_facts(facts);
+    std::array<uint64_t, kStateCount> by_state{};
+    for (const auto& [state, count] : ids) by_state[static_cast<size_t>(state)] = count;
+    EXPECT_EQ(facts.ids_by_state, by_state);
+    EXPECT_EQ(facts.oldest_open_ms, open);
+    EXPECT_EQ(facts.oldest_prepared_ms, prepared);
+  };
+  for (const uint64_t idle : {10U, 100U}) {
+    for (uint64_t i = 0; i < idle; ++i) call(init({}, std::to_string(i)));
+    const int64_t start = now.wall.time_since_epoch().count();
+    const Producer producer = begin();
+    expect({{State::kEmpty, idle}, {State::kOngoing, 1}}, start, INT64_MAX);
+    pass(milliseconds(5));
+    call(end(producer, true));
+    expect({{State::kEmpty, idle}, {State::kPrepareCommit, 1}}, start, start + 5);
+    fail_over();
+    expect({{State::kEmpty, idle}, {State::kPrepareCommit, 1}}, start, start + 5);
+    write_markers();
+    expect({{State::kEmpty, idle}, {State::kCompleteCommit, 1}}, INT64_MAX, INT64_MAX);
+    pass(options.id_expiration + options.id_expiration_check);
+    expect({}, INT64_MAX, INT64_MAX);
+  }
+}
+
 class TxnMachineWithTrash : public TxnMachine {
  protected:
   // Commits a transaction while one of its two topics is in the trash.
