@@ -1,7 +1,6 @@
 #include "broker/api/fetch_session.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 namespace barnabas::api {
@@ -113,58 +112,60 @@ std::vector<size_t> FetchSession::awake(Instant now) {
   return {awake_.begin(), awake_.end()};
 }
 
-Instant FetchSessions::next_idle(Instant now) {
-  Instant oldest = now;
-  for (const auto& [id, session] : sessions_) {
-    if (!session->busy_) oldest = std::min(oldest, session->used_);
-  }
-  return oldest + idle_;
+void FetchSessions::mark_used(FetchSession& session, bool busy, Instant now) {
+  List& to = busy ? held_ : unheld_;
+  to.splice(to.end(), session.busy_ ? held_ : unheld_, session.in_cache_);
+  if (List* const own = session.of_user_) own->splice(own->end(), *own, session.in_user_);
+  session.busy_ = busy;
+  session.used_ = now;
 }
 
+void FetchSessions::erase(FetchSession& session) {
+  (session.busy_ ? held_ : unheld_).erase(session.in_cache_);
+  if (List* const own = std::exchange(session.of_user_, nullptr)) {
+    users_by_count_.erase({own->size(), session.user_});
+    own->erase(session.in_user_);
+    if (own->empty()) {
+      by_user_.erase(session.user_);
+    } else {
+      users_by_count_.emplace(own->size(), session.user_);
+    }
+  } else {
+    by_fetcher_.erase({session.owner_, session.directory_, session.fetcher_});
+  }
+  session.is_erased_ = true;
+  sessions_.erase(session.id());
+}
+
+bool FetchSessions::evict_idle(Instant now) {
+  if (unheld_.empty()) return false;
+  ++visited_;
+  if (now - unheld_.front()->used_ < idle_) return false;
+  erase(*unheld_.front());
+  return true;
+}
+
+// Evicts an idle session, or else the least recently used one of the user with the most.
 bool FetchSessions::make_slot(bool for_replica, const std::string& user, Instant now) {
-  if (!for_replica && no_slot_.has_value() && now < no_slot_->until) {
-    const auto known = no_slot_->counts.find(user);
-    if (no_slot_->most <= (known == no_slot_->counts.end() ? 0 : known->second) + 1) return false;
-  }
-  visited_ += sessions_.size();
-  absl::flat_hash_map<std::string_view, size_t> counts;
-  for (const auto& [id, session] : sessions_)
-    counts[session->user_] += session->is_replica_ ? 0 : 1;
-  const size_t own = counts[user];
-  // Evict idle sessions first, then those of the user with the most, then the least recently used.
-  const auto rank = [&](const FetchSession& session) {
-    return std::tuple(now - session.used_ >= idle_, counts.at(session.user_), now - session.used_,
-                      session.id_);
-  };
-  const FetchSession* victim = nullptr;
-  for (const auto& [id, session] : sessions_) {
-    // If a busy session is evicted, its parked fetch completes and the consumer opens a new one.
-    const bool is_heavier = !session->is_replica_ && counts.at(session->user_) > own + 1;
-    const bool is_spare = now - session->used_ >= idle_ || (for_replica && !session->is_replica_);
-    if (!is_heavier && (!is_spare || session->busy_)) continue;
-    if (victim == nullptr || rank(*session) > rank(*victim)) victim = session.get();
-  }
-  if (victim != nullptr) return sessions_.erase(victim->id()) > 0;
-  no_slot_ = NoSlot{{}, 0, next_idle(now)};
-  for (const auto& [name, count] : counts) {
-    no_slot_->counts[std::string(name)] = count;
-    no_slot_->most = std::max(no_slot_->most, count);
-  }
-  return false;
+  if (evict_idle(now)) return true;
+  if (users_by_count_.empty()) return false;
+  const auto& [most, heaviest] = *users_by_count_.rbegin();
+  const auto own = by_user_.find(user);
+  if (!for_replica && most <= (own == by_user_.end() ? 0 : own->second.size()) + 1) return false;
+  ++visited_;
+  // If a busy session is evicted, its parked fetch completes and the consumer opens a new one.
+  erase(*by_user_.at(heaviest).front());
+  return true;
 }
 
 bool FetchSessions::reserve(FetchSession& session, size_t partitions, Instant now) {
   const size_t bytes = partitions * kPartitionBytes;
   // The charge never shrinks, because containers keep their capacity when partitions are removed.
   if (bytes <= session.charge_.bytes() || session.charge_.try_set(bytes)) return true;
-  if (MutexLock lock(mutex_); now >= next_sweep_) {
-    visited_ += sessions_.size();
-    absl::erase_if(sessions_, [&](const auto& known) {
-      return !known.second->busy_ && now - known.second->used_ >= idle_;
-    });
-    next_sweep_ = next_idle(now);
+  MutexLock lock(mutex_);
+  while (evict_idle(now)) {
+    if (session.charge_.try_set(bytes)) return true;
   }
-  if (session.charge_.try_set(bytes)) return true;
   session.charge_.count_refusal();
   return false;
 }
@@ -175,10 +176,8 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
   MutexLock lock(mutex_);
   // Each fetcher of a follower has one session, so a new one means that it has lost the old.
   if (replica.has_value()) {
-    absl::erase_if(sessions_, [&](const auto& known) {
-      return known.second->owner_ == *replica && known.second->directory_ == directory &&
-             known.second->fetcher_ == fetcher;
-    });
+    const auto old = by_fetcher_.find({*replica, directory, fetcher});
+    if (old != by_fetcher_.end()) erase(*old->second);
   }
   if (sessions_.size() >= slots_ && !make_slot(replica.has_value(), user, now)) return nullptr;
   int32_t id = 0;
@@ -186,15 +185,23 @@ std::shared_ptr<FetchSession> FetchSessions::open(std::optional<BrokerId> replic
     id = static_cast<int32_t>(random_->below(INT32_MAX));
   }
   auto session = std::make_shared<FetchSession>(id, quiet_rechecks_);
-  session->is_replica_ = replica.has_value();
   session->owner_ = replica.value_or(kNoBroker);
   session->directory_ = directory;
   session->fetcher_ = fetcher;
   session->used_ = now;
   session->user_ = user;
-  if (!replica.has_value()) session->charge_ = {memory_.get(), MemoryUse::kSessions, user};
+  session->in_cache_ = held_.insert(held_.end(), session.get());
+  if (replica.has_value()) {
+    by_fetcher_[{*replica, directory, fetcher}] = session.get();
+  } else {
+    session->charge_ = {memory_.get(), MemoryUse::kSessions, user};
+    List& own = by_user_[user];
+    users_by_count_.erase({own.size(), user});
+    session->of_user_ = &own;
+    session->in_user_ = own.insert(own.end(), session.get());
+    users_by_count_.emplace(own.size(), user);
+  }
   sessions_.emplace(id, session);
-  no_slot_.reset();
   return session;
 }
 
@@ -210,20 +217,18 @@ FetchSessions::Held FetchSessions::begin(int32_t id, int32_t epoch, std::optiona
     return {kafka::ErrorCode::kInvalidFetchSessionEpoch, nullptr};
   }
   session.next_epoch_ = epoch == INT32_MAX ? 1 : epoch + 1;
-  session.busy_ = true;
-  session.used_ = now;
+  mark_used(session, /*busy=*/true, now);
   return {kafka::ErrorCode::kNone, found->second};
 }
 
 void FetchSessions::finish(const std::shared_ptr<FetchSession>& session, Instant now) {
   MutexLock lock(mutex_);
-  session->busy_ = false;
-  session->used_ = now;
+  if (!session->is_erased_) mark_used(*session, /*busy=*/false, now);
 }
 
 void FetchSessions::close(int32_t id) {
   MutexLock lock(mutex_);
-  sessions_.erase(id);
+  if (const auto found = sessions_.find(id); found != sessions_.end()) erase(*found->second);
 }
 
 uint64_t FetchSessions::visited() {

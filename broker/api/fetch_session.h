@@ -20,10 +20,14 @@
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
+#include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "broker/partition/replica/partition.h"
@@ -99,6 +103,7 @@ class FetchSession {
 
  private:
   friend class FetchSessions;
+  using List = std::list<FetchSession*>;  // least recently used first
 
   const int32_t id_;
   const size_t quiet_rechecks_;
@@ -116,11 +121,14 @@ class FetchSession {
   // Under FetchSessions' mutex.
   int32_t next_epoch_ = 1;
   bool busy_ = true;
-  bool is_replica_ = false;
   Uuid directory_;       // the follower's log directory
   uint8_t fetcher_ = 0;  // among those of that directory
   BrokerId owner_ = kNoBroker;
   Instant used_{};
+  List::iterator in_cache_;  // in FetchSessions' `held_` or `unheld_`, as `busy_` says
+  List* of_user_ = nullptr;  // null for a follower
+  List::iterator in_user_;
+  bool is_erased_ = false;
 };
 
 class FetchSessions {
@@ -156,16 +164,12 @@ class FetchSessions {
   uint64_t visited();
 
  private:
-  // The result of a search that found no slot. A consumer without a session asks again with each
-  // fetch, and gets this result until a session is opened or can have become idle.
-  struct NoSlot {
-    absl::flat_hash_map<std::string, size_t> counts;  // of consumers' sessions, by user
-    size_t most = 0;
-    Instant until;
-  };
+  using List = FetchSession::List;
 
-  // The earliest time at which a session can be idle and not busy.
-  Instant next_idle(Instant now) REQUIRES(mutex_);
+  void mark_used(FetchSession& session, bool busy, Instant now) REQUIRES(mutex_);
+  void erase(FetchSession& session) REQUIRES(mutex_);
+  // False: no session is idle.
+  bool evict_idle(Instant now) REQUIRES(mutex_);
   bool make_slot(bool for_replica, const std::string& user, Instant now) REQUIRES(mutex_);
 
   const std::shared_ptr<const MemoryBudget> memory_;
@@ -175,8 +179,12 @@ class FetchSessions {
   Mutex mutex_;
   std::unique_ptr<Random> random_ GUARDED_BY(mutex_);
   absl::flat_hash_map<int32_t, std::shared_ptr<FetchSession>> sessions_ GUARDED_BY(mutex_);
-  std::optional<NoSlot> no_slot_ GUARDED_BY(mutex_);
-  Instant next_sweep_ GUARDED_BY(mutex_) = Instant::min();  // for memory
+  // Indexes of `sessions_`, so that no request searches it.
+  List held_ GUARDED_BY(mutex_);
+  List unheld_ GUARDED_BY(mutex_);
+  std::map<std::string, List> by_user_ GUARDED_BY(mutex_);  // of consumers
+  std::set<std::pair<size_t, std::string>> users_by_count_ GUARDED_BY(mutex_);
+  std::map<std::tuple<BrokerId, Uuid, uint8_t>, FetchSession*> by_fetcher_ GUARDED_BY(mutex_);
   uint64_t visited_ GUARDED_BY(mutex_) = 0;
 };
 
