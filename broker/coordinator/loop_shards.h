@@ -54,6 +54,7 @@ class LoopShards {
   void ask_each(const Command& command, AllDone done);
   void topic_deleted(const std::string& topic);
   void reconcile_topics();
+  void topics_changed(const std::set<Uuid>& ids, bool trash_changed);
 
   Facts facts() const;
 
@@ -122,6 +123,11 @@ void LoopShards<Machine>::ask_each(const Command& command, AllDone done) {
 template <class Machine>
 void LoopShards<Machine>::topic_deleted(const std::string& topic) {
   for (const auto& [partition, shard] : shards_) shard->topic_deleted(topic);
+}
+
+template <class Machine>
+void LoopShards<Machine>::topics_changed(const std::set<Uuid>& ids, bool trash_changed) {
+  for (const auto& [partition, shard] : shards_) shard->topics_changed(ids, trash_changed);
 }
 
 template <class Machine>

@@ -145,9 +145,17 @@ void Runtime<Machine>::image_changed(const metadata::Image& image, const metadat
   for (const auto* deleted : {&delta.removed_topics, &delta.missed_topics}) {
     for (const auto& [id, name] : *deleted) topic_deleted(name);
   }
-  if ((delta.features || delta.whole || !delta.trash.empty()) && !led_.empty()) {
+  if ((delta.features || delta.whole) && !led_.empty()) {
     for (const Shards& shards : loops_)
       shards->loop().post([shards] { shards->reconcile_topics(); });
+  } else if ((!delta.trash.empty() || !delta.removed_topics.empty()) && !led_.empty()) {
+    std::set<Uuid> ids = delta.trash;
+    for (const auto& [id, name] : delta.removed_topics) ids.insert(id);
+    for (const Shards& shards : loops_) {
+      shards->loop().post([shards, ids, trash_changed = !delta.trash.empty()] {
+        shards->topics_changed(ids, trash_changed);
+      });
+    }
   }
   const metadata::TopicImage* topic = image.topic_by_name(Machine::kNames.topic);
   if (topic == nullptr) return;

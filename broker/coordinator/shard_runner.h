@@ -67,6 +67,7 @@ class ShardRunner final : public partition::Waiter,
   // Tells the shard that a topic was deleted, so that it drops its state for the topic.
   void topic_deleted(const std::string& topic);
   void reconcile_topics();
+  void topics_changed(const std::set<Uuid>& ids, bool trash_changed);
   void resign();
   void limit_appends(size_t bytes) { shard_.limit_appends(bytes); }
 
@@ -302,6 +303,14 @@ void ShardRunner<Machine>::topic_deleted(const std::string& topic) {
   }
   Effects effects;
   shard_.topic_deleted(topic, now(), effects);
+  carry_out(std::move(effects));
+}
+
+template <class Machine>
+void ShardRunner<Machine>::topics_changed(const std::set<Uuid>& ids, bool trash_changed) {
+  if (phase_ != Phase::kServing || is_failing_) return;
+  Effects effects;
+  shard_.topics_changed(ids, trash_changed, now(), effects);
   carry_out(std::move(effects));
 }
 

@@ -25,12 +25,14 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "broker/coordinator/effects.h"
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/uuid.h"
 #include "kafka/errors.h"
 
 namespace barnabas::coordinator {
@@ -87,8 +89,13 @@ class StateMachine {
   // A topic was deleted. The runtime defers this call while loading.
   virtual void topic_deleted(const std::string&, Now, Effects&) {}
   // Catches up on missed deletions. Called after a load or, if an append has failed, after the next
-  // commit; and when a feature level or the trash changes.
+  // commit; and when a feature level changes.
   virtual void reconcile_topics(Now, Effects&) {}
+  // These topics were deleted, or changed in the trash. Skipped if reconcile_topics() is to follow.
+  virtual void topics_changed(const std::set<Uuid>&, bool trash_changed, Now now,
+                              Effects& effects) {
+    if (trash_changed) reconcile_topics(now, effects);
+  }
   // Carries out the members that EffectsType adds, before the runtime appends and answers.
   virtual void perform(const Effects&) {}
   // Adds this shard's metrics. The runtime keeps the values from after resign(), so that counters

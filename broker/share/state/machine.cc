@@ -148,7 +148,18 @@ void Machine::drop(ErrorCode error, Effects& effects) {
   }
 }
 
-void Machine::topic_deleted(const std::string& /*topic*/, Now now, Effects& effects) {
+void Machine::topics_changed(const std::set<Uuid>& ids, bool /*trash_changed*/, Now now,
+                             Effects& effects) {
+  for (const Uuid& id : ids) {
+    auto entry = entries_.lower_bound({{id, PartitionIndex{0}}, ""});
+    while (entry != entries_.end() && entry->first.partition.topic == id) {
+      entry = options_.partition_exists(entry->first.partition) ? std::next(entry)
+                                                                : erase(entry, now, effects);
+    }
+  }
+}
+
+void Machine::reconcile_topics(Now now, Effects& effects) {
   for (auto entry = entries_.begin(); entry != entries_.end();) {
     // If a topic's last partition exists, so do its others.
     const auto next_topic =
@@ -161,8 +172,6 @@ void Machine::topic_deleted(const std::string& /*topic*/, Now now, Effects& effe
                                                               : erase(entry, now, effects);
   }
 }
-
-void Machine::reconcile_topics(Now now, Effects& effects) { topic_deleted("", now, effects); }
 
 // ---- Commands ----
 

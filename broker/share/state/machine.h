@@ -75,7 +75,7 @@ class Machine final
   void committed(coordinator::AppendId id, Now now, Effects& effects) override;
   void append_failed(coordinator::AppendId id, kafka::ErrorCode error, Effects& effects) override;
   void resign(Effects& effects) override;
-  void topic_deleted(const std::string&, Now now, Effects& effects) override;
+  void topics_changed(const std::set<Uuid>& ids, bool, Now now, Effects& effects) override;
   void reconcile_topics(Now now, Effects& effects) override;
   void add_facts(StateFacts& facts) const override;
 

@@ -165,13 +165,31 @@ TEST_F(ShareCoordinatorTest, DeletedTopicLeavesOnlyTombstones) {
   initialize(0);
   topic_exists = false;
   Machine::Effects effects;
-  machine->topic_deleted("jobs", now, effects);
+  machine->topics_changed({kKey.partition.topic}, false, now, effects);
   commit(effects);
   for (const auto& record : compacted(log, log.size())) EXPECT_FALSE(record.value.has_value());
   EXPECT_EQ(initialize(), ErrorCode::kUnknownTopicOrPartition);
 }
 
-TEST_F(ShareCoordinatorTest, ADeletionChecksEachOtherTopicOnce) {
+TEST_F(ShareCoordinatorTest, ADeletionChecksNoOtherTopic) {
+  for (const int topics : {10, 100}) {
+    int checks = 0;
+    machine.emplace(MachineOptions{101, [&checks](auto&) { return ++checks > 0; }}, *random);
+    Machine::Effects effects;
+    machine->loaded(now, effects);
+    ASSERT_EQ(initialize(), ErrorCode::kNone);
+    for (int i = 0; i < topics; ++i) {
+      ASSERT_EQ(initialize(0, -1, {{Uuid::make(*random), PartitionIndex{0}}, "g"}),
+                ErrorCode::kNone);
+    }
+    checks = 0;
+    machine->topics_changed({kKey.partition.topic}, true, now, effects);
+    EXPECT_EQ(checks, 1);
+    EXPECT_TRUE(effects.appends.empty()) << "a topic in the trash keeps its states";
+  }
+}
+
+TEST_F(ShareCoordinatorTest, AReconciliationChecksEachTopicOnce) {
   for (const int32_t states : {10, 100}) {
     int checks = 0;
     machine.emplace(MachineOptions{100, [&checks](auto&) { return ++checks > 0; }}, *random);
@@ -182,7 +200,7 @@ TEST_F(ShareCoordinatorTest, ADeletionChecksEachOtherTopicOnce) {
                 ErrorCode::kNone);
     }
     checks = 0;
-    machine->topic_deleted("other", now, effects);
+    machine->reconcile_topics(now, effects);
     EXPECT_EQ(checks, 1);
     EXPECT_TRUE(effects.appends.empty());
   }
