@@ -22,9 +22,28 @@ void ImageCatalog::image_changed(const metadata::Image& image, const metadata::D
   // The image never changes a set that is held here, so a change of the ACLs gives another pointer.
   const bool acls = std::exchange(acls_, image.acls()) != image.acls();
   const bool settings = metadata::affects_group_settings(delta);
-  if (topics || acls || settings || delta.features || delta.whole) {
-    version_.fetch_add(1, std::memory_order_release);
+  if (!topics && !acls && !settings && !delta.features && !delta.whole) return;
+  const uint64_t next = version() + 1;
+  const MutexLock lock(mutex_);
+  for (const auto& [id, name] : delta.new_topics) recent_.emplace_back(next, name);
+  for (; recent_.size() > kMaxRecentTopics; recent_.pop_front()) {
+    recent_since_ = recent_.front().first;
   }
+  if (acls || delta.features || delta.whole) {
+    recent_.clear();
+    recent_since_ = next;
+  }
+  version_.store(next, std::memory_order_release);
+}
+
+std::optional<std::vector<std::string>> ImageCatalog::created_since(uint64_t version) const {
+  const MutexLock lock(mutex_);
+  if (version < recent_since_) return std::nullopt;
+  std::vector<std::string> names;
+  for (auto one = recent_.rbegin(); one != recent_.rend() && one->first > version; ++one) {
+    names.push_back(one->second);
+  }
+  return names;
 }
 
 std::optional<TopicInfo> ImageCatalog::topic_by_name(std::string_view name) const {

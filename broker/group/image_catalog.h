@@ -3,17 +3,22 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <memory>
 #include <utility>
 
 #include "broker/group/assignment/catalog.h"
 #include "broker/session/controller_session.h"
+#include "common/mutex.h"
 #include "metadata/image.h"
 
 namespace barnabas::group {
 
 class ImageCatalog final : public Catalog {
  public:
+  // Named limit: the names that created_since() remembers.
+  static constexpr size_t kMaxRecentTopics = 10'000;
+
   // `file`: the defaults from this broker's configuration file (BrokerConfig::topic_defaults).
   ImageCatalog(const broker::ControllerSession& session, BrokerId self, metadata::ConfigMap file)
       : session_(session), self_(self), file_(std::move(file)) {}
@@ -26,6 +31,7 @@ class ImageCatalog final : public Catalog {
   std::optional<TopicInfo> topic(const Uuid& id) const override;
   std::string stored_name(const Uuid& id) const override;
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override;
+  std::optional<std::vector<std::string>> created_since(uint64_t version) const override;
   bool offsets_have_topic_ids() const override;
   metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const override;
   metadata::ShareGroupSettings share_settings(std::string_view group) const override;
@@ -39,6 +45,11 @@ class ImageCatalog final : public Catalog {
   // As of the last change; on the metadata loop.
   size_t partition_count_ = 0;
   std::shared_ptr<const acl::AclSet> acls_;
+
+  mutable Mutex mutex_;
+  // Each topic that was created after version `recent_since_`, with its version, oldest first.
+  std::deque<std::pair<uint64_t, std::string>> recent_ GUARDED_BY(mutex_);
+  uint64_t recent_since_ GUARDED_BY(mutex_) = 1;
 };
 
 }  // namespace barnabas::group

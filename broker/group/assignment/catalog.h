@@ -39,6 +39,9 @@ class Catalog {
   virtual std::string stored_name(const Uuid& id) const = 0;
   // In the order of the names. `visit` must not call the catalog.
   virtual void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const = 0;
+  // The names of the topics that were created or undeleted after `version`. nullopt: they are no
+  // longer known, or older topics may have become visible, as after a change of the ACLs.
+  virtual std::optional<std::vector<std::string>> created_since(uint64_t version) const = 0;
   // Whether the finalized level lets committed offsets be stored with their topic's id.
   virtual bool offsets_have_topic_ids() const = 0;
   // The group's own settings, with this broker's defaults for the rest. The group need not exist.

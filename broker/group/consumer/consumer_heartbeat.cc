@@ -144,7 +144,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
   if (text_bytes(command.regex) > 0 &&
       (group == nullptr || !group->regexes.contains(*command.regex))) {
     absl::StatusOr<ResolvedRegex> resolved =
-        resolve_regex(*command.regex, catalog(), command.may_describe, max_topics_bytes(), now);
+        resolve_regex(*command.regex, catalog(), command, max_topics_bytes(), now);
     if (!resolved.ok()) {
       return {ErrorCode::kInvalidRegularExpression, std::string(resolved.status().message())};
     }
@@ -256,7 +256,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::serve(ConsumerGroup& group, Consumer& 
     resubscribed = subscribe(group, member, std::move(subscription), now, effects);
   }
   if (!member.subscription->regex.empty()) {
-    refresh_regex(group, member.subscription->regex, command.may_describe, now, effects);
+    refresh_regex(group, member.subscription->regex, command, now, effects);
   }
   update_target(group, now, effects);
 

@@ -92,7 +92,7 @@ class ConsumerProtocol final : public GroupKind {
   bool subscribe(ConsumerGroup& group, Consumer& member, Subscription subscription, Now now,
                  Effects& effects);
   void refresh_regex(ConsumerGroup& group, const std::string& pattern,
-                     const TopicFilter& may_describe, Now now, Effects& effects);
+                     const ConsumerHeartbeatCommand& sender, Now now, Effects& effects);
   void update_target(ConsumerGroup& group, Now now, Effects& effects);
 
   // ---- Classic members (classic_members.cc) ----

@@ -230,6 +230,25 @@ TEST_F(ConsumerProtocolTest, ARegexMatchesWholeNamesThatTheSenderMayDescribe) {
             ErrorCode::kGroupSubscribedToTopic);
 }
 
+TEST(Regex, ARefreshListsOnlyTheNewTopics) {
+  for (const size_t others : {10U, 100U}) {
+    FakeCatalog catalog;
+    for (size_t i = 0; i < others; ++i) catalog.set_topic("other-" + std::to_string(i), 1);
+    for (const char* name : {"log-2", "log-3"}) catalog.set_topic(name, 1);
+    ConsumerHeartbeatCommand sender;
+    const ResolvedRegex first = resolve_regex("log-.*", catalog, sender, 1000, {}).value();
+    catalog.delete_topic("log-2");
+    for (const char* name : {"log-1", "new"}) catalog.set_topic(name, 1);
+    catalog.names_listed = 0;
+    EXPECT_EQ(resolve_regex("log-.*", catalog, sender, 1000, {}, &first).value().topics,
+              (std::vector<std::string>{"log-1", "log-3"}));
+    EXPECT_EQ(catalog.names_listed, 2U);
+    sender.user = "another";
+    EXPECT_TRUE(resolve_regex("log-.*", catalog, sender, 1000, {}, &first).ok());
+    EXPECT_EQ(catalog.names_listed, 2 + others + 3) << "that user may describe other topics";
+  }
+}
+
 TEST_F(ConsumerProtocolTest, MembersVoteForTheAssignor) {
   ConsumerHeartbeatCommand command = ConsumerWorld::joining("b", {"t"});
   join("a");

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "broker/group/assignment/subscriptions.h"
 #include "common/utf8.h"
 
 namespace barnabas::group {
@@ -13,15 +14,33 @@ namespace {
 
 constexpr int64_t kMaxRegexMemory = int64_t{1} << 20;
 constexpr size_t kRegexErrorShown = 200;
-// Bounds of the gap between two evaluations of one pattern, which is 1 ms per topic in the cluster.
+// Bounds of the gap between two evaluations of one pattern, which is 1 ms per name that was tried.
 constexpr size_t kMinRefreshGapMs = 1000;
 constexpr size_t kMaxRefreshGapMs = 10'000;
+
+// The names that may match, sorted.
+std::vector<std::string> names_to_match(const Catalog& catalog, const ResolvedRegex* earlier) {
+  std::vector<std::string> names;
+  auto created =
+      earlier == nullptr ? std::nullopt : catalog.created_since(earlier->matched_version);
+  if (!created.has_value()) {
+    catalog.each_topic([&](const std::string& name) { names.push_back(name); });
+    return names;
+  }
+  names = *std::move(created);
+  names.insert(names.end(), earlier->topics.begin(), earlier->topics.end());
+  sort_unique(names);
+  std::erase_if(names,
+                [&](const std::string& name) { return !catalog.topic_by_name(name).has_value(); });
+  return names;
+}
 
 }  // namespace
 
 absl::StatusOr<ResolvedRegex> resolve_regex(const std::string& pattern, const Catalog& catalog,
-                                            const TopicFilter& may_describe, size_t max_bytes,
-                                            coordinator::Now now) {
+                                            const ConsumerHeartbeatCommand& sender,
+                                            size_t max_bytes, coordinator::Now now,
+                                            const ResolvedRegex* earlier) {
   RE2::Options options;
   options.set_log_errors(false);
   options.set_never_capture(true);
@@ -39,14 +58,16 @@ absl::StatusOr<ResolvedRegex> resolve_regex(const std::string& pattern, const Ca
   }
 
   ResolvedRegex resolved;
-  resolved.catalog_version = catalog.version();
+  resolved.catalog_version = resolved.matched_version = catalog.version();
+  resolved.user = sender.user;
   resolved.resolved_ms = now.wall.time_since_epoch().count();
-  catalog.each_topic([&](const std::string& name) { resolved.topics.push_back(name); });
+  if (earlier != nullptr && earlier->user != sender.user) earlier = nullptr;
+  resolved.topics = names_to_match(catalog, earlier);
   resolved.next_refresh =
       now.steady + std::chrono::milliseconds(
                        std::clamp(resolved.topics.size(), kMinRefreshGapMs, kMaxRefreshGapMs));
   std::erase_if(resolved.topics, [&](const std::string& name) {
-    return !RE2::FullMatch(name, compiled) || (may_describe && !may_describe(name));
+    return !RE2::FullMatch(name, compiled) || (sender.may_describe && !sender.may_describe(name));
   });
   resolved.topics.shrink_to_fit();
 

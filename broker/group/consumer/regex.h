@@ -23,14 +23,18 @@ struct ResolvedRegex {
   std::vector<std::string> topics;  // sorted
   int64_t resolved_ms = 0;          // wall time
   // Not stored.
-  uint64_t catalog_version = 0;
-  Instant next_refresh{};  // no earlier, however often the catalog changes
+  uint64_t catalog_version = 0;  // at the last attempt
+  uint64_t matched_version = 0;  // of the catalog that `topics` are from
+  std::string user;              // who may describe them
+  Instant next_refresh{};        // no earlier, however often the catalog changes
 };
 
 // INVALID_ARGUMENT, with a sentence for the client, if the pattern is invalid or too complex, or if
-// the matching names take more than `max_bytes`.
+// the matching names take more than `max_bytes`. With an `earlier` result for the same user,
+// only its topics and newer ones are matched.
 absl::StatusOr<ResolvedRegex> resolve_regex(const std::string& pattern, const Catalog& catalog,
-                                            const TopicFilter& may_describe, size_t max_bytes,
-                                            coordinator::Now now);
+                                            const ConsumerHeartbeatCommand& sender,
+                                            size_t max_bytes, coordinator::Now now,
+                                            const ResolvedRegex* earlier = nullptr);
 
 }  // namespace barnabas::group

@@ -98,12 +98,13 @@ bool ConsumerProtocol::subscribe(ConsumerGroup& group, Consumer& member, Subscri
 }
 
 void ConsumerProtocol::refresh_regex(ConsumerGroup& group, const std::string& pattern,
-                                     const TopicFilter& may_describe, Now now, Effects& effects) {
+                                     const ConsumerHeartbeatCommand& sender, Now now,
+                                     Effects& effects) {
   ResolvedRegex& known = group.regexes.at(pattern);
   const uint64_t version = catalog().version();
   if (known.catalog_version == version || now.steady < known.next_refresh) return;
   absl::StatusOr<ResolvedRegex> fresh =
-      resolve_regex(pattern, catalog(), may_describe, max_topics_bytes(), now);
+      resolve_regex(pattern, catalog(), sender, max_topics_bytes(), now, &known);
   if (!fresh.ok()) {
     known.catalog_version = version;
     known.next_refresh = now.steady + group.settings.session_timeout;

@@ -19,6 +19,7 @@ class FakeCatalog final : public Catalog {
     TopicInfo& topic = topics_[name];
     if (topic.id.is_none()) {
       ++ids_;
+      created_[name] = version_ + 1;
       topic.id = Uuid(std::array<uint8_t, 16>{static_cast<uint8_t>(ids_ * 37),
                                               static_cast<uint8_t>(ids_ >> 8U), 0, 1});
     }
@@ -37,6 +38,7 @@ class FakeCatalog final : public Catalog {
   }
   void undelete(const Uuid& id, const std::string& name) {
     topics_[name] = {id, name, trash_.at(id)};
+    created_[name] = version_ + 1;
     purge(id);
   }
   void purge(const Uuid& id) {
@@ -74,6 +76,16 @@ class FakeCatalog final : public Catalog {
   }
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override {
     for (const auto& [name, info] : topics_) visit(name);
+    names_listed += topics_.size();
+  }
+  std::optional<std::vector<std::string>> created_since(uint64_t version) const override {
+    if (version == 0) return std::nullopt;
+    std::vector<std::string> names;
+    for (const auto& [name, at] : created_) {
+      if (at > version) names.push_back(name);
+    }
+    names_listed += names.size();
+    return names;
   }
   bool offsets_have_topic_ids() const override { return topic_ids; }
   metadata::ConsumerGroupSettings consumer_settings(std::string_view) const override {
@@ -85,10 +97,12 @@ class FakeCatalog final : public Catalog {
   }
 
   bool topic_ids = true;
+  mutable size_t names_listed = 0;
 
  private:
   std::map<std::string, TopicInfo, std::less<>> topics_;
-  std::map<Uuid, int32_t> trash_;  // partitions by topic
+  std::map<std::string, uint64_t> created_;  // the version
+  std::map<Uuid, int32_t> trash_;            // partitions by topic
   metadata::ConsumerGroupSettings consumer_;
   metadata::ShareGroupSettings share_;
   metadata::StreamsGroupSettings streams_;
