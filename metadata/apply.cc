@@ -102,11 +102,25 @@ class Applier {
       case ResourceType::kMirrorAcls:
         return update(image_.mirror_acls_, parse_owned_acls);
       case ResourceType::kDelegationToken:
-        return update(image_.tokens_, parse_token);
+        index_token(name, /*is_added=*/false);
+        update(image_.tokens_, parse_token);
+        return index_token(name, /*is_added=*/true);
       case ResourceType::kTieredStore:
         return parse_tiered_store(name, values, image_.tiered_store_.change());
       default:
         return;
+    }
+  }
+
+  void index_token(const std::string& id, bool is_added) {
+    const DelegationToken* token = image_.tokens_.get(id);
+    if (token == nullptr) return;
+    for (const std::string& requester : {token->requester, std::string()}) {
+      if (is_added) {
+        image_.tokens_by_expiry_.emplace({requester, token->expiry_ms, id}, true);
+      } else {
+        image_.tokens_by_expiry_.erase({requester, token->expiry_ms, id});
+      }
     }
   }
 

@@ -21,6 +21,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -227,6 +228,9 @@ class Image {
   const SharedMap<std::string, MirrorLink>& mirrors() const { return mirrors_; }
   const std::set<acl::Acl>& mirror_acls(const std::string& mirror) const;  // those that it created
   const DelegationTokens& tokens() const { return tokens_; }
+  // A set of (requester, expiry, id). It has each token twice: the requester "" lists all.
+  using TokensByExpiry = SharedMap<std::tuple<std::string, int64_t, std::string>, bool>;
+  const TokensByExpiry& tokens_by_expiry() const { return tokens_by_expiry_; }
   const TieredStore& tiered_store() const { return *tiered_store_; }
 
   const ScramUsers& users() const { return users_; }
@@ -266,10 +270,11 @@ class Image {
   size_t partition_count_ = 0;
   SharedMap<Uuid, TrashedTopic> trash_;
   ConfigResources configs_;
-  // These four are derived from configs_, which snapshots store.
+  // These five are derived from configs_, which snapshots store.
   SharedMap<std::string, MirrorLink> mirrors_;
   SharedMap<std::string, std::set<acl::Acl>> mirror_acls_;
   DelegationTokens tokens_;
+  TokensByExpiry tokens_by_expiry_;
   CopyOnWrite<TieredStore> tiered_store_{TieredStore()};
   ScramUsers users_;
   std::shared_ptr<const acl::AclSet> acls_;  // null until the first ACL

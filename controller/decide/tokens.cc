@@ -69,31 +69,14 @@ Failure create_token(const metadata::Image& image, const TokenRequest& request,
       token.key_check.size() > kMaxTokenIdBytes || metadata::find_token(image, id).has_value()) {
     return {ErrorCode::kInvalidRequest, "The token id is invalid or in use."};
   }
-  size_t kept = image.tokens().size();
-  auto of_requester =
-      static_cast<size_t>(std::ranges::count_if(image.tokens(), [&](const auto& other) {
-        return other.second.requester == token.requester;
-      }));
-  size_t swept = 0;
-  for (const auto& [other_id, other] : image.tokens()) {
-    if (request.clock_unconfirmed()) break;  // S64
-    const bool is_own = other.requester == token.requester;
-    const bool needs_room = kept >= metadata::kMaxDelegationTokens ||
-                            (is_own && of_requester >= metadata::kMaxTokensPerRequester);
-    const bool is_due =
-        swept < kMaxSweptTokens && other.expiry_ms <= request.now_ms() - kExpiredTokenKeptMs;
-    if (!is_due && !(needs_room && other.expiry_ms <= request.now_ms())) continue;
-    write_token(image, other_id, nullptr, out.decision);
-    ++swept;
-    --kept;
-    if (is_own) --of_requester;
-  }
-  if (kept >= metadata::kMaxDelegationTokens || of_requester >= metadata::kMaxTokensPerRequester) {
+  const TokenSweep sweep = plan_token_sweep(image, request);
+  if (!sweep.has_room) {
     return {ErrorCode::kPolicyViolation,
             absl::StrCat("A cluster has at most ", metadata::kMaxDelegationTokens,
                          " delegation tokens, and one requester ", metadata::kMaxTokensPerRequester,
                          ".")};
   }
+  for (const std::string& swept : sweep.ids) write_token(image, swept, nullptr, out.decision);
   write_token(image, id, &token, out.decision);
   out.answer.set_expiry_ms(token.expiry_ms);
   return {};
@@ -122,6 +105,29 @@ Failure change_token(const metadata::Image& image, const TokenRequest& request,
 }
 
 }  // namespace
+
+TokenSweep plan_token_sweep(const metadata::Image& image, const TokenRequest& request) {
+  const metadata::Image::TokensByExpiry& index = image.tokens_by_expiry();
+  TokenSweep sweep;
+  // Sweeps the requester's tokens, the earliest expiry first. True: they are then below `limit`.
+  const auto make_room = [&](const std::string& requester, size_t limit) {
+    auto next = index.lower_bound({requester, INT64_MIN, ""});
+    const auto end = index.lower_bound({requester + '\0', INT64_MIN, ""});
+    size_t kept = static_cast<size_t>(end - next) - sweep.ids.size();
+    for (; next != end && !request.clock_unconfirmed(); ++next) {  // S64
+      ++sweep.visited;
+      const auto& [ignored, expiry_ms, id] = next->first;
+      const bool is_due =
+          sweep.ids.size() < kMaxSweptTokens && expiry_ms <= request.now_ms() - kExpiredTokenKeptMs;
+      if (!is_due && (kept < limit || expiry_ms > request.now_ms())) break;
+      if (sweep.ids.insert(id).second) --kept;
+    }
+    return kept < limit;
+  };
+  sweep.has_room = make_room(request.caller(), metadata::kMaxTokensPerRequester) &&
+                   make_room("", metadata::kMaxDelegationTokens);
+  return sweep;
+}
 
 DecidedOrRefused<proto::AlterTokenAnswer> decide_alter_token(const metadata::Image& image,
                                                              const TokenRequest& request) {

@@ -12,6 +12,14 @@ namespace barnabas::controller {
 // An expired token is kept for this long, so that its renewer learns why it fails.
 inline constexpr int64_t kExpiredTokenKeptMs = 3'600'000;
 
+// The expired tokens that a new one removes.
+struct TokenSweep {
+  std::set<std::string> ids;
+  bool has_room = false;  // for the new token, once they are removed
+  size_t visited = 0;
+};
+TokenSweep plan_token_sweep(const metadata::Image& image, const proto::AlterTokenRequest& request);
+
 DecidedOrRefused<proto::AlterTokenAnswer> decide_alter_token(
     const metadata::Image& image, const proto::AlterTokenRequest& request);
 

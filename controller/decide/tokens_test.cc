@@ -94,6 +94,25 @@ TEST_F(TokensTest, ANewTokenSweepsThoseThatExpiredLongAgo) {
   EXPECT_EQ(tokens().size(), 2u);
 }
 
+TEST_F(TokensTest, ANewTokenVisitsOnlyThoseThatExpireFirst) {
+  send(request(Request::CREATE, "old", "User:carol"));
+  now_ms_ += kExpiredTokenKeptMs;
+  for (const size_t count : {10U, 100U}) {
+    while (tokens().size() < count) {
+      ASSERT_EQ(create(std::to_string(tokens().size())), ErrorCode::kNone);
+    }
+    Request asked = request(Request::CREATE, "new", "User:bob");
+    asked.set_now_ms(now_ms_ + 100);
+    const TokenSweep sweep = plan_token_sweep(cluster_.image(), asked);
+    EXPECT_EQ(sweep.ids, std::set<std::string>{"old"});
+    EXPECT_EQ(sweep.visited, 3u);
+  }
+  EXPECT_EQ(send(request(Request::REMOVE, "old", "User:carol")), ErrorCode::kNone);
+  now_ms_ += 1;
+  EXPECT_EQ(send(request(Request::SET_EXPIRY, "1", "User:bob")), ErrorCode::kNone);
+  EXPECT_EQ(cluster_.image().tokens_by_expiry().size(), 2 * tokens().size());
+}
+
 TEST_F(TokensTest, S64_AnUnconfirmedClockSweepsNoToken) {
   create("a");
   now_ms_ += 2 * kExpiredTokenKeptMs;

@@ -38,8 +38,10 @@ std::string TokenStore::index_key(std::string_view hmac_of_token) const {
 void TokenStore::put(const std::string& token_id, const DelegationToken& token) {
   const auto [place, is_new] = entries_.try_emplace(token_id);
   Entry& entry = place->second;
+  by_expiry_.erase({entry.has_own_key, entry.token.expiry_ms, token_id});
   entry.token = token;
   entry.has_own_key = is_enabled() && token.key_check == key_check_of(token_id);
+  by_expiry_.emplace({entry.has_own_key, token.expiry_ms, token_id}, true);
   // This broker may have let it expire just before it learnt of the renewal.
   if (entry.grant == nullptr) entry.grant = new_grant_source();
   if (is_new && is_enabled()) ids_[index_key(hmac_of(token_id))] = token_id;
@@ -47,7 +49,10 @@ void TokenStore::put(const std::string& token_id, const DelegationToken& token) 
 }
 
 void TokenStore::erase(const std::string& token_id) {
-  if (entries_.erase(token_id) > 0 && is_enabled()) ids_.erase(index_key(hmac_of(token_id)));
+  const auto erased = entries_.extract(token_id);
+  if (erased.empty()) return;
+  by_expiry_.erase({erased.mapped().has_own_key, erased.mapped().token.expiry_ms, token_id});
+  if (is_enabled()) ids_.erase(index_key(hmac_of(token_id)));
 }
 
 void TokenStore::replace(const DelegationTokens& tokens) {
@@ -98,12 +103,14 @@ DelegationTokens TokenStore::usable(WallTime now) const {
 }
 
 TokenStore::Counts TokenStore::count(WallTime now) const {
-  Counts counts;
   const MutexLock lock(mutex_);
-  for (const auto& [id, entry] : entries_) {
-    if (entry.token.is_expired(ms_since_1970(now))) continue;
-    ++(entry.has_own_key ? counts.usable : counts.of_other_keys);
-  }
+  const int64_t unexpired = ms_since_1970(now) + 1;
+  const auto own_keys = by_expiry_.lower_bound({true, INT64_MIN, ""});
+  Counts counts;
+  counts.usable =
+      static_cast<size_t>(by_expiry_.end() - by_expiry_.lower_bound({true, unexpired, ""}));
+  counts.of_other_keys =
+      static_cast<size_t>(own_keys - by_expiry_.lower_bound({false, unexpired, ""}));
   return counts;
 }
 

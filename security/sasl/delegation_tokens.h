@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 #include "common/delegation_token.h"
 #include "common/mutex.h"
@@ -63,6 +64,8 @@ class TokenStore {
   bool is_loaded_ GUARDED_BY(mutex_) = false;
   std::map<std::string, Entry> entries_ GUARDED_BY(mutex_);
   absl::flat_hash_map<std::string, std::string> ids_ GUARDED_BY(mutex_);  // by index_key()
+  // A set of (has_own_key, expiry, id), so that count() visits no token.
+  SharedMap<std::tuple<bool, int64_t, std::string>, bool> by_expiry_ GUARDED_BY(mutex_);
   int64_t next_expiry_ms_ GUARDED_BY(mutex_) = INT64_MAX;
 };
 
