@@ -78,6 +78,14 @@ void BrokerMetrics::show_log_dirs(Exposition& into) const {
                view.replicas.size(), labels);
     into.gauge("barnabas_log_dir_future_replicas", "Replicas that are to move to the log directory",
                view.futures.size(), labels);
+    const partition::CompactionTotals& compaction = *view.disk->compaction;
+    into.counter("barnabas_compaction_read_bytes_total", "Bytes that compaction has read",
+                 compaction.read.load(), labels);
+    into.counter("barnabas_compaction_written_bytes_total", "Bytes that compaction has written",
+                 compaction.written.load(), labels);
+    into.counter("barnabas_compaction_skipped_bytes_total",
+                 "Bytes of segments that compaction found unchanged and did not rewrite",
+                 compaction.skipped.load(), labels);
   }
 }
 

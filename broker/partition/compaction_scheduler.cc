@@ -26,8 +26,8 @@ constexpr std::chrono::duration<double> kLongestCleanerWait = std::chrono::secon
 // partition or the disk, because the metadata loop takes it.
 class CompactionScheduler::Rounds {
  public:
-  explicit Rounds(std::shared_ptr<const UpkeepSettings> settings)
-      : settings_(std::move(settings)) {}
+  Rounds(std::shared_ptr<const UpkeepSettings> settings, std::shared_ptr<CompactionTotals> totals)
+      : settings_(std::move(settings)), totals_(std::move(totals)) {}
 
   void stop() EXCLUDES(mutex_) {
     stopped_ = true;
@@ -85,9 +85,13 @@ class CompactionScheduler::Rounds {
     claimed_.erase({shell.topic(), shell.id().index});
   }
 
-  void charge(uint64_t bytes) EXCLUDES(mutex_) {
+  // Counts one step of a pass.
+  void charge(storage::CompactionBytes before, storage::CompactionBytes after) EXCLUDES(mutex_) {
+    totals_->read += after.read - before.read;
+    totals_->written += after.written - before.written;
+    totals_->skipped += after.skipped - before.skipped;
     MutexLock lock(mutex_);
-    owed_bytes_ += static_cast<double>(bytes);
+    owed_bytes_ += static_cast<double>(after.io() - before.io());
   }
   // How long a cleaner must wait before it asks again. Zero: it may take a step.
   Duration throttle(Instant now) EXCLUDES(mutex_) {
@@ -106,6 +110,7 @@ class CompactionScheduler::Rounds {
   size_t cleaners() const { return std::clamp<size_t>(settings_->cleaners, 1, kMaxCleaners); }
 
   const std::shared_ptr<const UpkeepSettings> settings_;
+  const std::shared_ptr<CompactionTotals> totals_;
   std::atomic<bool> stopped_ = false;
   Mutex mutex_;
   Shells round_ GUARDED_BY(mutex_);  // nullptr: between rounds
@@ -146,9 +151,9 @@ class CompactionScheduler::Cleaner {
       job_ = shell_->plan_compaction(disk_, rounds_->keys_bytes());
     }
     if (job_ != nullptr) {
-      const uint64_t before = job_->compactor().io_bytes();
+      const storage::CompactionBytes before = job_->compactor().bytes();
       const bool has_more = shell_->continue_compaction(*job_, rounds_->step_bytes());
-      rounds_->charge(job_->compactor().io_bytes() - before);
+      rounds_->charge(before, job_->compactor().bytes());
       if (has_more) return true;
     }
     job_.reset();
@@ -164,10 +169,11 @@ class CompactionScheduler::Cleaner {
   std::unique_ptr<CompactionJob> job_;
 };
 
-CompactionScheduler::CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk)
+CompactionScheduler::CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk,
+                                         std::shared_ptr<CompactionTotals> totals)
     : options_(options),
       disk_(disk),
-      rounds_(std::make_shared<Rounds>(options.environment.upkeep)) {}
+      rounds_(std::make_shared<Rounds>(options.environment.upkeep, std::move(totals))) {}
 
 void CompactionScheduler::tick(Shells here, Instant now) {
   if (options_.background == nullptr || rounds_->stopped()) return;

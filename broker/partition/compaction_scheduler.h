@@ -18,7 +18,8 @@ class CompactionScheduler {
   // Named limit, for one log directory.
   static constexpr size_t kMaxCleaners = 64;
 
-  CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk);
+  CompactionScheduler(const PartitionsOptions& options, storage::Disk& disk,
+                      std::shared_ptr<CompactionTotals> totals);
   ~CompactionScheduler() { stop(); }
   CompactionScheduler(const CompactionScheduler&) = delete;
   CompactionScheduler& operator=(const CompactionScheduler&) = delete;

@@ -130,6 +130,10 @@ TEST_F(PartitionCompaction, ThePassesOfAllCleanersTogetherKeepToTheRate) {
     // Each log is read for its keys, and most of it again.
     EXPECT_GE(passed, kilobytes * 3 / 4);
   }
+  const CompactionTotals& totals = *log_directory->state().compaction;
+  EXPECT_GT(totals.read.load(), 400'000U);
+  EXPECT_LE(totals.read.load(), disk.bytes_read());
+  EXPECT_GT(totals.written + totals.skipped, 0U);
 }
 
 TEST_F(PartitionCompaction, ALongPassHoldsUpOnlyItsOwnCleaner) {

@@ -32,6 +32,11 @@ namespace barnabas::partition {
 class SizeReporter;
 class Throttles;
 
+// The sums of storage::CompactionBytes in a log directory. Thread-safe.
+struct CompactionTotals {
+  std::atomic<uint64_t> read{0}, written{0}, skipped{0};
+};
+
 // The results of LogDirStorage's disk checks, which run once a second. Thread-safe.
 struct DiskState {
   std::atomic<bool> full{false};  // free space is below log.dirs.free.min.bytes
@@ -46,6 +51,8 @@ struct DiskState {
   std::atomic<uint64_t> damaged_files{0};   // as barnabas_damaged_files_total
   std::atomic<uint64_t> trash_bytes{0};     // of deleted topics; they go when the disk runs low
   std::atomic<uint64_t> dropped_copies{0};  // the replicas that have gone so
+  // Shared with the cleaners.
+  const std::shared_ptr<CompactionTotals> compaction = std::make_shared<CompactionTotals>();
 };
 
 // The progress of recover(); thread-safe.

@@ -48,7 +48,7 @@ ReplicaManager::ReplicaManager(PartitionsOptions options, LogDirStorage& directo
                         offline_.cannot_restore(image, replica);
                       }}),
       offline_(options_.environment, directory, table_, files_, worker_, lifecycle_, old_copies_),
-      compaction_(options_, directory.disk()),
+      compaction_(options_, directory.disk(), directory.state().compaction),
       upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, *options_.sizes, loop) {}
 
 // The jobs of both threads must end before any part is destroyed.

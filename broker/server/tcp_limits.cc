@@ -51,6 +51,8 @@ void collect_tcp_stats(const TcpStats& stats, Exposition& into) {
       "barnabas_login_waits_total",
       "Connections that had to wait because max.unauthenticated.connections were logging in",
       stats.login_waits);
+  into.gauge("barnabas_logins_waiting", "Connections that wait for their turn to log in",
+             stats.waiting_logins);
   into.gauge("barnabas_request_memory_bytes", "Memory charged to partly received requests",
              stats.unfinished_bytes);
   into.counter("barnabas_request_memory_waits_total", "Requests that had to wait for memory",

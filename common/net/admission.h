@@ -101,6 +101,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     MutexLock lock(mutex_);
     stats_.unfinished_bytes = frames_.held_bytes();
     stats_.login_waits = logins_.waits();
+    stats_.waiting_logins = logins_.waiting();
     TcpStats all = stats_;
     all.over_max_unauthenticated += logins_.closed();
     return all;

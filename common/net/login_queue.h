@@ -44,6 +44,7 @@ class LoginQueue {
   void close_oldest(Instant now);
 
   size_t size() const { return active_.size() + waiting_.size(); }
+  size_t waiting() const { return waiting_.size(); }
   uint64_t closed() const { return closed_; }
   uint64_t waits() const { return waits_; }
 

@@ -78,6 +78,7 @@ struct TcpStats {
   uint64_t stalled_with_memory = 0;
   uint64_t over_max_unauthenticated = 0;
   uint64_t login_waits = 0;
+  size_t waiting_logins = 0;  // now
   uint64_t memory_waits = 0;
   size_t unfinished_bytes = 0;  // held now
 };

@@ -99,6 +99,7 @@ TEST_F(Tcp, AConnectionIsReadOnceAnEarlierOneHasLoggedInOrHasStalled) {
   const auto is_read = [&](size_t index) { return !accepted_[index]->sink.frames.empty(); };
   ASSERT_TRUE(run([&] { return accepted_.size() == 3 && is_read(0); }));
   EXPECT_FALSE(is_read(1));
+  EXPECT_EQ(transport_->stats().waiting_logins, 2U);
   accepted_[0]->link->limit_frames(SIZE_MAX);
   ASSERT_TRUE(run([&] { return is_read(1); }));
   EXPECT_FALSE(is_read(2));
@@ -106,6 +107,7 @@ TEST_F(Tcp, AConnectionIsReadOnceAnEarlierOneHasLoggedInOrHasStalled) {
   EXPECT_EQ(accepted_[0]->sink.why, std::nullopt);
   EXPECT_EQ(accepted_[1]->sink.why, Close::kTimeout);
   EXPECT_EQ(transport_->stats().login_waits, 2U);
+  EXPECT_EQ(transport_->stats().waiting_logins, 0U);
   EXPECT_EQ(transport_->stats().over_max_unauthenticated, 1U);
 }
 

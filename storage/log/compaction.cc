@@ -176,14 +176,14 @@ class Compactor::Pass {
 
   absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace) {
     CHECK(phase_ != Phase::kEnded) << "a step of a compaction that has ended";
-    const uint64_t before = io_bytes_;
+    const uint64_t before = bytes_.io();
     do {
       if (const absl::Status status = take_batch(replace); !status.ok()) {
         cancel();
         return status;
       }
       if (phase_ == Phase::kEnded) return std::optional(result_);
-    } while (io_bytes_ - before < bytes);
+    } while (bytes_.io() - before < bytes);
     return std::optional<CompactionResult>();
   }
 
@@ -198,7 +198,7 @@ class Compactor::Pass {
   }
 
   const CompactionPlan& plan() const { return job_.plan; }
-  uint64_t io_bytes() const { return io_bytes_; }
+  CompactionBytes bytes() const { return bytes_; }
 
  private:
   // Neighbours that become one segment.
@@ -224,7 +224,7 @@ class Compactor::Pass {
     }
     ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches_->next());
     if (!batch.has_value()) return end_segment(replace);
-    io_bytes_ += batch->size();
+    bytes_.read += batch->size();
     if (phase_ == Phase::kMapping) {
       map_keys(*batch);
       return absl::OkStatus();
@@ -238,7 +238,10 @@ class Compactor::Pass {
     const ClosedSegment& segment = segments()[at_++];
     if (phase_ == Phase::kMapping) return absl::OkStatus();
     if (!std::exchange(kept_abort_, false)) result_.without_aborts.push_back(segment.base);
-    if (phase_ == Phase::kChecking) return begin_group(at_);
+    if (phase_ == Phase::kChecking) {
+      bytes_.skipped += segment.size;
+      return begin_group(at_);
+    }
     if (&segment != &group_.back()) return absl::OkStatus();
     ASSIGN_OR_RETURN(const bool replaced, install(replace));
     if (replaced) return begin_group(at_);
@@ -287,7 +290,7 @@ class Compactor::Pass {
 
   absl::Status emit(std::string_view batch) {
     if (phase_ == Phase::kChecking) return absl::OkStatus();
-    io_bytes_ += batch.size();
+    bytes_.written += batch.size();
     return out_->add(batch);
   }
 
@@ -530,7 +533,7 @@ class Compactor::Pass {
   Group group_;
   ClosedSegment whole_;  // spans `group_`
   std::optional<SegmentWriter> out_;
-  uint64_t io_bytes_ = 0;
+  CompactionBytes bytes_;
   absl::flat_hash_map<int64_t, Offset> last_seen_;  // by producer: its last batch that was read
   absl::flat_hash_map<int64_t, Offset> last_marker_seen_;
   absl::flat_hash_set<int64_t> with_kept_batch_;  // producers with a batch kept so far
@@ -553,6 +556,6 @@ void Compactor::cancel() { pass_->cancel(); }
 
 const CompactionPlan& Compactor::plan() const { return pass_->plan(); }
 
-uint64_t Compactor::io_bytes() const { return pass_->io_bytes(); }
+CompactionBytes Compactor::bytes() const { return pass_->bytes(); }
 
 }  // namespace barnabas::storage

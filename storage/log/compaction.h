@@ -59,6 +59,15 @@ struct CompactionResult {
   std::vector<Offset> without_aborts{};  // base offsets of the segments left without ABORT markers
 };
 
+// Bytes of batches.
+struct CompactionBytes {
+  uint64_t read = 0;
+  uint64_t written = 0;
+  uint64_t skipped = 0;  // of segments that were read, found unchanged, and not rewritten
+
+  uint64_t io() const { return read + written; }
+};
+
 // One pass, in steps, so that its caller can keep to a rate and share its thread. Each step waits
 // for the disk. One caller at a time, and one pass at a time in a directory.
 class Compactor {
@@ -78,7 +87,7 @@ class Compactor {
   void cancel();
 
   const CompactionPlan& plan() const;
-  uint64_t io_bytes() const;  // of batches, read and written so far
+  CompactionBytes bytes() const;  // so far
 
  private:
   class Pass;
