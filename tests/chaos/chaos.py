@@ -30,12 +30,14 @@ from endurance.run import Endurance
 from history import History
 from host import CannotRun, run
 from runner import Plan, Runner
+from testbed import draw_settings
 
 MAX_MINUTES = 24 * 60
 ENDURANCE_MINUTES = 60
 MAX_RATE = 100_000
 MAX_DISKS = 8
 MAX_NETWORK_THREADS = 64
+ENDURANCE_THREADS = 4
 BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
 INTERRUPTS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 Item = TypeVar("Item")
@@ -58,7 +60,8 @@ def parse_options() -> argparse.Namespace:
     add("--faults", default="kill-leader", metavar="LIST|all", help="comma-separated (default: kill-leader)")
     add("--workloads", default="all", metavar="LIST|all", help="comma-separated (default: all)")
     add("--disks", type=int, metavar="N", help="log directories per broker (default: 2 if a fault needs it, else 1)")
-    add("--network-threads", type=int, default=4, metavar="N", help="num.network.threads of each broker (default: 4)")
+    add("--network-threads", type=int, metavar="N",
+        help=f"num.network.threads of each broker (default: by the seed, or {ENDURANCE_THREADS} to endure)")
     add("--bin", type=Path, metavar="DIR", help="directory with the three binaries (default: build them)")
     add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
@@ -72,6 +75,9 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.minutes is None:
         options.minutes = ENDURANCE_MINUTES if options.endurance else 1
+    if options.network_threads is None:
+        drawn = draw_settings(options.seed)["num.network.threads"]
+        options.network_threads = ENDURANCE_THREADS if options.endurance else drawn
     for name in ("faults", "workloads", "disks", "topic_config", "mirror", "check") if options.endurance else ():
         if getattr(options, name) != parser.get_default(name):
             parser.error(f"--endurance does not take --{name.replace('_', '-')}")

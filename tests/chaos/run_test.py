@@ -173,8 +173,8 @@ class Options(SuiteTest):
                 self.expect(options, 2, "^COULD NOT RUN: ")
         self.assertEqual(self.files(), [])
 
-    def test_brokers_run_four_network_threads_or_the_chosen_number(self):
-        for option, threads in [("", 4), ("--network-threads 1", 1)]:
+    def test_brokers_run_the_drawn_or_the_chosen_number_of_network_threads(self):
+        for option, threads in [("--seed 1", 4), ("--seed 4", 2), ("--seed 1 --network-threads 1", 1)]:
             child = self.start(f"--workloads acks-all {option}")
             next(line for line in child.stdout if "starting the workloads" in line)
             names = subprocess.check_output(["ps", "-L", "-o", "comm=", "--ppid", str(child.pid)], text=True).split()

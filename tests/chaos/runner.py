@@ -17,7 +17,7 @@ from faults import Effect, Fault
 from host import CannotRun
 from kafka_clients import Context
 from mirror import Mirror
-from testbed import NODES_PER_ROLE, RECOVERY_SECONDS, NoTarget, Stuck, Testbed
+from testbed import NODES_PER_ROLE, RECOVERY_SECONDS, NoTarget, Stuck, Testbed, draw_settings
 from workloads import Workload
 
 TOPIC_CONFIGS = {"min.insync.replicas": "2", "segment.bytes": str(1 << 20), "file.delete.delay.ms": "1000"}
@@ -46,6 +46,8 @@ class Runner:
     def __init__(self, plan: Plan, directory: Path, binaries: Path, cleanup: contextlib.ExitStack) -> None:
         self.plan, self.stuck = plan, False
         self.bed = Testbed(directory, binaries, plan.network_threads, cleanup)
+        self.drawn = draw_settings(plan.seed) | {"num.network.threads": plan.network_threads}
+        self.bed.settings |= self.drawn
         self.bed.disks = plan.disks
         self.bed.history.mkdir()
         self.bed.record("start")
@@ -138,6 +140,7 @@ class Runner:
     def start(self) -> None:
         bed = self.bed
         self.say(f"starting {NODES_PER_ROLE} controllers and {NODES_PER_ROLE} brokers in {bed.path}")
+        self.say("the brokers have " + ", ".join(f"{key}={value}" for key, value in self.drawn.items()))
         bed.topics = {workload.name: workload.guarantee for workload in self.workloads if workload.guarantee}
         history.write_run(bed.history, bed.topics, command=self.plan.command)
         if self.plan.secure:

@@ -78,6 +78,14 @@ class Server(Node):
         return self.state() == "running" and not self.terminating and not self.may_exit
 
 
+def draw_settings(seed: int) -> dict[str, int | str]:
+    """The brokers' thread counts and read path, which depend only on the seed."""
+    rng = random.Random(f"thread counts {seed}")
+    return {"num.network.threads": rng.choice([1, 2, 4, 8]), "num.io.threads": rng.choice([1, 2, 4]),
+            "num.replica.fetchers": rng.choice([1, 2, 4]), "log.cleaner.threads": rng.choice([1, 2, 4]),
+            "fetch.zero.copy.enable": rng.choice(["true", "true", "false"])}
+
+
 class Testbed(harness.Barnabas):
     def __init__(self, directory: Path, binaries: Path, network_threads: int, cleanup: contextlib.ExitStack) -> None:
         Cluster.__init__(self, directory)
