@@ -99,7 +99,7 @@ TEST_F(Tcp, AConnectionIsReadOnceAnEarlierOneHasLoggedInOrHasStalled) {
   const auto is_read = [&](size_t index) { return !accepted_[index]->sink.frames.empty(); };
   ASSERT_TRUE(run([&] { return accepted_.size() == 3 && is_read(0); }));
   EXPECT_FALSE(is_read(1));
-  EXPECT_EQ(transport_->stats().waiting_logins, 2U);
+  ASSERT_TRUE(run([&] { return transport_->stats().waiting_logins == 2; }));
   accepted_[0]->link->limit_frames(SIZE_MAX);
   ASSERT_TRUE(run([&] { return is_read(1); }));
   EXPECT_FALSE(is_read(2));
