@@ -70,7 +70,8 @@ absl::Status PosixFile::detach_pinned(uint64_t at) {
   if (is_detached) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(
       "truncate ", path_, " to ", at,
-      ": a client has not read its fetch response, and direct I/O cannot release those pages"));
+      ": an unread fetch response may refer to the cached page there, and neither an eviction "
+      "nor a direct write has removed it from the page cache"));
 }
 
 // A direct write removes its folio from the page cache, even a pinned one. The block gets the bytes

@@ -183,7 +183,9 @@ void Replica::log_failed(const absl::Status& status, const char* doing, Outcome&
   if (storage::action_of(status) == storage::DiskAction::kWaitForSpace) {
     if (!full_disk_logged_) {
       LOG(WARNING) << context_ << ": " << doing << ": " << status.message()
-                   << "; it resumes automatically once there is space";
+                   << (storage::lacks_room(status)
+                           ? "; it resumes automatically once there is space"
+                           : "; it is retried automatically");
     }
     full_disk_logged_ = true;
     return;
