@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/group/image_catalog.h"
 #include "broker/testing/group_port.h"
 #include "kafka/messages/list_groups.h"
 #include "metadata/config_keys.h"
@@ -143,6 +144,28 @@ TEST_F(CoordinatorTest, OffsetsOfATopicThatWasDeletedWhileNobodyCoordinatedGoWit
   EXPECT_EQ(fetch(*client, "g").offset, 42);
   elect("g", /*leader=*/1, /*epoch=*/4);
   EXPECT_EQ(fetch(*client, "g", "castle").offset, -1) << "the log says so too";
+}
+
+TEST_F(CoordinatorTest, TheCatalogRemembersABoundedNumberOfNewTopics) {
+  using Names = std::vector<std::string>;
+  ImageCatalog catalog(port.session, BrokerId{1}, {});
+  const auto change = [&](const std::string& name, bool whole = false) {
+    metadata::Delta delta;
+    delta.new_topics[Uuid()] = name;
+    delta.whole = whole;
+    catalog.image_changed(port.session.image, delta);
+    return catalog.version();
+  };
+  const uint64_t first = change("a"), second = change("b");
+  EXPECT_FALSE(catalog.created_since(0).has_value()) << "a pattern that was loaded from the log";
+  EXPECT_EQ(catalog.created_since(first), Names{"b"});
+  EXPECT_EQ(catalog.created_since(second), Names{});
+  uint64_t last = 0;
+  for (size_t i = 0; i < ImageCatalog::kMaxRecentTopics; ++i) last = change("c");
+  EXPECT_FALSE(catalog.created_since(first).has_value());
+  EXPECT_EQ(catalog.created_since(second).value().size(), ImageCatalog::kMaxRecentTopics);
+  change("d", /*whole=*/true);
+  EXPECT_FALSE(catalog.created_since(last).has_value());
 }
 
 TEST_F(CoordinatorTest, OffsetsGoWithATopicWhoseDeletionNobodySaw) {
