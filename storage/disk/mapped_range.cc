@@ -12,8 +12,8 @@
 namespace barnabas::storage {
 namespace {
 
-// MADV_POPULATE_READ. Kernels before 5.14 refuse it, and map each page when it is touched.
-constexpr int kPopulateRead = 22;
+// By default, the kernel maps so many cached bytes at one fault.
+constexpr size_t kFaultAroundBytes = size_t{64} << 10;
 
 constinit thread_local std::atomic<MappedRange*> this_threads_range = nullptr;
 struct sigaction earlier_bus_action;  // written once, before the first mapping
@@ -51,7 +51,9 @@ std::optional<bool> MappedRange::is_cached() const {
 }
 
 std::string_view MappedRange::bytes() const {
-  (void)::madvise(pages_, length_, kPopulateRead);
+  for (size_t at = 0; at < length_; at += kFaultAroundBytes) {
+    (void)*static_cast<const volatile char*>(pages_ + at);
+  }
   return {pages_ + skipped_, length_ - skipped_};
 }
 

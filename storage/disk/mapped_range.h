@@ -27,7 +27,7 @@ class MappedRange {
   bool ok() const { return pages_ != nullptr; }
   // Whether all pages are in the page cache. nullopt: the process may not call mincore().
   std::optional<bool> is_cached() const;
-  // Maps all pages with one call, which is cheaper than their faults.
+  // Maps all pages first, because the CPU does not prefetch from unmapped ones.
   std::string_view bytes() const;
   bool has_faulted() const { return faulted_; }
 
