@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <mutex>
 
@@ -20,10 +21,20 @@ struct sigaction earlier_bus_action;  // written once, before the first mapping
 
 size_t mapped_page_bytes() { return static_cast<size_t>(::sysconf(_SC_PAGESIZE)); }
 
+// cachestat() visits folios, where mincore() looks up each page. nullopt: before Linux 6.5, or
+// forbidden.
+std::optional<uint64_t> count_cached_pages(int file, uint64_t at, size_t size) {
+  constexpr long kCachestat = 451;  // on every architecture
+  const std::array<uint64_t, 2> range = {at, size};
+  std::array<uint64_t, 5> counts{};  // cached, dirty, in writeback, evicted, recently evicted
+  if (::syscall(kCachestat, file, range.data(), counts.data(), 0) != 0) return std::nullopt;
+  return counts[0];
+}
+
 }  // namespace
 
 MappedRange::MappedRange(int file, uint64_t at, size_t size)
-    : skipped_(at % mapped_page_bytes()), length_(skipped_ + size) {
+    : file_(file), at_(at), skipped_(at % mapped_page_bytes()), length_(skipped_ + size) {
   static std::once_flag installed;
   std::call_once(installed, [] {
     struct sigaction action{};
@@ -45,8 +56,14 @@ MappedRange::~MappedRange() {
 }
 
 std::optional<bool> MappedRange::is_cached() const {
-  absl::InlinedVector<unsigned char, 512> cached((length_ - 1) / mapped_page_bytes() + 1);
-  if (::mincore(pages_, length_, cached.data()) != 0) return std::nullopt;
+  const size_t pages = (length_ - 1) / mapped_page_bytes() + 1;
+  const std::optional<uint64_t> counted =
+      pages > 1 ? count_cached_pages(file_, at_ - skipped_, length_) : std::nullopt;
+  if (counted.value_or(pages) < pages) return false;
+  // The count includes pages that are still being read ahead. The last of them arrives last.
+  absl::InlinedVector<unsigned char, 512> cached(counted.has_value() ? 1 : pages);
+  const size_t from = (pages - cached.size()) * mapped_page_bytes();
+  if (::mincore(pages_ + from, length_ - from, cached.data()) != 0) return std::nullopt;
   return std::ranges::all_of(cached, [](unsigned char page) { return (page & 1) != 0; });
 }
 

@@ -34,6 +34,8 @@ class MappedRange {
  private:
   static void on_bus_error(int number, siginfo_t* info, void* context);
 
+  const int file_;
+  const uint64_t at_;
   const size_t skipped_;  // bytes of the first page before the range
   const size_t length_;   // including them
   char* pages_ = nullptr;
