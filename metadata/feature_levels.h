@@ -46,6 +46,8 @@ enum class Level : int32_t {
   kStaticStreamsMembers = 10,
   // Logs store how far they are compacted.
   kCompactionMarks = 10,
+  // Share groups order records by key, and deliver them after a delay.
+  kOrderedShares = 10,
   // The quorum stores the keys that Kafka 4.4 added (key_levels.cc).
   kKafka44Settings = 10,
   // The metadata identifies its history, and brokers store how much of it they have seen.

@@ -171,6 +171,7 @@ ShareGroupSettings share_group_settings(const ConfigMap& own, const ConfigMap& d
           .value_or(ShareOffsetReset());
   settings.read_committed =
       values.text(ShareGroupSettings::kIsolationLevel.c_name()) == "read_committed";
+  settings.orders_keys = values.text(ShareGroupSettings::kOrdering.c_name()) == "key";
   settings.retry = values.read_rows<RetryBackoff>();
   return settings;
 }

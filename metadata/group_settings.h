@@ -208,7 +208,9 @@ struct ShareGroupSettings {
           .max = kMaxTrackedRecords);
   SETTING(int32_t, partition_max_waiting_records, "share.partition.max.waiting.records", kInt,
           "10000",
-          "Records of one partition that may wait for a retry without holding up later records.",
+          "Records of one partition that may wait for a retry without holding up later records. "
+          "With share.ordering=key, it limits the look-ahead: all unfinished records that the "
+          "leader has read.",
           .broker_key = "group.share.partition.max.waiting.records", .min = 1,
           .max = kMaxTrackedRecords);
   SETTING_KEY(kOffsetReset, "share.auto.offset.reset", kString, "latest",
@@ -219,6 +221,14 @@ struct ShareGroupSettings {
               "Whether a share group receives the records of open and aborted transactions.",
               .allowed = "read_committed,read_uncommitted");
   bool read_committed = false;
+  SETTING_KEY(kOrdering, "share.ordering", kString, "none",
+              "With key, a share group receives a record only when all earlier records of the "
+              "partition with the same key are done.",
+              .allowed = "none,key");
+  bool orders_keys = false;
+  SETTING(std::chrono::milliseconds, delivery_delay, "share.delivery.delay.ms", kLong, "0",
+          "Minimum time from a record's timestamp to its first delivery to a share group.",
+          .min = 0, .max = kYearInMs);
   SETTING(bool, renew_enabled, "share.renew.acknowledge.enable", kBool, "true",
           "Whether members may renew their locks on records.");
   RetryBackoff retry = {};

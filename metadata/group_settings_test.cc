@@ -5,6 +5,8 @@
 #include <random>
 
 #include "metadata/config_keys.h"
+#include "metadata/feature_levels.h"
+#include "metadata/key_levels.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::metadata {
@@ -25,7 +27,7 @@ TEST(GroupSettings, EveryKeyWithAnEffectChangesASetting) {
   for (const ConfigKey& key : group_keys()) {
     bool changes = false;
     for (const char* value : {"true", "false", "0.5", "1", "3", "1001", "6000", "earliest",
-                              "read_committed", "50000"}) {
+                              "read_committed", "key", "50000"}) {
       if (!check_group_config(key.name, value).ok()) continue;
       const ConfigMap own = {{std::string(key.name), value}};
       changes |= consumer_group_settings(own, {}) != ConsumerGroupSettings() ||
@@ -33,6 +35,24 @@ TEST(GroupSettings, EveryKeyWithAnEffectChangesASetting) {
                  streams_group_settings(own, {}) != StreamsGroupSettings();
     }
     EXPECT_EQ(changes, key.has_effect) << key.name;
+  }
+}
+
+TEST(GroupSettings, OrderAndDelayAreValidatedAndNeedTheirLevel) {
+  EXPECT_FALSE(check_group_config("share.ordering", "partition").ok());
+  EXPECT_FALSE(check_group_config("share.delivery.delay.ms", "-1").ok());
+  EXPECT_EQ(share_group_settings({{"share.delivery.delay.ms", "2592000000"}}, {}).delivery_delay,
+            std::chrono::days(30));
+  for (const int32_t level : {9, 10}) {
+    Image image;
+    proto::Decision decision;
+    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
+    record.set_name(kMetadataVersion);
+    record.set_level(level);
+    image.apply(LogIndex{1}, decision);
+    for (const char* key : {"share.ordering", "share.delivery.delay.ms"}) {
+      EXPECT_EQ(check_key_level(image, key).ok(), level == 10) << key;
+    }
   }
 }
 

@@ -32,6 +32,10 @@ constexpr std::string_view kKafka44Keys[] = {"max.decompressed.message.bytes",
 Level level_of_key(std::string_view key) {
   if (key.starts_with("confluent.") || key.starts_with("schema.")) return Level::kSchemaRegistry;
   if (key == TopicSettings::deletion_protection_row.name) return Level::kDeletionGuards;
+  if (key == ShareGroupSettings::kOrdering.name ||
+      key == ShareGroupSettings::delivery_delay_row.name) {
+    return Level::kOrderedShares;
+  }
   const bool is_new =
       std::ranges::any_of(kKafka44Keys, [&](std::string_view name) { return key.ends_with(name); });
   return is_new ? Level::kKafka44Settings : Level::kInitial;

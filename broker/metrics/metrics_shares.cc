@@ -40,6 +40,17 @@ void ShareCollector::collect(const std::vector<PartitionFacts>& partitions,
              facts.acquired);
   into.gauge("barnabas_share_waiting_records", "Records whose retry backoff has not ended",
              facts.waiting);
+  into.gauge("barnabas_share_look_ahead_records",
+             "Unfinished records whose keys are in memory for share.ordering=key",
+             facts.look_ahead);
+  std::map<std::string, int64_t> held = {{"", 0}};
+  for (const auto& [group, count] : facts.held)
+    held[held.size() <= kMaxGroups ? group : ""] += count;
+  for (const auto& [group, count] : held) {
+    into.gauge("barnabas_share_held_partitions",
+               "Share partitions that one key holds back; sum over brokers", count,
+               {{"group", group}});
+  }
   into.counter("barnabas_share_delivered_records_total",
                "Records delivered to share consumers, including retries", counters.delivered);
   into.counter("barnabas_share_redelivered_records_total", "Deliveries after a record's first",

@@ -16,6 +16,7 @@ void add_share_status(UnknownTags& tags, const ShareStatus& status,
   out.write_uint16(static_cast<uint16_t>(error.size()));
   out.write_bytes(error);
   tags.add({kShareStatusTag, storage.emplace_back(out.take())});
+  add_held_key(tags, status.held, storage);
 }
 
 ShareStatus read_share_status(const UnknownTags& tags) {
@@ -26,7 +27,26 @@ ShareStatus read_share_status(const UnknownTags& tags) {
     status.waiting = in.read_int64();
     status.pending_dead_letters = in.read_int64();
     status.dead_letter_error = in.read_bytes(in.read_uint16());
+    status.held = read_held_key(tags);
     if (in.ok()) return status;
+  }
+  return {};
+}
+
+void add_held_key(UnknownTags& tags, const HeldKey& held, std::deque<std::string>& storage) {
+  if (held.records == 0) return;
+  ByteWriter out;
+  out.write_int64(held.offset);
+  out.write_int64(held.records);
+  tags.add({kHeldKeyTag, storage.emplace_back(out.take())});
+}
+
+HeldKey read_held_key(const UnknownTags& tags) {
+  for (const UnknownTag& tag : tags.all()) {
+    if (tag.tag != kHeldKeyTag) continue;
+    ByteReader in(tag.bytes);
+    const HeldKey held{.offset = in.read_int64(), .records = in.read_int64()};
+    if (in.ok() && held.offset >= 0 && held.records > 0) return held;
   }
   return {};
 }

@@ -41,6 +41,7 @@ struct ShareItem {
   kafka::ErrorCode load_error = kafka::ErrorCode::kNone;
   // State of the current pass over the partitions.
   int reads = 0;
+  bool looks_ahead = false;                       // the current read is for keys
   uint64_t version = 0;                           // of the runner, before the first read
   std::optional<partition::FetchArgs> log_end{};  // the read that found nothing
 

@@ -92,6 +92,7 @@ std::optional<partition::FetchArgs> ShareCall::plan_read(ShareItem& item) {
   share::PartitionRunner::Plan plan = item.runner->plan(item.acquisition, item.attached);
   if (item.reads++ == 0) item.version = plan.version;
   item.load_error = plan.load_error;
+  item.looks_ahead = plan.looks_ahead;
   return std::move(plan.read);
 }
 
@@ -175,6 +176,10 @@ bool ShareCall::handle_read_result(ShareItem& item, const partition::FetchArgs& 
   if (answer.records.empty()) {
     item.log_end = args;
     return false;
+  }
+  if (item.looks_ahead) {
+    item.runner->look_ahead(args.offset, answer, connection_->user());
+    return true;
   }
   // Only the first batch of a response may exceed its limit.
   if (bytes_ > 0 && answer.records.size() > room_bytes_ - bytes_) return false;

@@ -61,7 +61,9 @@ SharePartition::SharePartition(const StoredState& stored, metadata::ShareGroupSe
                                Now now, Random& random)
     : settings_(std::move(settings)), random_(random), ranges_(stored.start()) {
   const int64_t now_ms = now.wall.time_since_epoch().count();
-  for (const auto& [first, end, progress] : stored.batches()) {
+  const std::vector<StateBatch> batches = stored.batches();
+  for (const auto& [first, end, progress] : batches) {
+    if (DeliveryDelay::is_mark(progress)) continue;
     State state{.phase = Phase::kAvailable, .delivery_count = progress.delivery_count};
     if (progress.stage == Stage::kComplete) {
       state.phase = Phase::kDone;
@@ -77,10 +79,17 @@ SharePartition::SharePartition(const StoredState& stored, metadata::ShareGroupSe
     }
     ranges_.assign(first, end, state);
   }
+  restart_order_and_delay();
+  for (const StateBatch& batch : batches) {
+    if (delay_ != nullptr && DeliveryDelay::is_mark(batch.progress)) delay_->load(batch, now);
+  }
 }
 
 void SharePartition::configure(metadata::ShareGroupSettings settings) {
+  const bool restarts = settings.orders_keys != settings_.orders_keys ||
+                        settings.delivery_delay != settings_.delivery_delay;
   settings_ = std::move(settings);
+  if (restarts) restart_order_and_delay();
   ++version_;
 }
 
@@ -111,10 +120,13 @@ auto SharePartition::next_in(Phase phase, int64_t from) const -> std::optional<R
   return range;
 }
 
-auto SharePartition::next_acquirable(int64_t from) const -> std::optional<Range> {
+auto SharePartition::next_acquirable(int64_t from, int64_t new_end) const -> std::optional<Range> {
   if (locks_exhausted() || from == kEndless) return std::nullopt;
+  if (order_ != nullptr) return next_in_order(from);  // the look-ahead limits its backlog
   const std::optional<Range> retry = next_in(Phase::kAvailable, from);
-  const std::optional<Range> fresh = backlog_full() ? std::nullopt : next_in(Phase::kNew, from);
+  std::optional<Range> fresh = backlog_full() ? std::nullopt : next_in(Phase::kNew, from);
+  if (fresh.has_value()) fresh->end = std::min(fresh->end, new_end);
+  if (fresh.has_value() && fresh->first >= fresh->end) fresh.reset();
   return retry.has_value() && (!fresh.has_value() || retry->first < fresh->first) ? retry : fresh;
 }
 
@@ -122,6 +134,7 @@ void SharePartition::set(const Range& range, const State& state) {
   const bool were_exhausted = locks_exhausted();
   const bool was_full = backlog_full();
   ranges_.assign(range.first, range.end, state);
+  if (order_ != nullptr) order_->set_acquirable(range.first, range.end, is_acquirable(state.phase));
   if (state.phase == Phase::kDone && range.first == start()) {
     ranges_.drop_before(ranges_.at(range.first).end);
   }
@@ -136,9 +149,13 @@ void SharePartition::set(const Range& range, const State& state) {
 auto SharePartition::next_read(const Acquisition& acquisition) const -> std::optional<Read> {
   // Reading past so many offsets costs less than another read.
   constexpr int64_t kMaxReadGap = 256;
-  int64_t left = std::min(acquisition.wanted - acquisition.count,
+  int64_t left = std::min(wanted_by(acquisition) - acquisition.count,
                           settings_.partition_max_record_locks - count(Phase::kAcquired));
-  std::optional<Range> range = next_acquirable(acquisition.next);
+  // Only a read that includes the first offset that is not known to be due can find more.
+  const bool is_delayed =
+      delay_ != nullptr && (delay_->waits_until().has_value() || acquisition.next > delay_->end());
+  const int64_t new_end = is_delayed ? delay_->end() : kEndless;
+  std::optional<Range> range = next_acquirable(acquisition.next, new_end);
   if (left <= 0 || !range.has_value()) return std::nullopt;
   const int64_t from = range->first;
   int64_t end = from;
@@ -146,7 +163,7 @@ auto SharePartition::next_read(const Acquisition& acquisition) const -> std::opt
     const int64_t size = std::min(left, range->end - range->first);
     end = range->first + size;
     left -= size;
-    range = next_acquirable(range->end);
+    range = next_acquirable(range->end, new_end);
   }
   return Read{from, end - from};
 }
@@ -171,7 +188,7 @@ int64_t SharePartition::end_of_acquirable_part(Acquisition& acquisition, const R
   const int64_t free_locks = settings_.partition_max_record_locks - count(Phase::kAcquired);
   const int64_t wanted = std::min(acquisition.wanted - acquisition.count, free_locks);
   int64_t end = std::min({range.first + wanted, range.end, batches.back().end});
-  if (!acquisition.exact && !suspect) {
+  if (!acquisition.exact && !suspect && order_ == nullptr) {
     const int64_t batch_end = std::ranges::lower_bound(batches, end, {}, &LogBatch::end)->end;
     end = std::min({batch_end, range.end, range.first + free_locks + kMaxLockOvershoot});
   }
@@ -181,17 +198,20 @@ int64_t SharePartition::end_of_acquirable_part(Acquisition& acquisition, const R
 void SharePartition::acquire(Acquisition& acquisition, int64_t from,
                              std::span<const LogBatch> batches, Now now) {
   CHECK(!batches.empty() && acquisition.member != 0);
+  const int64_t read_end = batches.back().end;
+  const int64_t open_end =
+      order_ != nullptr ? std::min(read_end, order_->end()) : due_end(from, batches, now);
   int64_t covered = from;
   for (const LogBatch& batch : batches) {
     if (!batch.deliverable) continue;
-    if (covered < batch.first) skip(covered, batch.first);
+    if (covered < batch.first) skip(covered, std::min(batch.first, open_end));
     covered = batch.end;
   }
-  const int64_t read_end = batches.back().end;
-  skip(covered, read_end);
+  skip(covered, open_end);
 
+  acquisition.wanted = wanted_by(acquisition);
   while (acquisition.count < acquisition.wanted) {
-    std::optional<Range> range = next_acquirable(std::max(from, acquisition.next));
+    std::optional<Range> range = next_acquirable(std::max(from, acquisition.next), open_end);
     if (!range.has_value() || range->first >= read_end) break;
     range->end = end_of_acquirable_part(acquisition, *range, batches);
     if (range->end == range->first) break;
@@ -224,6 +244,8 @@ int64_t SharePartition::skip(int64_t first, int64_t end) {
 
 void SharePartition::log_start_moved(int64_t log_start) {
   counters_.deleted += skip(start(), log_start);
+  if (delay_ != nullptr) delay_->pass(log_start);
+  if (order_ != nullptr) look_past(log_start);
 }
 
 // ---- Outcomes ----
@@ -272,6 +294,7 @@ void SharePartition::apply(AckType type, const Range& range, Now now) {
 }
 
 void SharePartition::release(MemberId member, bool back_off, Now now) {
+  fetched_at_.erase(member);
   for (int64_t from = start(); holds_locks(member);) {
     const std::optional<Range> range = next_in(Phase::kAcquired, from);
     CHECK(range.has_value()) << "member " << member << " holds locks that do not exist";
@@ -282,11 +305,13 @@ void SharePartition::release(MemberId member, bool back_off, Now now) {
 
 std::optional<Instant> SharePartition::next_deadline() const {
   const auto& deadlines = ranges_.index().deadlines;
-  if (deadlines.empty()) return std::nullopt;
-  return deadlines.begin()->first;
+  const std::optional<Instant> due = delay_ == nullptr ? std::nullopt : delay_->waits_until();
+  if (deadlines.empty()) return due;
+  return std::min(deadlines.begin()->first, due.value_or(Instant::max()));
 }
 
 void SharePartition::tick(Now now) {
+  if (delay_ != nullptr && delay_->tick(now.steady)) ++version_;
   while (next_deadline().value_or(Instant::max()) <= now.steady) {
     const Range range = ranges_.at(ranges_.index().deadlines.begin()->second);
     if (range.value.phase == Phase::kWaiting) {
@@ -329,11 +354,22 @@ void SharePartition::give_up(const Range& range, Cause cause) {
 void SharePartition::complete(const Range& range) {
   set(range, {.phase = Phase::kDone});
   changes_.push_back({range.first, range.end, {.stage = Stage::kComplete}});
+  if (order_ == nullptr) return;
+  order_->completed(range.first, range.end);
+  INJECTED_BUG("share: a key is freed before its record is stored",
+               order_->stored(range.first, range.end));
 }
 
-// ---- Dead letters ----
+// ---- Storage and dead letters ----
+
+std::vector<StateBatch> SharePartition::take_changes() {
+  unstored_ += std::ssize(changes_);
+  return std::exchange(changes_, {});
+}
 
 void SharePartition::stored(std::span<const StateBatch> changes) {
+  unstored_ -= std::ssize(changes);
+  if (order_ != nullptr) order_stored(changes);
   for (const StateBatch& change : changes) {
     if (change.progress.stage != Stage::kArchiving) continue;
     ranges_.for_each(change.first, change.end, [&](const Range& part) {

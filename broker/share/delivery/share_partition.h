@@ -17,6 +17,10 @@
 //   - A refused acknowledgement changes nothing.
 //   - Memory is bounded by the limits on locks and on waiting records, not by the distance between
 //     the start offset and the newest delivered offset.
+//   - With share.ordering=key, a record is acquired only when the completion of every earlier
+//   record
+//     with its key is durable (key_order.h).
+//   - With share.delivery.delay.ms, all offsets that are not due are New (delivery_delay.h).
 
 #pragma once
 
@@ -25,12 +29,16 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "broker/coordinator/effects.h"
+#include "broker/share/delivery/delivery_delay.h"
+#include "broker/share/delivery/key_order.h"
+#include "broker/share/delivery/log_batch.h"
 #include "broker/share/delivery/offset_ranges.h"
 #include "broker/share/delivery/stored_state.h"
 #include "common/random.h"
@@ -50,13 +58,6 @@ struct Ack {
   int64_t end = 0;
   AckType type = AckType::kAccept;
   friend bool operator==(const Ack&, const Ack&) = default;
-};
-
-// The offsets of one record batch in the log.
-struct LogBatch {
-  int64_t first = 0;
-  int64_t end = 0;
-  bool deliverable = true;  // false: a marker, an aborted batch, or one without records
 };
 
 struct AcquiredRange {
@@ -105,6 +106,9 @@ class SharePartition {
  public:
   // How far a whole batch may exceed share.partition.max.record.locks.
   static constexpr int64_t kMaxLockOvershoot = 10'000;
+  // The most records in one scan for keys, and so how far the look-ahead may exceed
+  // share.partition.max.waiting.records.
+  static constexpr int64_t kMaxScanRecords = 10'000;
 
   enum class Phase : int8_t { kNew, kAcquired, kWaiting, kAvailable, kFailed, kArchiving, kDone };
 
@@ -134,11 +138,30 @@ class SharePartition {
   std::optional<Instant> next_deadline() const;
   void tick(Now now);
 
+  // ---- Order and delay ----
+
+  // The members that fetch divide the keys among them.
+  void note_fetch(MemberId member, Instant now);
+  // The earlier the leader sees a record, the earlier a timestamp in the future is clamped.
+  void note_log_end(int64_t log_end, Instant now);
+  // The part of the log whose keys are needed next; nullopt: none.
+  std::optional<Read> next_scan() const;
+  // `batches` is the log from the offset `from` on. Returns the end of the part that is due.
+  int64_t due_end(int64_t from, std::span<const LogBatch> batches, Now now);
+  // Takes the keys from next_scan() on, up to due_end() at most.
+  void look_ahead(const KeyScan& scan);
+  int64_t look_ahead_size() const { return order_ == nullptr ? 0 : order_->size(); }
+  // False: held_key() has no result.
+  bool look_ahead_is_crowded() const;
+  // The key that nearly fills the look-ahead. If that is full and all its keys wait for a retry or
+  // a dead letter, the one with the most records.
+  kafka::HeldKey held_key() const;
+
   // ---- Storage and dead letters ----
 
   // The changes since the last call.
-  std::vector<StateBatch> take_changes() { return std::exchange(changes_, {}); }
-  // Reports that these changes are durable.
+  std::vector<StateBatch> take_changes();
+  // Reports that these changes, the oldest that were taken, are durable.
   void stored(std::span<const StateBatch> changes);
   // Up to `max` Archiving offsets from `from` on or, if there are none, from the start.
   std::vector<DeadLetters> dead_letters(int64_t from, int64_t max) const;
@@ -181,11 +204,15 @@ class SharePartition {
   };
   using Range = OffsetRanges<State, Index>::Range;
 
+  static bool is_acquirable(Phase phase) {
+    return phase == Phase::kNew || phase == Phase::kAvailable;
+  }
   bool locks_exhausted() const;
   bool backlog_full() const;
   // The first range of this phase that reaches `from` or beyond, cut to begin there.
   std::optional<Range> next_in(Phase phase, int64_t from) const;
-  std::optional<Range> next_acquirable(int64_t from) const;
+  // New offsets count only below `new_end`.
+  std::optional<Range> next_acquirable(int64_t from, int64_t new_end) const;
   // The end of the part of `range` that the acquisition takes; range.first: nothing.
   int64_t end_of_acquirable_part(Acquisition& acquisition, const Range& range,
                                  std::span<const LogBatch> batches) const;
@@ -197,12 +224,33 @@ class SharePartition {
   void complete(const Range& range);
   void set(const Range& range, const State& state);
 
+  // ---- share_partition_order.cc ----
+  void restart_order_and_delay();
+  std::optional<Range> next_in_order(int64_t from) const;
+  // The offsets that the acquisition may have in all.
+  int64_t wanted_by(const Acquisition& acquisition) const;
+  void order_stored(std::span<const StateBatch> changes);
+  bool look_ahead_is_full() const;
+  int64_t crowded_size() const { return settings_.partition_max_waiting_records * 9 / 10; }
+  int64_t scan_start() const;
+  // Extends the look-ahead over offsets that hold no deliverable record.
+  void look_past(int64_t end);
+
   metadata::ShareGroupSettings settings_;
   Random& random_;
   OffsetRanges<State, Index> ranges_;
   std::vector<StateBatch> changes_;
   uint64_t version_ = 0;
   DeliveryCounters counters_;
+  int64_t unstored_ = 0;  // changes that were taken, and are not durable
+
+  // Null while their settings are off.
+  std::unique_ptr<DeliveryDelay> delay_;
+  std::unique_ptr<KeyOrder> order_;
+  // The changes from before `order_` that are not durable. It does not know their keys.
+  int64_t unstored_before_order_ = 0;
+  std::map<MemberId, Instant> fetched_at_;
+  Instant next_member_sweep_{};
 };
 
 // The delay after the failure of delivery number `delivery_count`.

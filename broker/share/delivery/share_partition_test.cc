@@ -44,6 +44,18 @@ class SharePartitionTest : public ::testing::Test {
   ErrorCode ack(MemberId member, const std::vector<Ack>& acks) {
     return partition().acknowledge(member, acks, now);
   }
+  // Offset n has key number n modulo `keys`.
+  void scan(int64_t keys) {
+    while (const auto read = partition().next_scan()) {
+      if (read->from >= log.back().end) return;
+      KeyScan found{read->from, std::min(read->from + read->offsets, log.back().end)};
+      for (int64_t offset = found.from; offset < found.end; ++offset) {
+        found.records.push_back({offset, static_cast<KeyHash>(2 + offset % keys)});
+      }
+      partition().look_ahead(found);
+    }
+  }
+  void store() { partition().stored(partition().take_changes()); }
   void wait(milliseconds time) {
     now = {now.steady + time, now.wall + time};
     partition().tick(now);
@@ -63,6 +75,78 @@ TEST_F(SharePartitionTest, AcquiresWholeBatchesUnlessTheLimitIsExact) {
   EXPECT_EQ(fetch(1, 15), (Ranges{{0, 20, 1}}));
   EXPECT_EQ(fetch(2, 15, /*exact=*/true), (Ranges{{20, 35, 1}}));
   EXPECT_EQ(fetch(1, 1), (Ranges{{35, 40, 1}}));
+}
+
+TEST_F(SharePartitionTest, AKeyIsFreeOnceItsRecordOrItsDeadLetterIsStored) {
+  settings.orders_keys = true;
+  settings.dead_letter_topic = "dlq";
+  scan(2);
+  ASSERT_EQ(fetch(1, 10), (Ranges{{0, 2, 1}}));
+  ASSERT_EQ(ack(1, {{0, 1, kReject}, {1, 2, kAccept}}), ErrorCode::kNone);
+  EXPECT_EQ(fetch(1, 10), Ranges{});
+  const uint64_t version = partition().version();
+  store();
+  EXPECT_GT(partition().version(), version);
+  EXPECT_EQ(fetch(1, 10), (Ranges{{3, 4, 1}}));
+  partition().retire(partition().dead_letters(0, 10));
+  EXPECT_EQ(fetch(1, 10), Ranges{});
+  store();
+  EXPECT_EQ(fetch(1, 10), (Ranges{{2, 3, 1}}));
+}
+
+TEST_F(SharePartitionTest, OrderingBeginsWithRecordsInFlight) {
+  ASSERT_EQ(fetch(1, 4, /*exact=*/true), (Ranges{{0, 4, 1}}));
+  ASSERT_EQ(ack(1, {{0, 1, kAccept}, {2, 4, kRelease}}), ErrorCode::kNone);
+  settings.orders_keys = true;
+  partition().configure(settings);
+  scan(2);
+  EXPECT_EQ(fetch(2, 10), Ranges{});
+  store();
+  EXPECT_EQ(fetch(2, 10), (Ranges{{2, 3, 2}}));
+}
+
+TEST_F(SharePartitionTest, MembersDivideTheKeys) {
+  settings.orders_keys = true;
+  scan(1000);
+  for (MemberId member = 1; member <= 32; ++member) partition().note_fetch(member, now.steady);
+  for (MemberId member = 1; member <= 32; ++member) {
+    const int64_t first = 16 * static_cast<int64_t>(member - 1);
+    EXPECT_EQ(fetch(member, 500), (Ranges{{first, first + 16, 1}}));
+  }
+}
+
+TEST_F(SharePartitionTest, TheLookAheadStopsAtItsLimitAndNamesTheKey) {
+  settings.orders_keys = true;
+  settings.partition_max_waiting_records = 100;
+  scan(1);
+  EXPECT_EQ(partition().look_ahead_size(), 100);
+  EXPECT_EQ(partition().held_key(), (kafka::HeldKey{0, 100}));
+  fail_over();
+  scan(50);
+  EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
+}
+
+TEST_F(SharePartitionTest, DelayedRecordsBecomeDueInOffsetOrder) {
+  settings.delivery_delay = seconds(10);
+  const int64_t wall = now.wall.time_since_epoch().count();
+  log = {{0, 1, true, wall - 10'000}, {1, 2, true, wall - 4000}, {2, 3, true, 0}};
+  EXPECT_EQ(fetch(1, 10), (Ranges{{0, 1, 1}}));
+  EXPECT_EQ(partition().next_deadline(), now.steady + seconds(6));
+  wait(milliseconds(5999));
+  EXPECT_FALSE(partition().next_read({.member = 1, .wanted = 10}).has_value());
+  wait(milliseconds(1));
+  EXPECT_EQ(fetch(1, 10), (Ranges{{1, 3, 1}}));
+}
+
+TEST_F(SharePartitionTest, FutureAndMissingTimestampsWaitOneDelayAcrossLeaders) {
+  settings.delivery_delay = std::chrono::days(3);
+  log = {{0, 1, true, INT64_MAX}, {1, 2, true, -1}, {2, 3, true, INT64_MAX}};
+  for (int day = 0; day < 3; ++day) {
+    EXPECT_EQ(fetch(1, 10), Ranges{});
+    wait(std::chrono::days(1));
+    fail_over();
+  }
+  EXPECT_EQ(fetch(1, 10), (Ranges{{0, 3, 1}}));
 }
 
 TEST_F(SharePartitionTest, StartOffsetPassesOnlyCompleteRecords) {

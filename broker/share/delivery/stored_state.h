@@ -29,7 +29,9 @@ struct Progress {
   };
   Stage stage = Stage::kAvailable;
   int16_t delivery_count = 0;
-  int64_t retry_at_ms = 0;         // with kAvailable: the wall time at which the backoff ends
+  // With kAvailable: the wall time at which the backoff ends. Without a delivery, it is the time of
+  // a mark (delivery_delay.h).
+  int64_t retry_at_ms = 0;
   Cause cause = Cause::kRejected;  // with kArchiving
 
   friend auto operator<=>(const Progress&, const Progress&) = default;

@@ -8,6 +8,7 @@
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "common/probe.h"
+#include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
 
 namespace barnabas::share {
@@ -63,13 +64,26 @@ void PartitionRunner::settings_changed() {
 void PartitionRunner::refresh_settings() {
   const api::Services& services = links_->services();
   metadata::ShareGroupSettings settings;
+  bool outlasts_retention = false;
   services.session.with_image([&](const metadata::Image& image) {
     settings = metadata::share_group_settings(image, key_.group, services.options.self,
                                               services.options.topic_defaults);
+    if (settings.delivery_delay.count() == 0) return;
+    const auto topic = metadata::topic_settings(image, replica_->topic(), services.options.self);
+    outlasts_retention = topic.deletes && topic.retention_ms >= 0 &&
+                         topic.retention_ms <= settings.delivery_delay.count();
   });
+  delays_.store(settings.delivery_delay.count() > 0, std::memory_order_relaxed);
+  static LogLimit limit(std::chrono::seconds(10));
+  if (outlasts_retention && limit.admit(loop_.now()).has_value()) {
+    LOG(WARNING) << "retention.ms of " << replica_->topic()
+                 << " does not exceed share.delivery.delay.ms of share group "
+                 << escape_text(key_.group) << ", so records can be deleted before their delivery";
+  }
   MutexLock lock(mutex_);
   if (std::exchange(settings_, settings) == settings || active_ == nullptr) return;
   active_->partition.configure(std::move(settings));
+  update_charge();
   after_change();
 }
 
@@ -123,6 +137,8 @@ void PartitionRunner::add_facts(DeliveryFacts& facts) const {
   facts.counters.add(active_->partition.counters());
   facts.acquired += active_->partition.count(Phase::kAcquired);
   facts.waiting += active_->partition.count(Phase::kWaiting);
+  facts.look_ahead += active_->partition.look_ahead_size();
+  if (active_->held.records > 0) ++facts.held[key_.group];
 }
 
 // ---- Loading ----
@@ -247,7 +263,7 @@ Instant PartitionRunner::next_event() const {
   const bool has_letters = !active_->writing && active_->partition.count(Phase::kArchiving) > 0;
   return std::min({active_->partition.next_deadline().value_or(Instant::max()),
                    active_->writer.due().value_or(Instant::max()),
-                   has_letters ? active_->retry_at : Instant::max()});
+                   has_letters ? active_->retry_at : Instant::max(), next_held_check()});
 }
 
 void PartitionRunner::after_change() {
@@ -275,6 +291,11 @@ void PartitionRunner::step() {
     active.partition.tick(time);
     after_change();
     step_posted_ = false;
+    if (next_held_check() <= time.steady) {
+      active.held_check_at = time.steady + kHeldKeyInterval;
+      const kafka::HeldKey before = std::exchange(active.held, active.partition.held_key());
+      if (before.records + active.held.records > 0) active.writer.request();
+    }
     if (auto write = active.writer.take(active.partition.start(), time.steady)) {
       command.emplace(Command::Kind::kWrite, key_);
       command->state_epoch = active.state_epoch;
@@ -282,6 +303,7 @@ void PartitionRunner::step() {
       command->start = write->start;
       command->batches = std::move(write->batches);
       command->dead_letter_error = active.error;
+      command->held = active.held;
       written = while_current([id = write->id](PartitionRunner& self, const Result& result) {
         self.write_returned(id, result.error);
       });
@@ -333,6 +355,7 @@ void PartitionRunner::write_returned(StateWriter::WriteId id, ErrorCode error) {
     return after_change();
   }
   active.partition.stored(active.writer.succeeded(id));
+  update_charge();
   for (auto& acks = active.acks; !acks.empty() && acks.front().write <= id; acks.pop_front()) {
     acks.front().loop->post(
         [done = std::move(acks.front().done)]() mutable { done(ErrorCode::kNone); });
@@ -376,6 +399,38 @@ void PartitionRunner::dead_letters_returned(DeadLetterOutcome outcome) {
   outcome.error.resize(std::min(outcome.error.size(), kafka::kMaxDeadLetterErrorBytes));
   if (std::exchange(active.error, outcome.error) != outcome.error) active.writer.request();
   after_change();
+}
+
+// ---- The look-ahead ----
+
+void PartitionRunner::start_scan(ScanJob job) {
+  active_->scanning = true;
+  const auto scan = std::make_shared<KeyScan>();
+  Task done = while_current([scan](PartitionRunner& self) { self.scan_returned(*scan); });
+  loop_.post([links = links_, scan, job = std::move(job), done = std::move(done)]() mutable {
+    links->off_loop([scan, job = std::move(job)] { *scan = scan_keys(job); }, std::move(done));
+  });
+}
+
+void PartitionRunner::scan_returned(const KeyScan& scan) {
+  MutexLock lock(mutex_);
+  if (active_ == nullptr) return;
+  active_->scanning = false;
+  active_->partition.look_ahead(scan);
+  update_charge();
+  wake_all();
+  after_change();
+}
+
+void PartitionRunner::update_charge() {
+  if (!active_->charge.has_value() || active_->scanning) return;
+  active_->charge->set(static_cast<size_t>(active_->partition.look_ahead_size()) *
+                       KeyOrder::kBytesPerRecord);
+}
+
+Instant PartitionRunner::next_held_check() const {
+  const bool needed = active_->held.records > 0 || active_->partition.look_ahead_is_crowded();
+  return needed ? active_->held_check_at : Instant::max();
 }
 
 }  // namespace barnabas::share

@@ -18,6 +18,7 @@
 
 #include <atomic>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -29,8 +30,10 @@
 #include "broker/share/delivery/state_writer.h"
 #include "broker/share/delivery/timed_out_acks.h"
 #include "broker/share/service/dead_letter_writer.h"
+#include "broker/share/service/key_scan.h"
 #include "broker/share/service/links.h"
 #include "common/backoff.h"
+#include "common/limits/memory_budget.h"
 #include "common/mutex.h"
 
 namespace barnabas::share {
@@ -44,6 +47,8 @@ struct DeliveryFacts {
   int64_t failed_writes = 0;
   int64_t sessions = 0;
   int64_t over_limit = 0;
+  int64_t look_ahead = 0;
+  std::map<std::string, int64_t> held;  // by group: the partitions that one key holds back
 };
 
 class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
@@ -54,6 +59,9 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   static constexpr size_t kMaxReadBytes = size_t{8} << 20;
   static constexpr size_t kMaxBatchesPerRead = 4096;
   static constexpr int64_t kMaxDeadLettersPerWrite = 1000;
+  // The records that a look-ahead may hold when the memory budget refuses more.
+  static constexpr int64_t kMinLookAhead = 100;
+  static constexpr Duration kHeldKeyInterval = std::chrono::seconds(2);
 
   PartitionRunner(Key key, LeaderEpoch epoch, std::shared_ptr<partition::Partition> replica,
                   std::shared_ptr<Links> links, std::unique_ptr<Random> random);
@@ -75,7 +83,8 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   struct Plan {
     kafka::ErrorCode load_error = kafka::ErrorCode::kNone;  // may clear while the fetch waits
     std::optional<partition::FetchArgs> read{};             // nullopt: nothing to deliver now
-    uint64_t version = 0;                                   // for watch()
+    bool looks_ahead = false;  // the read is for look_ahead(), not for acquire()
+    uint64_t version = 0;      // for watch()
   };
   // `attached`: when the member's session began to use this runner. A later write must have been
   // confirmed, so that the member gets no records from a state that an operator has reset.
@@ -84,6 +93,9 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // the runner is not active, or must renew its lease first. `received`: when the fetch arrived.
   bool acquire(Acquisition& acquisition, Instant received, Offset from,
                const partition::FetchResult& read, BufferChain& records);
+  // Starts a scan for the keys in the result of a plan's read. Its end wakes the waiters. The first
+  // `user` is charged for the look-ahead.
+  void look_ahead(Offset from, const partition::FetchResult& read, const std::string& user);
   void log_start_moved(Offset log_start);
   // Wakes `waiter` once, when plan() may change. True: it may have already; the waiter is not kept.
   bool watch(uint64_t version, const std::weak_ptr<partition::Waiter>& waiter);
@@ -132,6 +144,12 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     std::optional<Instant> read_wait_began{};
     std::string error{};
     int64_t error_offset = -1;
+    // The look-ahead.
+    bool scanning = false;
+    std::optional<MemoryCharge> charge{};
+    Instant memory_retry_at = Instant::min();
+    kafka::HeldKey held{};
+    Instant held_check_at = Instant::min();
   };
 
   // ---- partition_runner.cc ----
@@ -154,10 +172,16 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   void wake_all() REQUIRES(mutex_);
   void write_returned(StateWriter::WriteId id, kafka::ErrorCode error);
   void dead_letters_returned(DeadLetterOutcome outcome);
+  void start_scan(ScanJob job) REQUIRES(mutex_);
+  void scan_returned(const KeyScan& scan);
+  void update_charge() REQUIRES(mutex_);
+  // Instant::max(): no check is needed.
+  Instant next_held_check() const REQUIRES(mutex_);
 
   // ---- partition_runner_requests.cc ----
   bool confirmed(Instant since) REQUIRES(mutex_);
   bool has_lease(Instant received) REQUIRES(mutex_);
+  std::optional<SharePartition::Read> next_scan() REQUIRES(mutex_);
 
   const Key key_;
   const LeaderEpoch epoch_;
@@ -166,6 +190,7 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   Executor& loop_;
   const std::unique_ptr<Random> random_;
   std::atomic<bool> stopped_{false};
+  std::atomic<bool> delays_{false};  // the group has share.delivery.delay.ms
 
   mutable Mutex mutex_;
   metadata::ShareGroupSettings settings_ GUARDED_BY(mutex_);

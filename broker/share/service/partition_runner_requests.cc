@@ -35,7 +35,8 @@ BatchIndex index_batches(const partition::FetchResult& read) {
     if (!batch.has_value()) break;
     const bool hidden = batch->control() || batch->record_count() <= 0 ||
                         (batch->transactional() && is_aborted(*batch));
-    index.batches.push_back({batch->base_offset().value(), batch->next_offset().value(), !hidden});
+    index.batches.push_back({batch->base_offset().value(), batch->next_offset().value(), !hidden,
+                             batch->max_timestamp()});
     index.positions.push_back(index.positions.back() + batch->size());
   }
   return index;
@@ -75,12 +76,29 @@ bool PartitionRunner::confirmed(Instant since) {
   return false;
 }
 
+std::optional<SharePartition::Read> PartitionRunner::next_scan() {
+  if (active_->scanning) return std::nullopt;
+  if (active_->partition.look_ahead_size() >= kMinLookAhead / 2 &&
+      loop_.now() < active_->memory_retry_at) {
+    active_->fetch_is_held = true;  // the next write may shrink the look-ahead
+    return std::nullopt;
+  }
+  return active_->partition.next_scan();
+}
+
 PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Instant attached) {
+  const bool delays = delays_.load(std::memory_order_relaxed);
+  const Offset log_end = delays ? replica_->view().high_watermark : kNoOffset;
   MutexLock lock(mutex_);
   used_at_ = loop_.now();
   Plan out{.load_error = load_error_, .version = version_};
-  if (active_ == nullptr || !confirmed(attached)) return out;
-  const std::optional<SharePartition::Read> read = active_->partition.next_read(acquisition);
+  if (active_ == nullptr) return out;
+  active_->partition.note_log_end(log_end.value(), used_at_);
+  active_->partition.note_fetch(acquisition.member, used_at_);
+  if (!confirmed(attached)) return out;
+  std::optional<SharePartition::Read> read = active_->partition.next_read(acquisition);
+  out.looks_ahead = !read.has_value();
+  if (out.looks_ahead) read = next_scan();
   if (!read.has_value()) return out;
   partition::FetchArgs& args = out.read.emplace();
   args.offset = Offset{read->from};
@@ -88,7 +106,8 @@ PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Inst
   args.read_committed = settings_.read_committed;
   // A little more than the estimate, because a second read means a copy of both.
   const size_t bytes = static_cast<size_t>(read->offsets) * bytes_per_offset_;
-  args.max_bytes = std::min(bytes + bytes / 16 + bytes_per_batch_, kMaxReadBytes);
+  args.max_bytes = std::min(bytes + bytes / 16 + bytes_per_batch_,
+                            out.looks_ahead ? kMaxScanBytes : kMaxReadBytes);
   return out;
 }
 
@@ -113,6 +132,34 @@ bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset
   }
   slice_batches(read.records, index, std::span(acquisition.ranges).subspan(known), records);
   return true;
+}
+
+void PartitionRunner::look_ahead(Offset from, const partition::FetchResult& read,
+                                 const std::string& user) {
+  ScanJob job{read.records, index_batches(read).batches, from.value()};
+  CHECK(!job.batches.empty()) << "the log has returned a partial batch";
+  MutexLock lock(mutex_);
+  const auto wanted = active_ == nullptr ? std::nullopt : next_scan();
+  if (!wanted.has_value() || wanted->from != job.from) return;
+  Active& active = *active_;
+  job.end = active.partition.due_end(job.from, job.batches, now());
+  after_change();
+  if (job.end <= job.from) return;
+  job.enough = static_cast<size_t>(wanted->offsets);
+  job.most = static_cast<size_t>(std::min(job.end - job.from, SharePartition::kMaxScanRecords));
+  if (!active.charge.has_value()) {
+    active.charge.emplace(links_->services().memory.get(), MemoryUse::kCoordinators, user);
+  }
+  const auto size = static_cast<size_t>(active.partition.look_ahead_size());
+  // room() ends at half of the user's share, which leaves the rest to its groups and offsets.
+  if (job.most * KeyOrder::kBytesPerRecord + job.bytes.size() > active.charge->room()) {
+    active.charge->count_refusal();
+    active.memory_retry_at = loop_.now() + kMaxRetry;
+    if (size >= kMinLookAhead / 2) return;
+    job.most = kMinLookAhead - size;
+  }
+  active.charge->set((size + job.most) * KeyOrder::kBytesPerRecord + job.bytes.size());
+  start_scan(std::move(job));
 }
 
 void PartitionRunner::log_start_moved(Offset log_start) {

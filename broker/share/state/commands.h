@@ -60,6 +60,7 @@ struct Command {
   int64_t start = -1;
   std::vector<StateBatch> batches;
   std::string dead_letter_error;
+  kafka::HeldKey held;
   // Of kRead, by descending epoch. An entry also holds for the epochs up to the previous entry's,
   // and the last one for all lower epochs.
   std::vector<EpochBoundary> boundaries;

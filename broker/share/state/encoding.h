@@ -78,6 +78,7 @@ void add_command(const Command& command, Request& request, Storage& storage) {
     if (!command.dead_letter_error.empty()) {
       out.unknown_tags.add({kShareTag, command.dead_letter_error});
     }
+    kafka::add_held_key(out.unknown_tags, command.held, storage);
   }
 }
 
@@ -95,6 +96,7 @@ std::optional<Command> read_command(Command::Kind kind, std::string_view request
     if (!decode_batches(in.state_batches, command.batches)) return std::nullopt;
     command.dead_letter_error =
         find_share_tag(in.unknown_tags).value_or("").substr(0, kafka::kMaxDeadLetterErrorBytes);
+    command.held = kafka::read_held_key(in.unknown_tags);
   }
   if (kind == Command::Kind::kRead &&
       !decode_boundaries(find_share_tag(in.unknown_tags).value_or(""), command.boundaries)) {

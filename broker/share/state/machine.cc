@@ -200,7 +200,9 @@ Result Machine::run(Command& command, Now now, Effects& effects) {
       if (entry != nullptr) erase(found, now, effects);
       return {};
     case Command::Kind::kSummarize:
-      return entry == nullptr ? Result{} : summarize(*entry, now.wall);
+      if (entry == nullptr) return {};
+      if (now.steady - entry->held_at > kHeldKeyLifetime) entry->held = {};
+      return summarize(*entry, now.wall);
   }
   return {.error = ErrorCode::kInvalidRequest};
 }
@@ -242,6 +244,8 @@ ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effec
   entry.merge(command.start, command.batches);
   CHECK_GE(entry.start(), start_before) << "a write has moved the start offset back";
   entry.dead_letter_error = std::move(command.dead_letter_error);
+  entry.held = command.held;
+  entry.held_at = now.steady;
   ++writes_;
   store(command.key, entry, now, effects);
   return ErrorCode::kNone;
@@ -255,10 +259,12 @@ Result Machine::summarize(const Entry& entry, WallTime now) {
       result.complete += end - first;
     } else if (progress.stage == Progress::Stage::kArchiving) {
       result.status.pending_dead_letters += end - first;
-    } else if (progress.retry_at_ms > now.time_since_epoch().count()) {
+    } else if (progress.delivery_count > 0 &&
+               progress.retry_at_ms > now.time_since_epoch().count()) {
       result.status.waiting += end - first;
     }
   }
+  result.status.held = entry.held;
   if (result.status.pending_dead_letters > 0) {
     result.status.dead_letter_error = entry.dead_letter_error;
   }

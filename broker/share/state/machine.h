@@ -11,6 +11,7 @@
 
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -63,6 +64,8 @@ class Machine final
                                              "share.coordinator.state.topic.replication.factor"};
   // Above what the limits of a share partition allow, and below the size limit of a record.
   static constexpr size_t kMaxRanges = 500'000;
+  // A leader repeats its report of a held key. It stops when it drops the share partition.
+  static constexpr Duration kHeldKeyLifetime = std::chrono::seconds(10);
 
   Machine(Options options, Random& /*random*/) : options_(std::move(options)) {}
 
@@ -90,6 +93,8 @@ class Machine final
     StoredState since_snapshot{};
     size_t update_cost = 0;  // the batches in all updates since the snapshot
     std::string dead_letter_error{};
+    kafka::HeldKey held{};  // not stored
+    Instant held_at{};
 
     int64_t start() const { return started ? state.start() : -1; }
     void merge(int64_t start, const std::vector<StateBatch>& batches);

@@ -77,7 +77,7 @@ class ShareCoordinatorTest : public ::testing::Test {
   Result summary() { return run(Command(Kind::kSummarize, kKey)); }
 
   const std::unique_ptr<Random> random = seeded_random(1);
-  const coordinator::Now now{Instant(), WallTime(std::chrono::milliseconds(1000))};
+  coordinator::Now now{Instant(), WallTime(std::chrono::milliseconds(1000))};
   bool topic_exists = true;
   Log log;
   std::optional<Machine> machine;
@@ -149,6 +149,16 @@ TEST_F(ShareCoordinatorTest, SummarizesRetriesAndBlockedDeadLetters) {
   reload();
   EXPECT_EQ(summary().complete, 10);
   EXPECT_EQ(summary().status, (kafka::ShareStatus{3, 2, "blocked"}));
+}
+
+TEST_F(ShareCoordinatorTest, ForgetsAHeldKeyThatTheLeaderNoLongerReports) {
+  initialize(0);
+  Command command = change(read(1), 0);
+  command.held = {3, 9000};
+  run(command);
+  EXPECT_EQ(summary().status.held, command.held);
+  now.steady += 2 * Machine::kHeldKeyLifetime;
+  EXPECT_EQ(summary().status.held, kafka::HeldKey{});
 }
 
 TEST_F(ShareCoordinatorTest, RefusesInvalidCommandsAndTooManyStates) {

@@ -1,0 +1,147 @@
+// The part of SharePartition that applies share.ordering and share.delivery.delay.ms.
+
+#include <glog/logging.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "broker/share/delivery/share_partition.h"
+
+namespace barnabas::share {
+
+void SharePartition::restart_order_and_delay() {
+  if (settings_.delivery_delay.count() == 0) {
+    delay_.reset();
+  } else {
+    if (delay_ == nullptr) delay_ = std::make_unique<DeliveryDelay>();
+    // Records become due in offset order, so all before the last range have been due.
+    delay_->configure(settings_.delivery_delay, ranges_.all().rbegin()->first);
+  }
+  order_ = settings_.orders_keys ? std::make_unique<KeyOrder>() : nullptr;
+  unstored_before_order_ = order_ == nullptr ? 0 : unstored_ + std::ssize(changes_);
+}
+
+// ---- The delay ----
+
+void SharePartition::note_log_end(int64_t log_end, Instant now) {
+  if (delay_ != nullptr) delay_->note_log_end(log_end, now);
+}
+
+int64_t SharePartition::due_end(int64_t from, std::span<const LogBatch> batches, Now now) {
+  if (delay_ == nullptr) return batches.back().end;
+  if (const auto mark = delay_->advance(from, batches, now)) changes_.push_back(*mark);
+  return std::min(batches.back().end, delay_->end());
+}
+
+// ---- Delivery by key ----
+
+auto SharePartition::next_in_order(int64_t from) const -> std::optional<Range> {
+  const auto ready = order_->next_ready(from);
+  if (!ready.has_value() || unstored_before_order_ > 0) return std::nullopt;
+  const Range range = ranges_.at(ready->first);
+  CHECK(is_acquirable(range.value.phase)) << "offset " << ready->first << " is not ready";
+  return Range{ready->first, std::min(ready->second, range.end), range.value};
+}
+
+void SharePartition::note_fetch(MemberId member, Instant now) {
+  if (order_ == nullptr) return;
+  fetched_at_[member] = now;
+  if (now < next_member_sweep_) return;
+  next_member_sweep_ = now + std::chrono::seconds(1);
+  std::erase_if(fetched_at_, [&](const auto& entry) {
+    return entry.second + settings_.record_lock_duration < now;
+  });
+}
+
+// A lock holds back the record's key, so a member that took all that it asks for would leave the
+// others idle. Two shares are kept for each other member: one to work on, and one to prefetch or
+// to take while its acknowledgements are stored.
+int64_t SharePartition::wanted_by(const Acquisition& acquisition) const {
+  if (order_ == nullptr || fetched_at_.size() <= 1) return acquisition.wanted;
+  const int64_t shares = 2 * std::ssize(fetched_at_) - 1;
+  const int64_t work = std::min<int64_t>(order_->ready_count() + count(Phase::kAcquired),
+                                         settings_.partition_max_record_locks);
+  return std::min(acquisition.wanted, (work + shares - 1) / shares);
+}
+
+void SharePartition::order_stored(std::span<const StateBatch> changes) {
+  bool frees = look_ahead_is_full() || unstored_before_order_ > 0;
+  unstored_before_order_ = std::max<int64_t>(0, unstored_before_order_ - std::ssize(changes));
+  for (const StateBatch& change : changes) {
+    if (change.progress.stage != Progress::Stage::kComplete) continue;
+    frees |= order_->stored(change.first, change.end);
+  }
+  if (frees) ++version_;
+}
+
+// ---- The look-ahead ----
+
+bool SharePartition::look_ahead_is_full() const {
+  return order_->size() >= settings_.partition_max_waiting_records ||
+         order_->ends_with_unknown_key();
+}
+
+int64_t SharePartition::scan_start() const {
+  const int64_t from = std::max(order_->end(), start());
+  const Range range = ranges_.at(from);
+  return range.value.phase == Phase::kDone ? range.end : from;
+}
+
+auto SharePartition::next_scan() const -> std::optional<Read> {
+  // A scan has a fixed cost, so it takes at least this fraction of the limit.
+  constexpr int64_t kScansPerLookAhead = 8;
+  if (order_ == nullptr || look_ahead_is_full()) return std::nullopt;
+  const int64_t from = scan_start();
+  if (delay_ != nullptr && delay_->waits_until().has_value() && from >= delay_->end()) {
+    return std::nullopt;
+  }
+  const int64_t limit = settings_.partition_max_waiting_records;
+  const int64_t wanted = std::max(limit - order_->size(), limit / kScansPerLookAhead);
+  return Read{from, std::min(wanted, kMaxScanRecords)};
+}
+
+// A lock on such an offset may still be released, and the offset must then be ready.
+void SharePartition::look_past(int64_t end) {
+  const int64_t from = order_->end();
+  ranges_.for_each(from, end, [&](const Range& part) {
+    if (part.value.phase != Phase::kAcquired) return;
+    for (int64_t offset = part.first; offset < part.end; ++offset) {
+      order_->add(offset, kNoKey, /*acquirable=*/false);
+    }
+  });
+  order_->extend_to(end);
+}
+
+void SharePartition::look_ahead(const KeyScan& scan) {
+  // The settings may have changed since next_scan().
+  if (order_ == nullptr || scan.from > scan_start() || order_->ends_with_unknown_key() ||
+      (delay_ != nullptr && scan.end > delay_->end())) {
+    return;
+  }
+  const auto skip_to = [&](int64_t end) {
+    skip(order_->end(), end);
+    look_past(end);
+  };
+  for (const auto& [offset, key] : scan.records) {
+    if (offset < order_->end()) continue;
+    skip_to(offset);
+    const Phase state = phase(offset);
+    if (state != Phase::kDone) order_->add(offset, key, is_acquirable(state));
+  }
+  skip_to(scan.end);
+  ++version_;
+}
+
+bool SharePartition::look_ahead_is_crowded() const {
+  return order_ != nullptr && order_->size() >= crowded_size();
+}
+
+kafka::HeldKey SharePartition::held_key() const {
+  if (!look_ahead_is_crowded()) return {};
+  const kafka::HeldKey longest = order_->longest_queue();
+  const bool stalled = look_ahead_is_full() && order_->ready_count() + count(Phase::kAcquired) == 0;
+  return longest.records > 1 && (stalled || longest.records >= crowded_size()) ? longest
+                                                                               : kafka::HeldKey{};
+}
+
+}  // namespace barnabas::share
