@@ -63,7 +63,9 @@ ShareOffsets share_offsets_of(
           .lag = partition.lag,
           .waiting = status.waiting,
           .dead_letters_pending = status.pending_dead_letters,
-          .dead_letter_error = status.dead_letter_error};
+          .dead_letter_error = status.dead_letter_error,
+          .held_records = status.held.records,
+          .held_offset = status.held.offset};
     }
   }
   return out;

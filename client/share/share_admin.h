@@ -46,6 +46,11 @@ struct SharePartitionView {
   int64_t waiting = -1;                // for a retry
   int64_t dead_letters_pending = -1;   // not yet written to the dead letter topic
   std::string dead_letter_error = {};  // why they cannot be written; empty: not blocked
+
+  // With share.ordering=key, the key that holds the partition back.
+  int64_t held_records = 0;                  // 0: there is none
+  int64_t held_offset = -1;                  // of its first unfinished record
+  std::optional<std::string> held_key = {};  // escaped; set by read_held_keys()
 };
 using ShareOffsets = std::map<TopicPartition, SharePartitionView>;
 

@@ -4,6 +4,7 @@
 
 #include "client/operations/group_facts.h"
 #include "client/share/share_admin.h"
+#include "client/share/share_findings.h"
 #include "console/api/group_json.h"
 #include "console/api/lag_order.h"
 #include "console/api/paging.h"
@@ -31,6 +32,24 @@ void add_share_totals(const client::ShareGroupView& view, const client::ShareOff
   const auto blocked = std::ranges::find_if(
       offsets, [](const auto& entry) { return !entry.second.dead_letter_error.empty(); });
   object["dead_letter_error"] = blocked == offsets.end() ? "" : blocked->second.dead_letter_error;
+  object["held_partitions"] = std::ranges::count_if(
+      offsets, [](const auto& entry) { return entry.second.held_records > 0; });
+}
+
+std::vector<std::string> share_warnings(client::WireCluster& brokers, const std::string& group,
+                                        client::ShareOffsets& offsets) {
+  std::vector<std::string> warnings;
+  client::read_held_keys(brokers, offsets);
+  for (const auto& [id, partition] : offsets) {
+    if (partition.held_records == 0 || warnings.size() == client::kMaxHeldKeysRead) continue;
+    warnings.push_back(client::held_text(id, partition));
+  }
+  // Settings need a permission of their own, so they are optional.
+  if (const auto settings = client::ShareAdmin(brokers).settings(group); settings.ok()) {
+    std::ranges::move(client::retention_warnings(brokers, settings.value(), offsets),
+                      std::back_inserter(warnings));
+  }
+  return warnings;
 }
 
 std::vector<Json> share_offset_rows(const client::ShareOffsets& offsets, Paging& paging) {
@@ -126,7 +145,8 @@ client::Result<std::string> describe_share_group(Call& call) {
   Json object{{"group", name},
               {"state", view.state},
               {"epoch", view.epoch},
-              {"coordinator", view.coordinator.id}};
+              {"coordinator", view.coordinator.id},
+              {"warnings", share_warnings(call.brokers, name, offsets.value()[name])}};
   add_share_totals(view, offsets.value()[name], object);
   return paging.json(rows, object);
 }

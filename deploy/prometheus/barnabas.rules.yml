@@ -242,6 +242,17 @@ groups:
             Its failed records are kept, and new deliveries stop at
             share.partition.max.waiting.records. barnabas doctor names the cause.
 
+      - alert: ShareHeldByKey
+        expr: sum by (group) (barnabas_share_held_partitions) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
+          summary: "one key holds back a partition of share group {{ $labels.group }}"
+          description: >-
+            The key's records fill the look-ahead, so later records of other keys wait too.
+            barnabas share describe names the key.
+
       - alert: ShareStateUnavailable
         expr: rate(barnabas_share_state_write_failures_total[2m]) > 0
         for: 5m

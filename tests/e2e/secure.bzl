@@ -30,6 +30,7 @@ NOT_SECURED = [
     "e2e/mirror/mirror_security_test.py",
     "e2e/schemas/registry_security_test.py",
     "e2e/security/",
+    "e2e/shares/share_held_key_test.py",
     # They start no cluster, or start it as a user does and not through the harness.
     "e2e/cli/dev_test.py",
     "e2e/cli/docs_test.py",

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "cli/output/output.h"
+#include "client/share/share_findings.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -29,6 +30,13 @@ std::vector<Advice> advise_share_group(const std::string& group,
                       "barnabas share describe ",
                       shell_quote(group))});
   }
+  for (const auto& [id, partition] : offsets) {
+    if (partition.held_records == 0) continue;
+    out.push_back({absl::StrCat("share group ", group, " has a partition that waits for one key"),
+                   client::held_text(id, partition),
+                   "find out why that record fails or is slow; a larger "
+                   "share.partition.max.waiting.records lets more records pass it"});
+  }
   for (const auto& [code, partitions] : failed) {
     out.push_back({absl::StrCat("the state of share group ", group, " cannot be read for ",
                                 counted(partitions, "partition", "partitions")),
@@ -46,13 +54,28 @@ std::vector<Advice> advise_shares(client::WireCluster& cluster) {
   for (const GroupListing& group : groups.value()) {
     if (names.size() < kMaxShareGroupsChecked) names.insert(group.id);
   }
-  const auto offsets = admin.offsets(names);
+  auto offsets = admin.offsets(names);
   if (!offsets.ok()) {
     return {{"share groups were not checked", offsets.problem().came_back, "barnabas share list"}};
   }
   std::vector<Advice> out;
-  for (const auto& [group, partitions] : offsets.value()) {
+  for (auto& [group, partitions] : offsets.value()) {
+    if (out.size() > kMaxShareAdviceShown) break;
+    client::read_held_keys(cluster, partitions);
     std::ranges::move(advise_share_group(group, partitions), std::back_inserter(out));
+    const auto settings = admin.settings(group);
+    // With a code, this user lacks the permission. Without, each further group would time out.
+    if (!settings.ok() && settings.problem().error_code == 0) {
+      out.push_back({"not all share groups were checked", settings.problem().came_back,
+                     "barnabas share list"});
+      break;
+    }
+    if (!settings.ok()) continue;
+    for (const std::string& warning :
+         client::retention_warnings(cluster, settings.value(), partitions)) {
+      out.push_back({absl::StrCat("share group ", group, " can lose records to retention"), warning,
+                     "raise the topic's retention.ms, or lower the delay"});
+    }
   }
   if (out.size() > kMaxShareAdviceShown || names.size() < groups.value().size()) {
     out.resize(std::min(out.size(), kMaxShareAdviceShown));

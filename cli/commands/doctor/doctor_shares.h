@@ -1,4 +1,5 @@
-// Names the share groups whose dead letters are blocked or whose state is unavailable.
+// Names the share groups whose dead letters are blocked, whose state is unavailable, that one key
+// holds back, or whose delay outlasts a topic's retention.
 
 #pragma once
 

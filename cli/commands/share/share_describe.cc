@@ -9,6 +9,7 @@
 #include "cli/output/json_text.h"
 #include "client/operations/group_facts.h"
 #include "client/operations/share_groups.h"
+#include "client/share/share_findings.h"
 #include "common/escape.h"
 
 namespace barnabas::cli {
@@ -50,7 +51,8 @@ Json summary_json(const ShareGroupView& group, const ShareTotals& totals) {
 }
 
 Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
-                      const std::vector<ConfigValue>& settings) {
+                      const std::vector<ConfigValue>& settings,
+                      const std::vector<std::string>& warnings) {
   std::vector<Json> members, partitions;
   for (const ShareMemberView& member : group.members) {
     members.push_back(client::packed(Json{{"id", member.id},
@@ -61,21 +63,25 @@ Json description_json(const ShareGroupView& group, const ShareOffsets& offsets,
                                           {"assigned", partitions_json(member.assigned)}}));
   }
   for (const auto& [id, partition] : offsets) {
-    partitions.push_back(client::packed(
-        Json{{"topic", id.topic},
-             {"partition", id.partition},
-             {"start_offset", number_or_null(partition.start_offset)},
-             {"lag", number_or_null(partition.lag)},
-             {"waiting", number_or_null(partition.waiting)},
-             {"dead_letters_pending", number_or_null(partition.dead_letters_pending)},
-             {"dead_letter_error", partition.dead_letter_error},
-             {"error_code", partition.code}}));
+    partitions.push_back(client::packed(Json{
+        {"topic", id.topic},
+        {"partition", id.partition},
+        {"start_offset", number_or_null(partition.start_offset)},
+        {"lag", number_or_null(partition.lag)},
+        {"waiting", number_or_null(partition.waiting)},
+        {"dead_letters_pending", number_or_null(partition.dead_letters_pending)},
+        {"dead_letter_error", partition.dead_letter_error},
+        {"held_records", partition.held_records},
+        {"held_offset", number_or_null(partition.held_offset)},
+        {"held_key", partition.held_key.has_value() ? Json(*partition.held_key) : Json(nullptr)},
+        {"error_code", partition.code}}));
   }
   Json own = Json::object();
   for (const ConfigValue& setting : settings) own[setting.key] = setting.value.value_or("");
   Json object = summary_json(group, totals_of(offsets));
   object.update({{"epoch", group.epoch},
                  {"settings", own},
+                 {"warnings", warnings},
                  {"members", members},
                  {"partitions", partitions}});
   return object;
@@ -116,6 +122,9 @@ void print_description(const Output& output, const ShareGroupView& group,
   if (!offsets.empty()) {
     output.out << '\n';
     output.print(partitions);
+  }
+  for (const auto& [id, partition] : offsets) {
+    if (partition.held_records > 0) output.out << client::held_text(id, partition) << '\n';
   }
   for (const std::string& why : blocked) {
     output.note("dead letters are held back: " + escape_text(why));
@@ -173,16 +182,20 @@ int share_describe(const Context& context, const std::string& name) {
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   const auto group = shares.describe(name, absl::StrCat("describe share group ", name));
   if (!group.ok()) return output.fail(group.problem());
-  const auto offsets = shares.offsets(name);
+  auto offsets = shares.offsets(name);
   if (!offsets.ok()) return output.fail(offsets.problem());
+  client::read_held_keys(shares.cluster, offsets.value());
   // Settings need a permission of their own, so they are optional.
   std::vector<ConfigValue> settings;
   if (auto found = shares.admin.settings(name); found.ok()) settings = std::move(found.value());
+  const auto warnings = client::retention_warnings(shares.cluster, settings, offsets.value());
   std::erase_if(settings, [](const ConfigValue& each) { return each.source != kSetOnGroup; });
   if (output.data()) {
-    output.print_data(description_json(group.value(), offsets.value(), settings), "partitions");
+    output.print_data(description_json(group.value(), offsets.value(), settings, warnings),
+                      "partitions");
   } else {
     print_description(output, group.value(), offsets.value(), settings);
+    for (const std::string& warning : warnings) output.note("warning: " + warning);
   }
   return 0;
 }

@@ -30,6 +30,7 @@ import { redriveDialog } from "./redrive.js";
 /** @import {Progress, ShareGroup} from "./share_groups.js" */
 /** @typedef {Progress & {topic: string, partition: number, start_offset: Int64 | null, error: string}} Offset */
 /** @typedef {{id: string, epoch: number, client: string, host: string, assigned: Assignment}} Member */
+/** @typedef {ShareGroup & {warnings: string[]}} Details */
 
 /** @param {Offset[]} rows */
 function offsetsTable(rows) {
@@ -55,12 +56,12 @@ function membersTable(rows) {
 }
 
 /**
- * The settings of retries and dead letters come first.
+ * The settings of order, retries and dead letters come first.
  * @param {Setting[]} all
  */
 function shareSettings(all) {
   /** @param {Setting} setting */
-  const rank = ({ key }) => (/retry|delivery|deadletter/.test(key) ? 0 : 1);
+  const rank = ({ key }) => (/ordering|retry|delivery|deadletter/.test(key) ? 0 : 1);
   return all.filter(({ key }) => !key.startsWith("consumer.")).sort((a, b) => rank(a) - rank(b));
 }
 
@@ -73,7 +74,7 @@ function deadLetterNotice(all) {
   return notice(text, "plain");
 }
 
-/** @param {ShareGroup} group */
+/** @param {Details} group */
 function summaryOf(group) {
   return [
     stats([
@@ -92,6 +93,7 @@ function summaryOf(group) {
         `Dead letters cannot be written, so their records are kept: ${group.dead_letter_error}`,
         "bad",
       ),
+    ...group.warnings.map((text) => notice(`Warning: ${text}.`)),
   ];
 }
 
@@ -107,7 +109,7 @@ export function shareGroupPage(view) {
     call: "share-group",
     params: { group, list: tab.current === "members" ? "members" : "offsets" },
     interval: LAG_POLL_MS,
-    loaded(/** @type {Page<Offset & Member> & ShareGroup} */ data) {
+    loaded(/** @type {Page<Offset & Member> & Details} */ data) {
       members = data.members;
       patch(summary, summaryOf(data));
       lag.add(data.lag);

@@ -6,7 +6,7 @@ import { badge, emptyState, link, pageHeader, stateBadge } from "../lib/widgets.
 /** @import {Page} from "../lib/api.js" */
 /** @import {Amount} from "../lib/format.js" */
 /** @typedef {{lag: Amount, waiting: Amount, dead_letters_pending: Amount}} Progress */
-/** @typedef {Progress & {group: string, state: string, coordinator: number, members: number, partitions: number, dead_letter_error: string}} ShareGroup */
+/** @typedef {Progress & {group: string, state: string, coordinator: number, members: number, partitions: number, dead_letter_error: string, held_partitions: number}} ShareGroup */
 
 /** @param {import("../lib/view.js").View} view */
 export function shareGroupsPage(view) {
@@ -20,6 +20,7 @@ export function shareGroupsPage(view) {
           (row) => [
             stateBadge(row.state),
             row.dead_letter_error && badge("dead letters blocked", "bad"),
+            row.held_partitions > 0 && badge("held by a key", "warn"),
           ],
         ],
         ["Coordinator", ({ coordinator }) => `Broker ${coordinator}`],

@@ -223,7 +223,8 @@ class Metrics(Watched):
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MirrorLagging", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",
             "NodeWarning", "Offline", "QuorumDegraded", "RecordsDamaged", "RecoveryPending", "ReplicationDenied",
-            "SchemaRequestsFailing", "ShareDeadLettersBlocked", "ShareLimitReached", "ShareStateUnavailable",
+            "SchemaRequestsFailing", "ShareDeadLettersBlocked", "ShareHeldByKey",
+            "ShareLimitReached", "ShareStateUnavailable",
             "TierUploadsBehind", "TransactionHanging",
             "TransactionLimitReached", "TransactionMarkersStuck", "UnderMinIsr", "UnderReplicated",
             "UpgradeNotFinalized"])

@@ -613,6 +613,10 @@ tests:
         values: 1x30
       - series: barnabas_share_blocked_partitions{instance="a",group="calm"}
         values: 0 1 0x28
+      - series: barnabas_share_held_partitions{instance="a",group="stuck"}
+        values: 1x30
+      - series: barnabas_share_held_partitions{instance="a",group="calm"}
+        values: 0 1 0x28
       - series: barnabas_share_state_write_failures_total{instance="stuck"}
         values: 0+5x30
       - series: barnabas_share_state_write_failures_total{instance="calm"}
@@ -633,6 +637,17 @@ tests:
               description: >-
                 Its failed records are kept, and new deliveries stop at
                 share.partition.max.waiting.records. barnabas doctor names the cause.
+      - { eval_time: 2m, alertname: ShareHeldByKey, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ShareHeldByKey
+        exp_alerts:
+          - exp_labels: { severity: warning, group: stuck }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#a-share-group-stops-delivering
+              summary: "one key holds back a partition of share group stuck"
+              description: >-
+                The key's records fill the look-ahead, so later records of other keys wait too.
+                barnabas share describe names the key.
       - { eval_time: 2m, alertname: ShareStateUnavailable, exp_alerts: [] }
       - eval_time: 20m
         alertname: ShareStateUnavailable
