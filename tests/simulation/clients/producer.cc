@@ -133,7 +133,10 @@ void Producer::send_batch(const Key& key, Batch& batch, BrokerId leader) {
     options.base_sequence = batch.what.first_sequence;
     kafka::BatchBuilder builder(options);
     const int64_t now = client_.loop().clock().wall().time_since_epoch().count();
-    for (const std::string& value : batch.what.values) builder.append(now, std::nullopt, value);
+    for (const std::string& value : batch.what.values) {
+      builder.append(now, options_.key_of == nullptr ? std::nullopt : options_.key_of(value),
+                     value);
+    }
     batch.bytes = Buffer::own(builder.finish());
   }
   const uint64_t attempt = batch.attempt = ++last_attempt_;

@@ -23,7 +23,9 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -56,6 +58,8 @@ class Producer {
     size_t in_flight_max = 5;
     Duration request_limit = std::chrono::milliseconds(1500);
     int16_t acks = -1;
+    // A record's key, from its value. Null: records have none.
+    std::optional<std::string_view> (*key_of)(std::string_view value) = nullptr;
   };
   Producer(Client& client, Options options, Findings& findings, Acknowledged acknowledged,
            IsBehind is_behind);

@@ -324,6 +324,9 @@ SwarmOptions draw(uint64_t seed) {
   draw_trims(*seeded_random(seed)->fork("trims"), out);
   draw_transactions(*seeded_random(seed)->fork("transactions"), out);
   draw_shares(*seeded_random(seed)->fork("shares"), out);
+  const auto order = seeded_random(seed)->fork("share order");
+  if (order->chance(50)) out.shares.keys = 8 + static_cast<int>(order->below(16));
+  if (order->chance(40)) out.shares.delay_ms = 1 + static_cast<int>(order->below(1500));
   out.majority_first = seeded_random(seed)->fork("healing")->chance(40);
   if (const auto rollback = seeded_random(seed)->fork("rollback"); rollback->chance(25)) {
     out.rollback = rollback->chance(50) ? Rollback::kToStart : Rollback::kToLastTenure;

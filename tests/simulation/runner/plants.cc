@@ -72,7 +72,7 @@ constexpr char kReassignments[] =
 constexpr char kShares[] =
     "faults=power-broker+kill-broker+power-all,between_faults_ms=700,fault_length_ms=500,"
     "sync_us=20000,brokers=3,majority=0," PLAIN
-    ",shares=2,topics=1,partitions=1,producers=0,trims=0";
+    ",shares=2,share_keys=0,share_delay_ms=0,topics=1,partitions=1,producers=0,trims=0";
 
 // A streams group, while its coordinators die.
 constexpr char kStreams[] =

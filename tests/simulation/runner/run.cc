@@ -33,6 +33,18 @@ SwarmOptions with_streams_defaults(SwarmOptions options) {
   return options;
 }
 
+ShareOptions share_options_of(const SwarmOptions& options) {
+  ShareOptions shares = options.shares;
+  const auto level = static_cast<metadata::Level>(options.cluster.level);
+  if (options.cluster.level != 0 && level < metadata::Level::kOrderedShares) {
+    shares.keys = shares.delay_ms = 0;
+  }
+  shares.clocks_are_right = options.cluster.clock_drift_ppm == 0 &&
+                            options.cluster.clock_offset == Duration(0) &&
+                            std::ranges::count(options.faults, Fault::kStepClock) == 0;
+  return shares;
+}
+
 bool has_rollback(const SwarmOptions& options) {
   const auto level = static_cast<metadata::Level>(options.cluster.level);
   return options.rollback != Rollback::kNone &&
@@ -95,7 +107,7 @@ Run::Run(SwarmOptions options)
                       return workload_.is_behind(broker, topic, partition);
                     }),
       risky_writer_(cluster_, options_.workload.risky),
-      shares_(cluster_, options_.shares, findings_,
+      shares_(cluster_, share_options_of(options_), findings_,
               [this](BrokerId broker, const std::string& topic, int32_t partition) {
                 return workload_.is_behind(broker, topic, partition);
               }),

@@ -203,6 +203,10 @@ const std::vector<Setting>& settings() {
        number([](int64_t v, SwarmOptions& o) { o.transactions.writers = static_cast<int>(v); })},
       {"shares", "members; 0: no share group",
        number([](int64_t v, SwarmOptions& o) { o.shares.members = static_cast<int>(v); })},
+      {"share_keys", "0: the share group does not order records",
+       number([](int64_t v, SwarmOptions& o) { o.shares.keys = static_cast<int>(v); })},
+      {"share_delay_ms", "share.delivery.delay.ms",
+       number([](int64_t v, SwarmOptions& o) { o.shares.delay_ms = static_cast<int>(v); })},
       {"streams", "members; 0: no streams group",
        number([](int64_t v, SwarmOptions& o) { o.streams_members = static_cast<int>(v); })},
       {"version_2_percent", "of the transactional programs", number([](int64_t v, SwarmOptions& o) {

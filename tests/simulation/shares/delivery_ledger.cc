@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace barnabas::simulation {
 namespace {
@@ -10,6 +11,8 @@ namespace {
 constexpr char kNeverReturns[] = "I60 a record does not return after a confirmed accept or reject";
 constexpr char kNeverLost[] = "I61 every record is accepted or dead-lettered";
 constexpr char kCounts[] = "I62 delivery counts grow, within the limit";
+constexpr char kKeyOrder[] = "I66 the records of a key are delivered one after the other";
+constexpr char kNotEarly[] = "I67 no record is delivered before its delay has passed";
 
 }  // namespace
 
@@ -27,7 +30,25 @@ DeliveryLedger::Entry& DeliveryLedger::entry(Place place, std::string_view value
   return known;
 }
 
-void DeliveryLedger::produced(Place place, std::string_view value) { entry(place, value); }
+void DeliveryLedger::produced(Place place, std::string_view value,
+                              std::optional<std::string_view> key, Instant due) {
+  Entry& known = entry(place, value);
+  known.due = due;
+  if (!key.has_value()) return;
+  int64_t& last = last_offsets_.try_emplace({place.first, std::string(*key)}, -1).first->second;
+  known.previous = std::exchange(last, place.second);
+}
+
+void DeliveryLedger::check_turn(Place place, Instant fetch_sent, Instant now) {
+  const Entry& known = entries_.at(place);
+  if (now < known.due) report(kNotEarly, place, "was delivered early");
+  if (fetch_sent > known.overtaken_at)
+    report(kKeyOrder, place, "was delivered after its successor");
+  if (known.previous < 0) return;
+  Entry& previous = entries_.at({place.first, known.previous});
+  previous.overtaken_at = std::min(previous.overtaken_at, now);
+  previous.overtaken_without_accept |= previous.accepts == 0;
+}
 
 void DeliveryLedger::delivered(Place place, std::string_view value, int count, Instant fetch_sent) {
   const Entry& known = entry(place, value);
@@ -72,6 +93,9 @@ void DeliveryLedger::dead_letter(Place place, std::string_view value, int count,
 void DeliveryLedger::judge() {
   for (const auto& [place, known] : entries_) {
     if (known.accepts == 0 && !known.dead_letter) report(kNeverLost, place, "is neither");
+    if (known.overtaken_without_accept && !known.dead_letter) {
+      report(kKeyOrder, place, "was not done when its successor was delivered");
+    }
     if (known.accept_confirmed && known.dead_letter) {
       report(kNeverReturns, place, "was accepted, and is a dead letter");
     }

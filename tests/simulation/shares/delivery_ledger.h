@@ -3,11 +3,14 @@
 //   I60  A fetch that is sent after a confirmed accept or reject does not return the record.
 //   I61  Every record is accepted or dead-lettered, and a dead letter has a cause.
 //   I62  A delivery count stays within the limit, and exceeds that of each confirmed release.
+//   I66  With keys, a record is delivered only after the previous one of its key is done.
+//   I67  No record is delivered before the delay has passed.
 
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,8 +28,12 @@ class DeliveryLedger {
   DeliveryLedger(Findings& findings, int delivery_limit)
       : findings_(findings), limit_(delivery_limit) {}
 
-  void produced(Place place, std::string_view value);
+  // In offset order. `key`: only if the group orders by it.
+  void produced(Place place, std::string_view value, std::optional<std::string_view> key,
+                Instant due);
   void delivered(Place place, std::string_view value, int count, Instant fetch_sent);
+  // After delivered(), at the time of the response.
+  void check_turn(Place place, Instant fetch_sent, Instant now);
   void acknowledging(Place place, Outcome outcome);
   // An acknowledgement got INVALID_RECORD_STATE, so it has changed nothing.
   void refused(Place place, Outcome outcome);
@@ -47,6 +54,10 @@ class DeliveryLedger {
     Instant settled_at = Instant::max();
     int released_count = 0;
     Instant released_at{};
+    Instant due = Instant::min();
+    int64_t previous = -1;                  // the offset before it with its key
+    Instant overtaken_at = Instant::max();  // the first delivery of the next one with its key
+    bool overtaken_without_accept = false;  // so it must have failed for good
   };
 
   Entry& entry(Place place, std::string_view value);
@@ -55,6 +66,7 @@ class DeliveryLedger {
   Findings& findings_;
   const int limit_;
   std::map<Place, Entry> entries_;
+  std::map<std::pair<int32_t, std::string>, int64_t> last_offsets_;  // by partition and key
   uint64_t confirmations_ = 0;
 };
 

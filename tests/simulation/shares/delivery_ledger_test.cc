@@ -56,6 +56,31 @@ TEST_F(DeliveryLedgerTest, AConfirmedAcceptRulesOutADeadLetter) {
   EXPECT_EQ(violated(), "I60");
 }
 
+TEST_F(DeliveryLedgerTest, ARecordMustNotOvertakeTheOneBeforeItWithItsKey) {
+  ledger.produced(place, "v", "k", at(0));
+  ledger.produced({0, 9}, "w", "k", at(0));
+  ledger.check_turn({0, 9}, at(2), at(3));
+  ledger.acknowledging(place, kAccept);
+  ledger.judge();
+  EXPECT_EQ(violated(), "I66");
+}
+
+TEST_F(DeliveryLedgerTest, ARecordMustNotReturnAfterItsSuccessor) {
+  ledger.produced(place, "v", "k", at(0));
+  ledger.produced({0, 9}, "w", "k", at(0));
+  ledger.acknowledging(place, kAccept);
+  ledger.check_turn({0, 9}, at(2), at(3));
+  EXPECT_EQ(violated(), "");
+  ledger.check_turn(place, at(4), at(5));
+  EXPECT_EQ(violated(), "I66");
+}
+
+TEST_F(DeliveryLedgerTest, ARecordMustNotComeBeforeItIsDue) {
+  ledger.produced(place, "v", std::nullopt, at(5));
+  ledger.check_turn(place, at(3), at(4));
+  EXPECT_EQ(violated(), "I67");
+}
+
 TEST_F(DeliveryLedgerTest, CountExceedsThatOfAConfirmedRelease) {
   ledger.confirmed(place, kRelease, 1, at(2));
   ledger.delivered(place, "v", 1, at(3));

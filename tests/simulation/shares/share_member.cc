@@ -213,6 +213,7 @@ void ShareMember::process(Session& session, const kafka::ShareFetchResponse::Par
     for (int64_t offset = range.first_offset; offset <= range.last_offset; ++offset) {
       const DeliveryLedger::Place place{data.partition_index, offset};
       ledger_.delivered(place, values[offset], range.delivery_count, sent);
+      ledger_.check_turn(place, sent, client_->loop().now());
       const uint64_t draw = client_->random().below(100);
       if (draw < 3) continue;  // its lock expires
       const bool poison = offset % 11 == 5;

@@ -18,6 +18,12 @@ constexpr char kDeadLetterTopic[] = "dlq.queue";
 constexpr Duration kSharesLimit = std::chrono::seconds(2);
 constexpr Duration kSharesPause = std::chrono::milliseconds(100);
 
+// A value is "KEY=job N", or "job N" without a key.
+std::optional<std::string_view> key_of_job(std::string_view value) {
+  const size_t end = value.find('=');
+  return end == std::string_view::npos ? std::nullopt : std::optional(value.substr(0, end));
+}
+
 void record_dead_letter(const kafka::RecordView& record, DeliveryLedger& ledger) {
   namespace names = kafka::dead_letter;
   std::map<std::string_view, std::string> headers;
@@ -61,7 +67,7 @@ void Shares::start() {
 void Shares::configure(size_t step) {
   constexpr int8_t kBrokerResource = 4;
   constexpr int8_t kGroupResource = 32;
-  const std::vector<std::map<std::string, std::string>> steps = {
+  std::vector<std::map<std::string, std::string>> steps = {
       {{"group.share.min.record.lock.duration.ms", "1000"}},
       {{"share.record.lock.duration.ms", "1000"},
        {"share.auto.offset.reset", "earliest"},
@@ -71,6 +77,9 @@ void Shares::configure(size_t step) {
        {"share.retry.backoff.max.ms", "500"},
        {"errors.deadletterqueue.topic.name", kDeadLetterTopic},
        {"errors.deadletterqueue.copy.record.enable", "true"}}};
+  if (options_.keys > 0) steps[1]["share.ordering"] = "key";
+  if (options_.delay_ms > 0)
+    steps[1]["share.delivery.delay.ms"] = std::to_string(options_.delay_ms);
   if (step == steps.size()) return begin_work();
   kafka::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
@@ -99,8 +108,8 @@ void Shares::begin_work() {
   admin_->create(jobs, [this](Uuid, bool) {
     producer_client_ = new_client();
     producer_ = std::make_unique<Producer>(
-        *producer_client_, Producer::Options(), findings_, [](const ProducedBatch&, Offset) {},
-        is_behind_);
+        *producer_client_, Producer::Options{.key_of = key_of_job}, findings_,
+        [](const ProducedBatch&, Offset) {}, is_behind_);
     produce();
     for (int i = 0; i < options_.members; ++i) {
       members_.push_back(
@@ -128,11 +137,18 @@ void Shares::produce() {
     std::vector<std::string> values(1 + random_->below(5));
     for (std::string& value : values) {
       value = absl::StrCat("job ", random_->next());
-      ledger_.produced({static_cast<int32_t>(partition), produced_[partition]++}, value);
+      if (options_.keys > 0 && random_->chance(90)) {
+        value = absl::StrCat(random_->below(static_cast<uint64_t>(options_.keys)), "=", value);
+      }
+      // Timestamps are cut to milliseconds.
+      const Instant due = loop_->now() + std::chrono::milliseconds(options_.delay_ms - 2);
+      ledger_.produced({static_cast<int32_t>(partition), produced_[partition]++}, value,
+                       key_of_job(value), options_.clocks_are_right ? due : Instant::min());
     }
     producer_->send(ShareMember::kTopic, static_cast<int32_t>(partition), std::move(values));
   }
-  const auto spread = 2 * static_cast<uint64_t>(options_.pause.count());
+  // An ordered group is slower, and must catch up before the run ends.
+  const auto spread = (options_.keys > 0 ? 8 : 2) * static_cast<uint64_t>(options_.pause.count());
   loop_->after(Duration(1 + random_->below(spread)), [this] { produce(); });
 }
 

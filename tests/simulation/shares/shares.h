@@ -19,6 +19,9 @@ struct ShareOptions {
   int partitions = 2;
   int delivery_limit = 3;
   int backoff_ms = 0;
+  int keys = 0;  // 0: the group does not order records
+  int delay_ms = 0;
+  bool clocks_are_right = true;                    // otherwise a record may be early
   Duration pause = std::chrono::milliseconds(40);  // between batches, on average
 };
 
