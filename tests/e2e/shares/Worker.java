@@ -1,4 +1,4 @@
-// Runs two share consumers, as delivery_test.py describes: Worker BOOTSTRAP TOPIC GROUP. A third
+// Runs two share consumers, as workercase.py describes: Worker BOOTSTRAP TOPIC GROUP. A third
 // one, in the group GROUP-implicit, acknowledges implicitly and prints "implicit VALUE".
 
 import java.io.FileReader;

@@ -1,79 +1,16 @@
-"""Delivery to share groups, with unmodified clients: Java's KafkaShareConsumer and franz-go.
+"""Delivery to share groups, with unmodified clients: Java's KafkaShareConsumer and franz-go (see workercase.py)."""
 
-A worker program runs two members, one in each acquire mode. A record's value says what they do with it:
-
-    bad...      reject
-    poison...   release
-    flaky...    release twice, then accept
-    slow...     renew the lock for four seconds, then accept
-    any other   accept
-
-After each acknowledgement they print "VALUE DELIVERY_COUNT RECEIVED_MS CONFIRMED".
-"""
-
-import collections
-import os
-import subprocess
-import threading
 import time
 
 import confluent_kafka
 import fetched
 import harness
-from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
-from harness import wait_until
+from workercase import Worker, WorkerTest
 
 BACKOFF_MS = 300
 
 
-class Worker:
-    def __init__(self, command):
-        self.lines = []
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-        self.reader = threading.Thread(target=lambda: self.lines.extend(map(str.split, self.process.stdout)))
-        self.reader.start()
-
-    def stop(self):
-        self.process.kill()
-        self.process.wait()
-        self.reader.join()
-        self.process.stdout.close()
-
-    def wait(self, what, condition):
-        wait_until(what, lambda: self.process.poll() is not None or condition(), 90)
-        assert self.process.poll() is None, "the worker has exited"
-
-    def deliveries(self):
-        """By value: the count and time of each delivery whose acknowledgement was confirmed."""
-        out = collections.defaultdict(list)
-        for value, *rest in list(self.lines):
-            if rest[-1] == "true":
-                out[value].append((int(rest[0]), int(rest[1])))
-        return {value: sorted(seen) for value, seen in out.items()}
-
-    def counts(self):
-        return {value: [count for count, _ in seen] for value, seen in self.deliveries().items()}
-
-
-class Delivery(harness.ClusterTest):
-    controllers = 1
-    settings = {"offsets.topic.num.partitions": 2, "transaction.state.log.num.partitions": 2,
-                "share.coordinator.state.topic.num.partitions": 3, "group.share.min.record.lock.duration.ms": 1000,
-                "group.share.min.heartbeat.interval.ms": 300, "group.share.heartbeat.interval.ms": 300,
-                # An acknowledgement that meets a leader change may take effect without being confirmed.
-                "auto.leader.rebalance.enable": "false"}
-
-    def client(self, **settings):
-        return {"bootstrap.servers": self.cluster.bootstrap, "log_level": 0, "reconnect.backoff.max.ms": 300,
-                **{key.replace("_", "."): value for key, value in settings.items()}}
-
-    def configure(self, group, settings):
-        entries = [ConfigEntry(key, str(value), incremental_operation=AlterConfigOpType.SET)
-                   for key, value in settings.items()]
-        admin = AdminClient(self.client())
-        resource = ConfigResource(ResourceType.GROUP, group, incremental_configs=entries)
-        admin.incremental_alter_configs([resource])[resource].result(30)
-
+class Delivery(WorkerTest):
     def send(self, producer, topic, values):
         for number, value in enumerate(values):
             producer.produce(topic, value, key=f"key-{value}", partition=number % 3, headers={"trace": value})
@@ -151,7 +88,7 @@ class Delivery(harness.ClusterTest):
 
     @fetched.needs("goclient")
     def test_franz_go(self):
-        self.check_delivery("go", [f"{fetched.HOME}/goclient", "franz-go", "share", self.cluster.bootstrap, "go", "go"])
+        self.check_delivery("go", self.franz_go("go"))
 
     @fetched.needs("java")
     def test_java(self):
@@ -161,11 +98,7 @@ class Delivery(harness.ClusterTest):
             worker.wait("the implicit group has all records", lambda: len(received()) >= len(committed))
             self.assertEqual(received(), sorted(committed))
 
-        self.check_delivery("java", [
-            "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx256m",
-            "-cp", f"{fetched.HOME}/java/*",
-            os.path.join(os.path.dirname(__file__), "Worker.java"), self.cluster.bootstrap, "java", "java"],
-            implicit_group_gets_each_record_once)
+        self.check_delivery("java", self.java("java"), implicit_group_gets_each_record_once)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import harness
 from confluent_kafka import TopicPartition
 from datapath import EARLIEST, EARLIEST_LOCAL, LATEST, MAX_TIMESTAMP
 from harness import wait_until
-from tiercase import EARLIEST_PENDING_UPLOAD, LATEST_TIERED, SECONDS, TierTest, time_of, value_of
+from tiercase import BATCH_RECORDS, EARLIEST_PENDING_UPLOAD, LATEST_TIERED, SECONDS, TierTest, time_of, value_of
 
 
 class Reads(TierTest):
@@ -108,6 +108,38 @@ class Reads(TierTest):
 
         wait_until("80 records are delivered", has_all, SECONDS)
         self.assertEqual(values, [value_of(n) for n in (*range(40), *range(80, 120))])
+
+    def test_a_share_group_keeps_the_order_of_each_key_across_the_tiers(self):
+        topic, keys, count = self.topic("ordered"), 7, 100
+        producer = topic.producer()
+        for number in range(count):
+            producer.produce("ordered", value_of(number), str(number % keys), partition=0, timestamp=time_of(number))
+            if number % BATCH_RECORDS == BATCH_RECORDS - 1:
+                self.assertEqual(producer.flush(SECONDS), 0)
+        topic.wait_tiered()
+        self.run_cli("config", "set", "--group", "ordered", "share.auto.offset.reset=earliest", "share.ordering=key",
+                     "share.delivery.delay.ms=60000")  # the records are an hour old
+        consumer = confluent_kafka.ShareConsumer({**topic.config, "group.id": "ordered", "fetch.wait.max.ms": 50,
+                                                  "share.acknowledgement.mode": "explicit"})
+        self.addCleanup(consumer.close)
+        consumer.subscribe(["ordered"])
+        polls, accepted = [], []
+
+        def has_all():
+            messages = [message for message in consumer.poll(0.1) if not message.error()]
+            polls.append([message.key() for message in messages])
+            for message in messages:
+                if message.offset() % 10 == 0 and message.delivery_count() == 1:
+                    consumer.acknowledge(message, confluent_kafka.AcknowledgeType.RELEASE)
+                else:
+                    consumer.acknowledge(message, confluent_kafka.AcknowledgeType.ACCEPT)
+                    accepted.append(message.offset())
+            return len(accepted) >= count
+
+        wait_until(f"{count} records are accepted", has_all, SECONDS)
+        self.assertEqual([poll for poll in polls if len(set(poll)) < len(poll)], [])
+        for key in range(keys):
+            self.assertEqual([offset for offset in accepted if offset % keys == key], list(range(key, count, keys)))
 
     def test_dead_letters_wait_for_their_tiered_records_without_an_error(self):
         self.topic("rejected").fill_and_tier(0, 100)
