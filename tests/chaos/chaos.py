@@ -110,8 +110,9 @@ def make_plan(options: argparse.Namespace) -> Plan:
     words += ["--mirror"] if options.mirror else []
     words += ["--bin", options.bin] if options.bin else []
     chosen = choose("fault", options.faults, faults.load())
-    return Plan(options.minutes * 60, options.seed, chosen,
-                choose("workload", options.workloads, workloads.load()), options.rate,
+    variants = [workload.for_seed(options.seed) if workload.for_seed else workload
+                for workload in choose("workload", options.workloads, workloads.load())]
+    return Plan(options.minutes * 60, options.seed, chosen, variants, options.rate,
                 dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)),
                 options.network_threads, options.secure, options.disks or max(fault.min_disks for fault in chosen),
                 options.mirror)

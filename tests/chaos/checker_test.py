@@ -21,7 +21,9 @@ from history import (
     DELIVERED,
     DRAINED,
     FAIL,
+    HELD,
     READ,
+    RECEIVED,
     SEND,
     STABLE,
     TRIM_SENT,
@@ -347,6 +349,65 @@ class Shares(HistoryTest):
     def test_a_confirmed_accept_is_final(self):
         for kind in (DELIVERED, DEAD_LETTER, ACCEPT_CONFIRMED):
             self.assertEqual(self.verdict(DELIVERED, ACCEPT_SENT, ACCEPT_CONFIRMED, kind), {"returned after accept": 1})
+
+
+class KeyOrder(HistoryTest):
+    """A step is a member, an operation and an offset."""
+
+    @staticmethod
+    def gets(member, offset):
+        return [(member, DELIVERED, offset), (member, RECEIVED, offset)]
+
+    @staticmethod
+    def accepts(member, offset):
+        return [(member, HELD, offset), (member, ACCEPT_SENT, offset), (member, ACCEPT_CONFIRMED, offset)]
+
+    def verdict(self, steps, keys=(7, 7), key_ordered=True):
+        self.begin(shared=True, key_ordered=key_ordered)
+        values = [100 + offset for offset in range(len(keys))]
+        for offset, key in enumerate(keys):
+            self.send(values[offset], offset=offset, key=key)
+        for member, kind, offset in steps:
+            self.add(member, kind, values[offset], offset)
+        self.finish(values)
+        self.add("a", ACCEPT_CONFIRMED, LAST, LAST)
+        self.add("settler", DRAINED, offset=0)
+        return dict(self.check().counts)
+
+    def test_legal_histories_are_clean(self):
+        gets, accepts = self.gets, self.accepts
+        for name, steps in {
+            "in order": gets("a", 0) + accepts("a", 0) + gets("b", 1),
+            "a retry": gets("a", 0) + gets("b", 0) + accepts("b", 0) + gets("a", 1),
+            "a waiting fetch": [("b", DELIVERED, 1), *gets("a", 0), *accepts("a", 0), ("b", RECEIVED, 1)],
+            "a late confirmation": gets("a", 0) + accepts("a", 0)[:2] + gets("b", 1) + accepts("a", 0)[2:],
+            "a lost confirmation": [*gets("a", 0), ("a", ACCEPT_SENT, 0), *gets("b", 1)],
+            "a lost accept": [*gets("a", 0), ("a", ACCEPT_SENT, 0), *gets("b", 0), *accepts("b", 0), *gets("b", 1)],
+            "an expired lock": [*gets("a", 0), *gets("b", 0), *accepts("b", 0), *gets("b", 1), ("a", ACCEPT_SENT, 0)],
+            "a late response": [("a", DELIVERED, 0), *gets("b", 0), *accepts("b", 0), *gets("b", 1),
+                                ("a", RECEIVED, 0)],
+            "only lost responses": [*gets("b", 1), ("settler", DEAD_LETTER, 0)],
+        }.items():
+            self.assertEqual(self.verdict(steps), {}, name)
+
+    def test_a_record_must_wait_for_the_earlier_one(self):
+        gets, accepts = self.gets, self.accepts
+        for name, steps in {
+            "reversed": gets("a", 1) + gets("a", 0),
+            "two members at once": gets("a", 0) + gets("b", 1) + accepts("a", 0),
+            "one poll": [("a", DELIVERED, 0), *gets("a", 1), ("a", RECEIVED, 0), *accepts("a", 0)],
+            "before a retry": gets("a", 0) + gets("a", 1) + gets("b", 0),
+            "before a reject": [*gets("a", 0), *gets("b", 1), ("a", HELD, 0)],
+            "an accept that a new leader forgot": [*gets("a", 0), ("a", ACCEPT_SENT, 0), *gets("b", 1), *gets("a", 0)],
+            "only its first delivery is early": gets("b", 1) + gets("a", 0) + accepts("a", 0) + gets("b", 1),
+        }.items():
+            self.assertEqual(self.verdict(steps), {"out of key order": 1}, name)
+            self.assertEqual(self.verdict(steps, keys=(7, 8)), {}, name)
+            self.assertEqual(self.verdict(steps, key_ordered=False), {}, name)
+
+    def test_every_earlier_record_of_the_key_counts(self):
+        self.assertEqual(self.verdict(self.gets("a", 3) + self.gets("a", 0), keys=(7, 8, 7, 7)),
+                         {"out of key order": 1})
 
 
 class Cluster(HistoryTest):

@@ -45,6 +45,8 @@ ACCEPT_CONFIRMED = 18
 DEAD_LETTER = 19  # partition and offset: those of the original
 DRAINED = 20  # at the end of the run. offset: the share group was given time to finish all records before it
 TRIM_SENT = 21  # the records below the offset may be deleted from now on
+RECEIVED = 22  # by a share group's member. time: the latest at which the broker can have delivered the record
+HELD = 23  # an accept or reject was confirmed. time: before it was sent, so the record was not yet done
 
 CORRUPT = -2
 # Client names with a special meaning. A probe reads only a part of a partition.
@@ -73,6 +75,7 @@ class Guarantee:
     group: bool = False  # a consumer group commits offsets
     transactional: bool = False  # the records and the offset of a transaction are committed together, or not at all
     shared: bool = False  # a share group accepts or dead-letters each record, and a confirmed accept is final
+    key_ordered: bool = False  # the share group gets a record only when every earlier record with its key is done
     tiered: bool = False  # the object store alone has every record that was uploaded
     copied: bool = False  # a streams group copies the records from another topic, which acknowledged them
 

@@ -142,7 +142,8 @@ def write_gaps(history: History, timeline: Timeline) -> str:
 def promises(guarantee: Guarantee) -> str:
     unique = "no duplicates outside faults" if guarantee.resends else "no duplicates"
     names = {"no loss": guarantee.durable, unique: guarantee.unique, "order": guarantee.ordered,
-             "commits": guarantee.group, "atomicity": guarantee.transactional, "final accepts": guarantee.shared}
+             "commits": guarantee.group, "atomicity": guarantee.transactional, "final accepts": guarantee.shared,
+             "key order": guarantee.key_ordered}
     return ", ".join(name for name, promised in names.items() if promised)
 
 

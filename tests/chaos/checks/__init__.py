@@ -2,7 +2,7 @@
 
 from history import History
 
-from checks import cluster, commits, mirror, records, replicas, schemas, shares, transactions, witness
+from checks import cluster, commits, key_order, mirror, records, replicas, schemas, shares, transactions, witness
 from checks.findings import Findings
 
 
@@ -13,6 +13,7 @@ def check(history: History) -> Findings:
         commits.check(history, topic, findings)
         transactions.check(history, topic, ends, findings)
         shares.check(history, topic, findings)
+        key_order.check(history, topic, findings)
         replicas.check(history, topic, ends, findings)
         cluster.check_progress(history, topic, ends, findings)
     replicas.check_compacted(history, findings)

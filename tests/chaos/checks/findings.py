@@ -19,6 +19,7 @@ ANOMALIES = {
     "stuck last stable offset": "A transaction stayed open long after its timeout.",
     "unfinished record": "A share group neither accepted a record nor wrote its dead letter.",
     "returned after accept": "A record was delivered again or dead-lettered after its accept was confirmed.",
+    "out of key order": "A share group got a record before an earlier record with its key was done.",
     "diverged replicas": "Two replicas differ below the high watermark.",
     "lost metadata change": "A topic or a broker key is not in the state of its last acknowledged change.",
     "outlived its topic": "A recreated topic has a record or a committed offset of the deleted one.",

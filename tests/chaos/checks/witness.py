@@ -1,10 +1,23 @@
 """Completes each example with the operations on its records and the faults around them."""
 
-from history import ACCEPT_CONFIRMED, ACK, DELIVERED, FAIL, READ, SEND, UNKNOWN, History, operations, value_name
+from history import (
+    ACCEPT_CONFIRMED,
+    ACK,
+    DELIVERED,
+    FAIL,
+    HELD,
+    READ,
+    RECEIVED,
+    SEND,
+    UNKNOWN,
+    History,
+    operations,
+    value_name,
+)
 
 from checks.findings import Findings
 
-MAX_STEPS = 12
+MAX_STEPS = 24
 MAX_FAULTS = 3
 RECENT_NS = 5 * 10**9
 PHRASES = {
@@ -14,6 +27,8 @@ PHRASES = {
     UNKNOWN: "got error {detail} for {record}: outcome unknown",
     READ: "read {record} at offset {offset}",
     DELIVERED: "began to wait for delivery {detail} of {record}",
+    RECEIVED: "received {record}",
+    HELD: "still had the lock on {record}",
     ACCEPT_CONFIRMED: "got the confirmation of its accept of {record}",
 }
 

@@ -1,9 +1,11 @@
 """A share group with retries and a dead letter topic.
 
 The members accept most records, release some once, reject some, and release others until their deliveries are used up.
-One member regularly holds its records beyond their locks, and then rejoins.
+One member regularly holds its records beyond their locks, and then rejoins. The seed decides whether the group keeps
+each key in order, and whether it has a delivery delay.
 """
 
+import dataclasses
 import math
 import time
 
@@ -17,6 +19,7 @@ from workloads import Workload
 NAME, DEAD_LETTERS = "share", "dlq.share"
 REJECT_EVERY, POISON_EVERY, RETRY_EVERY = 47, 101, 13
 LOCK_SECONDS = 3
+DELAY_MS = 200
 MEMBERSHIP_SECONDS = 15
 COMMIT_SECONDS = 5
 IDLE_SECONDS = 60
@@ -24,10 +27,9 @@ SETUP = [
     ["config", "set", "--cluster", "group.share.heartbeat.interval.ms=500", "group.share.session.timeout.ms=6000",
      f"group.share.record.lock.duration.ms={LOCK_SECONDS * 1000}"],
     ["topic", "create", DEAD_LETTERS, "-p", "1", "-r", "3", "-c", "errors.deadletterqueue.group.enable=true"],
-    ["config", "set", "--group", NAME, "share.auto.offset.reset=earliest", "share.delivery.count.limit=4",
-     "share.retry.backoff.ms=100", f"errors.deadletterqueue.topic.name={DEAD_LETTERS}",
-     "errors.deadletterqueue.copy.record.enable=true"],
 ]
+GROUP_SETTINGS = ["share.auto.offset.reset=earliest", "share.delivery.count.limit=4", "share.retry.backoff.ms=100",
+                  f"errors.deadletterqueue.topic.name={DEAD_LETTERS}", "errors.deadletterqueue.copy.record.enable=true"]
 
 
 def outcome_of(value: int, delivery_count: int) -> AcknowledgeType:
@@ -58,31 +60,36 @@ class Member:
             return []
         if not messages:
             return []
+        received = time.monotonic_ns()
         self.context.stopping.wait(hold_seconds)
-        accepted = [record for message in messages if (record := self.acknowledge(message))]
+        acknowledging = time.monotonic_ns()
+        outcomes = [self.acknowledge(message, received) for message in messages]
         self.writer.flush()
         try:
             results = self.consumer.commit_sync(COMMIT_SECONDS)
         except KafkaException:
             results = {}  # the outcome is unknown
         confirmed = {key.partition for key, failure in results.items() if failure is None}
-        for partition, offset, value in accepted:
-            if partition in confirmed:
-                self.writer.add(history.ACCEPT_CONFIRMED, partition, value, offset)
+        for outcome, (partition, offset, value) in outcomes:
+            # A confirmed release proves no lock: the broker can take it for the retry of an earlier release.
+            if partition in confirmed and outcome != AcknowledgeType.RELEASE:
+                self.writer.add(history.HELD, partition, value, offset, at=acknowledging)
+                if outcome == AcknowledgeType.ACCEPT:
+                    self.writer.add(history.ACCEPT_CONFIRMED, partition, value, offset)
         self.writer.flush()
         self.fetch_began = time.monotonic_ns()
-        return accepted
+        return [record for outcome, record in outcomes if outcome == AcknowledgeType.ACCEPT]
 
-    def acknowledge(self, message: Message) -> tuple[int, int, int] | None:
+    def acknowledge(self, message: Message, received: int) -> tuple[AcknowledgeType, tuple[int, int, int]]:
         (partition, offset), value = position(message), decode(self.context, message)
         count = message.delivery_count() or 0
         self.writer.add(history.DELIVERED, partition, value, offset, count, at=self.fetch_began)
+        self.writer.add(history.RECEIVED, partition, value, offset, at=received)
         outcome = outcome_of(value, count)
         self.consumer.acknowledge(message, outcome)
-        if outcome != AcknowledgeType.ACCEPT:
-            return None
-        self.writer.add(history.ACCEPT_SENT, partition, value, offset)
-        return partition, offset, value
+        if outcome == AcknowledgeType.ACCEPT:
+            self.writer.add(history.ACCEPT_SENT, partition, value, offset)
+        return outcome, (partition, offset, value)
 
     def close(self) -> None:
         try:
@@ -155,9 +162,17 @@ def settle(context: Context) -> None:
     letters.close()
 
 
+def for_seed(seed: int) -> Workload:
+    """Four consecutive seeds have all four combinations."""
+    ordered, delayed = seed % 2 == 1, seed % 4 in (1, 2)
+    settings = ["share.ordering=key"] * ordered + [f"share.delivery.delay.ms={DELAY_MS}"] * delayed
+    return dataclasses.replace(WORKLOAD, guarantee=history.Guarantee(shared=True, key_ordered=ordered),
+                               setup=[*SETUP, ["config", "set", "--group", NAME, *GROUP_SETTINGS, *settings]])
+
+
 WORKLOAD = Workload(NAME, history.Guarantee(shared=True), [
     lambda context: produce(context, {"enable.idempotence": True}),
     lambda context: take_part(context, "member-1", math.inf),
     lambda context: take_part(context, "member-2", MEMBERSHIP_SECONDS),
     follow,
-], setup=SETUP, settle=settle)
+], settle=settle, for_seed=for_seed)
