@@ -1,18 +1,29 @@
-"""Lets the broker retry failed webhooks, then repairs the receiver and redrives the dead letters."""
+"""Lets the broker retry failed webhooks and redrives their dead letters. Then keeps each customer's orders in order."""
 
-from examples.scaffold.example import Example, check, run, step
+import json
+from typing import Any
+
+from examples.scaffold.example import Example, check, parse, run, step
 from examples.scaffold.receiver import GOOD, RECORDS, WEBHOOKS, Receiver
 from examples.scaffold.servers import Barnabas
 
 GROUP = "webhook-workers"
+CUSTOMERS = [f"customer-{number:02}" for number in range(50)]
+DECLINED = CUSTOMERS[0]  # its first order is the first record of the partition
+ORDERS = [1, 2, 3, 4]
+ATTEMPTS = 3
+DELAY_MS = 2000
 
 
-def demo(example: Example) -> None:
-    step("Start Barnabas and a receiver of webhooks")
-    cluster = Barnabas(example)
+def create_queue(cluster: Barnabas, topic: str) -> None:
     shape = ("--partitions", "1", "--replicas", "3", "-c", "min.insync.replicas=2")
-    cluster.show("topic", "create", "webhooks", *shape)
-    cluster.show("topic", "create", "dlq.webhooks", *shape, "-c", "errors.deadletterqueue.group.enable=true")
+    cluster.show("topic", "create", topic, *shape)
+    cluster.show("topic", "create", f"dlq.{topic}", *shape, "-c", "errors.deadletterqueue.group.enable=true")
+
+
+def retry_webhooks(example: Example, cluster: Barnabas) -> None:
+    step("Create the topics, and start a receiver of webhooks")
+    create_queue(cluster, "webhooks")
     receiver = Receiver(example)
 
     step("Give the group a retry policy and a dead letter topic")
@@ -44,6 +55,50 @@ def demo(example: Example) -> None:
         worker.stop()
     cluster.show("share", "describe", GROUP)
     check("every webhook was accepted once", sorted(receiver.accepted), sorted(WEBHOOKS))
+
+
+def keep_orders_in_order(example: Example, cluster: Barnabas) -> None:
+    step("Create a queue of orders that keeps each key in order and delivers after a delay")
+    create_queue(cluster, "orders")
+    cluster.show("config", "set", "--group", "order-workers", "share.ordering=key",
+                 f"share.delivery.delay.ms={DELAY_MS}")
+    cluster.show("config", "set", "--group", "order-workers", "share.auto.offset.reset=earliest",
+                 f"share.delivery.count.limit={ATTEMPTS}", "share.retry.backoff.ms=500",
+                 "errors.deadletterqueue.topic.name=dlq.orders", "errors.deadletterqueue.copy.record.enable=true")
+
+    step(f"Start three workers, and queue {len(ORDERS)} orders for each of {len(CUSTOMERS)} customers. "
+         f"The card of {DECLINED} is always declined")
+    workers = [example.python("order_worker.py", cluster.bootstrap) for _ in range(3)]
+    cluster.cli("produce", "orders", "-k", ":", lines=[
+        f"{customer}:" + json.dumps({"order": order, "card": "expired" if customer == DECLINED else "valid"})
+        for order in ORDERS for customer in CUSTOMERS])
+
+    def attempts() -> list[Any]:
+        return sorted((one for worker in workers for one in parse(worker.lines())), key=lambda one: one["time_ms"])
+
+    example.wait("the other customers' orders are charged",
+                 lambda: sum(one["charged"] for one in attempts()) >= (len(CUSTOMERS) - 1) * len(ORDERS))
+    cluster.show("share", "describe", "order-workers")
+    example.wait("the declined orders are dead letters", lambda: len(cluster.read("dlq.orders")) >= len(ORDERS))
+    for worker in workers:
+        worker.stop()
+    done = attempts()
+    orders = {customer: [one["order"] for one in done if one["customer"] == customer] for customer in CUSTOMERS}
+    check(f"each order of {DECLINED} had its {ATTEMPTS} attempts before the next one began",
+          orders.pop(DECLINED), sorted(ORDERS * ATTEMPTS))
+    check("they reached the dead letter topic in order",
+          [letter["order"] for letter in parse(cluster.read("dlq.orders"))], ORDERS)
+    check("every other customer's orders were charged in order", orders, dict.fromkeys(orders, ORDERS))
+    check(f"the other customers did not wait for {DECLINED}", done[-1]["customer"], DECLINED)
+    check(f"every order waited at least {DELAY_MS} ms",
+          min(one["time_ms"] - one["ordered_ms"] for one in done) >= DELAY_MS)
+
+
+def demo(example: Example) -> None:
+    step("Start Barnabas")
+    cluster = Barnabas(example)
+    retry_webhooks(example, cluster)
+    keep_orders_in_order(example, cluster)
 
 
 run(demo)
