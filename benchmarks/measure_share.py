@@ -29,12 +29,12 @@ SETTINGS = {"group.share.heartbeat.interval.ms": 500, "group.share.min.heartbeat
 
 
 class Client:
-    """ShareLoad.java."""
+    """A Java program of this folder, which reads commands and prints results."""
 
-    def __init__(self, log: str) -> None:
+    def __init__(self, program: str, log: str) -> None:
         jars = [jar for name in ("kafka-clients", "slf4j-api") for jar in glob.glob(f"{JARS}/{name}-*.jar")]
-        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "ShareLoad.java")
-        self.log = log
+        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), program)
+        self.program, self.log = program, log
         with open(log, "w", encoding="utf-8") as errors:
             self.process = subprocess.Popen(
                 ["java", "-Xms1g", "-Xmx1g", "-XX:+UseSerialGC", "-cp", ":".join(jars), source],
@@ -49,7 +49,7 @@ class Client:
         words: list[str] = self.process.stdout.readline().split()
         if not words:
             with open(self.log, encoding="utf-8") as errors:
-                raise ClusterError("run ShareLoad.java", errors.read()[-3000:])
+                raise ClusterError(f"run {self.program}", errors.read()[-3000:])
         return words
 
 
@@ -106,7 +106,7 @@ class Shares(Bench):  # type: ignore[misc, unused-ignore]
 
     def rate(self) -> None:
         fetch_jars()
-        client = Client(os.path.join(self.args.dir, "client.log"))
+        client = Client("ShareLoad.java", os.path.join(self.args.dir, "client.log"))
         try:
             self.measure(client)
         finally:
