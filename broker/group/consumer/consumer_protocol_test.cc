@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/group/consumer/regex.h"
 #include "broker/group/testing/consumer_world.h"
 
 namespace barnabas::group {
