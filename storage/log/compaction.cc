@@ -174,11 +174,18 @@ class Compactor::Pass {
     while (at_ < segments().size() && segments()[at_].end <= mapped_to_) ++at_;
   }
 
-  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace) {
+  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace,
+                                                       DeletedBelow deleted_below) {
     CHECK(phase_ != Phase::kEnded) << "a step of a compaction that has ended";
     const uint64_t before = bytes_.io();
+    note_deleted(deleted_below());
     do {
-      if (const absl::Status status = take_batch(replace); !status.ok()) {
+      absl::Status status = is_on_deleted() ? skip_deleted() : take_batch(replace, deleted_below);
+      if (absl::IsNotFound(status) || absl::IsDataLoss(status)) {
+        note_deleted(deleted_below());
+        if (is_on_deleted()) status = skip_deleted();
+      }
+      if (!status.ok()) {
         cancel();
         return status;
       }
@@ -188,13 +195,8 @@ class Compactor::Pass {
   }
 
   void cancel() {
-    batches_.reset();
-    out_.reset();
-    if (std::exchange(phase_, Phase::kEnded) != Phase::kRewriting) return;
-    for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
-      // The next start removes it too.
-      job_.disk.unlink(compacted_copy_path(group_.front(), suffix)).IgnoreError();
-    }
+    discard_copy();
+    phase_ = Phase::kEnded;
   }
 
   const CompactionPlan& plan() const { return job_.plan; }
@@ -213,17 +215,49 @@ class Compactor::Pass {
 
   Group segments() const { return job_.plan.segments; }
 
+  void discard_copy() {
+    batches_.reset();
+    out_.reset();
+    if (phase_ != Phase::kRewriting) return;
+    for (const std::string_view suffix : {kLogSuffix, kOffsetIndexSuffix, kTimeIndexSuffix}) {
+      // The next start removes it too.
+      job_.disk.unlink(compacted_copy_path(group_.front(), suffix)).IgnoreError();
+    }
+  }
+
+  void note_deleted(Offset below) {
+    while (deleted_ < segments().size() && segments()[deleted_].end <= below) ++deleted_;
+  }
+
+  bool is_on_deleted() const { return (phase_ == Phase::kMapping ? at_ : group_at_) < deleted_; }
+
+  // Continues with the first segment that is left. Only a prefix is ever deleted, and its keys in
+  // `latest_` replace no later record. The sync that ends the pass makes the deletion durable, so
+  // no crash brings back an uncompacted segment below compacted_to (S98).
+  absl::Status skip_deleted() {
+    mapped_to_ = std::max(mapped_to_, segments()[deleted_ - 1].end);
+    if (phase_ == Phase::kMapping) {
+      read_from(deleted_);
+      return absl::OkStatus();
+    }
+    discard_copy();
+    // The rest of the group still has the markers that the discarded copy lacked.
+    std::erase_if(result_.without_aborts,
+                  [&](Offset base) { return base >= segments()[group_at_].base; });
+    return begin_group(deleted_);
+  }
+
   // Handles the next batch of segment `at_`, or the end of that segment.
-  absl::Status take_batch(Replace replace) {
+  absl::Status take_batch(Replace replace, DeletedBelow deleted_below) {
     if (phase_ == Phase::kMapping && (at_ == segments().size() || latest_.full())) {
-      return begin_group(0);
+      return begin_group(deleted_);
     }
     if (!batches_.has_value()) {
       ASSIGN_OR_RETURN(SegmentReader opened, SegmentReader::open(job_.disk, segments()[at_]));
       batches_.emplace(std::move(opened));
     }
     ASSIGN_OR_RETURN(const std::optional<kafka::BatchView> batch, batches_->next());
-    if (!batch.has_value()) return end_segment(replace);
+    if (!batch.has_value()) return end_segment(replace, deleted_below);
     bytes_.read += batch->size();
     if (phase_ == Phase::kMapping) {
       map_keys(*batch);
@@ -233,7 +267,7 @@ class Compactor::Pass {
     return phase_ == Phase::kChecking && changed_ ? begin_rewrite() : absl::OkStatus();
   }
 
-  absl::Status end_segment(Replace replace) {
+  absl::Status end_segment(Replace replace, DeletedBelow deleted_below) {
     batches_.reset();
     const ClosedSegment& segment = segments()[at_++];
     if (phase_ == Phase::kMapping) return absl::OkStatus();
@@ -244,7 +278,13 @@ class Compactor::Pass {
     }
     if (&segment != &group_.back()) return absl::OkStatus();
     ASSIGN_OR_RETURN(const bool replaced, install(replace));
-    if (replaced) return begin_group(at_);
+    if (replaced) {
+      result_.bytes_before += whole_.size;
+      result_.bytes_after += out_->size();
+      return begin_group(at_);
+    }
+    note_deleted(deleted_below());
+    if (is_on_deleted()) return skip_deleted();
     result_ = {};
     cancel();
     return absl::OkStatus();
@@ -253,6 +293,7 @@ class Compactor::Pass {
   // Continues with segment `first`, or ends the pass.
   absl::Status begin_group(size_t first) {
     phase_ = Phase::kChecking;
+    group_at_ = first;
     read_from(first);
     if (first == segments().size() || segments()[first].base >= mapped_to_) {
       // Sync before compacted_to advances, which lets the next pass remove tombstones. Otherwise a
@@ -372,12 +413,10 @@ class Compactor::Pass {
     return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
   }
 
-  // Swaps in the rewritten group. False: the plan is invalid.
+  // Swaps in the rewritten group. False: as for Replace.
   absl::StatusOr<bool> install(Replace replace) {
     RETURN_IF_ERROR(close_gap());
     RETURN_IF_ERROR(out_->finish());
-    result_.bytes_before += whole_.size;
-    result_.bytes_after += out_->size();
     return group_.size() == 1 ? replace(whole_) : merge(whole_, replace);
   }
 
@@ -530,6 +569,8 @@ class Compactor::Pass {
   Phase phase_ = Phase::kMapping;
   size_t at_ = 0;  // the segment that `batches_` reads
   std::optional<SegmentReader> batches_;
+  size_t deleted_ = 0;   // how many of the plan's first segments the log has deleted
+  size_t group_at_ = 0;  // the first segment of `group_`
   Group group_;
   ClosedSegment whole_;  // spans `group_`
   std::optional<SegmentWriter> out_;
@@ -548,8 +589,9 @@ Compactor::Compactor(CompactionJob job) : pass_(std::make_unique<Pass>(std::move
 
 Compactor::~Compactor() = default;
 
-absl::StatusOr<std::optional<CompactionResult>> Compactor::step(uint64_t bytes, Replace replace) {
-  return pass_->step(bytes, replace);
+absl::StatusOr<std::optional<CompactionResult>> Compactor::step(uint64_t bytes, Replace replace,
+                                                                DeletedBelow deleted_below) {
+  return pass_->step(bytes, replace, deleted_below);
 }
 
 void Compactor::cancel() { pass_->cancel(); }

@@ -16,6 +16,8 @@
 // their transactional flag, so that a compacted range needs no markers. A marker or tombstone is
 // removed once every replica has compacted past it (docs/internals/decisions/0023).
 //
+// Retention may delete the plan's oldest segments during a pass, which then continues after them.
+//
 // A crash leaves either the old or the new version of each segment; both hold the last record of
 // each key. Damaged data is never given a new checksum.
 
@@ -72,8 +74,11 @@ struct CompactionBytes {
 // for the disk. One caller at a time, and one pass at a time in a directory.
 class Compactor {
  public:
-  // Swaps in the new file, under the log's lock; false: the plan is no longer valid.
+  // Swaps in the new file, under the log's lock; false: the plan is no longer valid, or the
+  // segment was deleted.
   using Replace = absl::FunctionRef<absl::StatusOr<bool>(const ClosedSegment&)>;
+  // Calls LogCompaction::deleted_below(), under the log's lock.
+  using DeletedBelow = absl::FunctionRef<Offset()>;
 
   explicit Compactor(CompactionJob job);
   // Does not use the disk. The next start removes the copy of an unfinished pass.
@@ -81,8 +86,9 @@ class Compactor {
 
   // Reads and writes about `bytes`, and at least one batch. nullopt: the pass needs another step.
   // An error ends the pass. kDataLoss: the log is damaged. kResourceExhausted: no space; the log is
-  // unchanged. kNotFound: retention or truncation has deleted a segment.
-  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace);
+  // unchanged. kNotFound: a file is missing, for example after a truncation.
+  absl::StatusOr<std::optional<CompactionResult>> step(uint64_t bytes, Replace replace,
+                                                       DeletedBelow deleted_below);
   // Ends the pass between two steps, which is always safe, and removes its unfinished copy.
   void cancel();
 

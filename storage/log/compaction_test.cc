@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -85,8 +86,9 @@ absl::StatusOr<CompactionResult> compact(Log& log, CompactionJob job, uint64_t b
   const auto replace = [&](const ClosedSegment& old) {
     return log.compaction().replace_segment(pass.plan(), old);
   };
+  const auto deleted_below = [&] { return log.compaction().deleted_below(pass.plan()); };
   for (; steps > 0; --steps) {
-    const auto stepped = pass.step(bytes, replace);
+    const auto stepped = pass.step(bytes, replace, deleted_below);
     if (!stepped.ok()) return stepped.status();
     if (stepped->has_value()) return **stepped;
   }
@@ -530,11 +532,91 @@ TEST_F(CompactedLogs, ARepairBetweenTwoStepsKeepsItsCopyAndEndsThePass) {
   const auto replace = [&](const ClosedSegment& old) {
     return log_->compaction().replace_segment(*plan, old);
   };
-  while (count_files(kCleanedSuffix) == 0) ASSERT_FALSE(pass.step(1, replace).value().has_value());
+  const auto deleted_below = [&] { return log_->compaction().deleted_below(*plan); };
+  while (count_files(kCleanedSuffix) == 0) {
+    ASSERT_FALSE(pass.step(1, replace, deleted_below).value().has_value());
+  }
   ASSERT_TRUE(log_->damage().replace_segment(first, {}).value());
-  EXPECT_EQ(pass.step(UINT64_MAX, replace).value()->compacted_to, kNoOffset);
+  EXPECT_EQ(pass.step(UINT64_MAX, replace, deleted_below).value()->compacted_to, kNoOffset);
   EXPECT_EQ(contents_of(*log_).records, written);
   EXPECT_EQ(count_files(kTemporarySuffix), 0);
+}
+
+// Retention runs just before or just after one of the pass's calls to the log, for each call.
+TEST_F(CompactedLogs, APassContinuesAfterTheSegmentsThatRetentionDeletes) {
+  for (int i = 0; i < 8; ++i) put(std::to_string(i % 3), std::string(900, 'v'));
+  const MemoryDisk::Image before = disk_.image();
+  const std::unique_ptr<Random> random = seeded_random(1);
+  for (const uint64_t merged_bytes : {0, 3000}) {
+    for (const int64_t start : {1, 5, 7}) {
+      bool deleted = true;
+      for (int moment = 0; deleted; ++moment) {
+        SCOPED_TRACE(testing::Message() << merged_bytes << " " << start << " " << moment);
+        log_.reset();
+        disk_.restore(before);
+        ASSERT_NO_FATAL_FAILURE(open({}));
+        flush();
+        rules_.merged_bytes_max = merged_bytes;
+        const auto plan = log_->compaction().plan(rules_, log_->end(), wall(1000)).value();
+        Compactor pass({disk_, *plan, rules_, wall(1000)});
+        int calls = 0;
+        deleted = false;
+        const auto run_retention = [&] {
+          if (calls++ != moment) return;
+          deleted = true;
+          // A merged segment is deleted only as a whole.
+          Offset to{start};
+          while (!disk_.open(file(to.value()), OpenMode::kRead).ok()) {
+            to = advance(to, int64_t{1});
+          }
+          EXPECT_TRUE(log_->advance_start(to).ok());
+          EXPECT_EQ(log_->compaction().deleted_below(*plan), to);
+        };
+        const auto replace = [&](const ClosedSegment& old) {
+          run_retention();
+          return log_->compaction().replace_segment(*plan, old);
+        };
+        const auto deleted_below = [&] {
+          run_retention();
+          const Offset below = log_->compaction().deleted_below(*plan);
+          run_retention();
+          return below;
+        };
+        std::optional<CompactionResult> result;
+        while (!result.has_value()) {
+          const auto stepped = pass.step(1, replace, deleted_below);
+          ASSERT_TRUE(stepped.ok()) << stepped.status();
+          result = *stepped;
+        }
+        EXPECT_EQ(result->compacted_to, Offset{7});
+        EXPECT_EQ(count_files(kCleanedSuffix), 0);
+        EXPECT_EQ(std::ranges::adjacent_find(result->without_aborts, std::greater_equal<>()),
+                  result->without_aborts.end());
+        // Offsets 4 to 6 are the last of their keys in the plan, and 7 is in the active segment.
+        const int64_t first = std::max<int64_t>(log_->local_start().value(), 4);
+        EXPECT_EQ(std::ssize(contents_of(*log_).records), 8 - first);
+        disk_.crash(*random);
+        ASSERT_NO_FATAL_FAILURE(open({}));
+        expect_one_each(*log_, result->compacted_to);
+      }
+    }
+  }
+}
+
+TEST_F(CompactedLogs, ATruncationVoidsAPassThoughRetentionDeletedItsSegments) {
+  for (int i = 0; i < 8; ++i) put("k", std::string(900, 'v'));
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
+  ASSERT_TRUE(log_->advance_start(Offset{2}).ok());
+  ASSERT_TRUE(log_->truncate(Offset{6}).ok());
+  EXPECT_TRUE(absl::IsNotFound(compact_all(*plan).status()));
+  EXPECT_EQ(contents_of(*log_).records.size(), 4U);
+}
+
+TEST_F(CompactedLogs, AMissingFileThatRetentionDidNotDeleteIsNotSkipped) {
+  for (int i = 0; i < 8; ++i) put("k", std::string(900, 'v'));
+  const auto plan = log_->compaction().plan({}, log_->end(), wall(1000)).value();
+  ASSERT_TRUE(disk_.unlink(file(0)).ok());
+  EXPECT_TRUE(absl::IsNotFound(compact_all(*plan).status()));
 }
 
 TEST_F(CompactedLogs, S17_APlanIsVoidOnceTheLogWasCut) {

@@ -79,6 +79,10 @@ bool LogCompaction::is_valid(const CompactionPlan& plan) const {
          !log_.files_.closed();
 }
 
+Offset LogCompaction::deleted_below(const CompactionPlan& plan) const {
+  return is_valid(plan) ? log_.segments_[0].base() : kNoOffset;
+}
+
 absl::Status LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
   if (!is_valid(plan)) return absl::OkStatus();
   compacted_to_ = std::max(compacted_to_, to);

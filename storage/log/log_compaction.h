@@ -28,12 +28,14 @@ class LogCompaction {
   // The segments to compact below `limit`; nullopt if compaction is not due under `rules`.
   absl::StatusOr<std::optional<CompactionPlan>> plan(const CompactionRules& rules, Offset limit,
                                                      WallTime now);
-  // Swaps in the files that compaction wrote and synced. False: the log was truncated or the
-  // segment deleted since, so the plan is invalid. A merge of several segments waits for the disk.
+  // Swaps in the files that compaction wrote and synced. False: the plan is invalid, or the
+  // segment was deleted since. A merge of several segments waits for the disk.
   absl::StatusOr<bool> replace_segment(const CompactionPlan& plan, const ClosedSegment& segment);
   // False: the log was truncated, repaired or closed. Ignore any error that compaction has met
   // since.
   bool is_valid(const CompactionPlan& plan) const;
+  // The segments below this offset have been deleted. kNoOffset: the plan is invalid.
+  Offset deleted_below(const CompactionPlan& plan) const;
   // Records that the plan has been carried out, durably, up to `to`. The next flush round syncs
   // that.
   absl::Status compacted(const CompactionPlan& plan, Offset to);

@@ -1,6 +1,7 @@
 #include "broker/partition/shell/compaction_job.h"
 
 #include <absl/strings/match.h>
+#include <glog/logging.h>
 
 #include <algorithm>
 #include <utility>
@@ -77,6 +78,11 @@ absl::StatusOr<bool> CompactionJob::replace_segment(Replica& replica,
   return replica.log().compaction().replace_segment(compactor_.plan(), segment);
 }
 
+Offset CompactionJob::deleted_below(Replica& replica) const {
+  if (replica.is_out_of_service()) return kNoOffset;
+  return replica.log().compaction().deleted_below(compactor_.plan());
+}
+
 void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
                               const storage::CompactionResult& result, Outcome& outcome) const {
   if (!replica.require(result.compacted_to != kNoOffset, "a compaction has no end")) return;
@@ -89,8 +95,12 @@ void CompactionJob::succeeded(Replica& replica, ProducerTracker& producers,
 }
 
 bool CompactionJob::failed(Replica& replica, const absl::Status& status, Outcome& outcome) const {
-  // Retention, truncation and topic deletion may remove or shorten files during the job.
-  if (!is_valid(replica) || absl::IsNotFound(status)) return false;
+  // Truncation and topic deletion may remove or shorten files during the job.
+  if (!is_valid(replica)) return false;
+  if (absl::IsNotFound(status)) {
+    LOG(WARNING) << "a compaction pass ended early, and will start again: " << status.message();
+    return false;
+  }
   for (const storage::ClosedSegment& segment : compactor_.plan().segments) {
     if (absl::IsDataLoss(status) && absl::StrContains(status.message(), segment.path)) {
       replica.log().damage().suspect(segment.base);

@@ -22,12 +22,13 @@ class CompactionJob {
                                              size_t keys_bytes_max, Outcome& outcome);
   explicit CompactionJob(storage::CompactionJob job) : compactor_(std::move(job)) {}
 
-  // Its `replace` must take the lock and call replace_segment().
+  // Its callbacks must take the lock, and call replace_segment() and deleted_below().
   storage::Compactor& compactor() { return compactor_; }
   // False: the pass must be cancelled.
   bool is_valid(Replica& replica) const;
   absl::StatusOr<bool> replace_segment(Replica& replica,
                                        const storage::ClosedSegment& segment) const;
+  Offset deleted_below(Replica& replica) const;
 
   // For the result of the last step. failed() returns false if the error is harmless and was
   // ignored.

@@ -145,11 +145,15 @@ bool PartitionShell::continue_compaction(CompactionJob& job, uint64_t bytes) {
     MutexLock lock(parts_.mutex);
     return job.replace_segment(parts_.replica, segment);
   };
+  const auto deleted_below = [&] {
+    MutexLock lock(parts_.mutex);
+    return job.deleted_below(parts_.replica);
+  };
   if (!is_valid()) {
     job.compactor().cancel();
     return false;
   }
-  const auto stepped = job.compactor().step(bytes, replace);
+  const auto stepped = job.compactor().step(bytes, replace, deleted_below);
   if (!stepped.ok()) {
     ReplicaStep step(parts_);
     if (job.failed(parts_.replica, stepped.status(), step.outcome)) parts_.after_step(step.outcome);
