@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/api/table.h"
+#include "common/net/login_queue.h"
 #include "kafka/errors.h"
 #include "kafka/messages/sasl_authenticate.h"
 #include "kafka/messages/sasl_handshake.h"
@@ -16,6 +17,8 @@ namespace {
 
 // A client asks again in an older version if the broker does not know the first (KIP-511).
 constexpr int kMaxVersionRequestsBeforeLogin = 4;
+// Named limit: further steps share one deadline, so that no exchange lasts forever.
+constexpr int kMaxTimedLoginSteps = 12;
 
 int16_t error_code_of(const sasl::Step& step) {
   if (step.kind != sasl::Step::Kind::kFailed) return 0;
@@ -61,10 +64,22 @@ SaslGate::SaslGate(sasl::Authenticator& authenticator, const sasl::ListenerSetti
 void SaslGate::start_deadline() {
   // A re-authentication may wait behind a long poll, and the idle timeout limits it.
   if (timer_.pending() || session_.logins() > 0) return;
-  timer_.after(authenticator_.settings().login_timeout, [this] {
-    authenticator_.metrics().count_drop(sasl::Drop::kLoginTimeout);
-    connection_.close_because("it did not log in within sasl.server.login.timeout.ms");
-  });
+  timer_.after(authenticator_.settings().login_timeout, [this] { deadline_passed(); });
+}
+
+void SaslGate::stop_deadline() {
+  if (!timer_.pending() || stopped_deadlines_ == kMaxTimedLoginSteps) return;
+  ++stopped_deadlines_;
+  timer_.cancel();
+}
+
+void SaslGate::deadline_passed() {
+  if (const auto* queued = dynamic_cast<const QueuedLogin*>(&link_)) {
+    const Instant due = queued->read_since() + authenticator_.settings().login_timeout;
+    if (due > facts_.loop->now()) return timer_.at(due, [this] { deadline_passed(); });
+  }
+  authenticator_.metrics().count_drop(sasl::Drop::kLoginTimeout);
+  connection_.close_because("it did not log in within sasl.server.login.timeout.ms");
 }
 
 bool SaslGate::admit_slowly(const api::Request& request, api::Responder& responder) {
@@ -77,6 +92,10 @@ bool SaslGate::admit_slowly(const api::Request& request, api::Responder& respond
     authenticate(request, responder);
   } else if (session_.is_new() && request.api_key == api::kApiVersionsKey &&
              ++version_requests_ <= kMaxVersionRequestsBeforeLogin) {
+    if (timer_.pending()) {
+      stop_deadline();
+      start_deadline();
+    }
     return true;
   } else if (session_.is_new() && facts_.principal.node.has_value()) {
     served_as_node_ = true;
@@ -118,7 +137,6 @@ void SaslGate::handshake(const api::Request& request, api::Responder& responder)
   is_handshake_ = true;
   received_ = request.received;
   raw_ = request.version == 0;
-  start_deadline();
   handle_step(session_.handshake(message.mechanism));
 }
 
@@ -139,8 +157,10 @@ void SaslGate::raw_frame(std::string_view message) {
 }
 
 void SaslGate::handle_step(sasl::Step step) {
+  stop_deadline();
   switch (step.kind) {
     case sasl::Step::Kind::kReply:
+      start_deadline();
       return respond(step);
     case sasl::Step::Kind::kLoggedIn:
       logged_in();

@@ -2,8 +2,9 @@
 // requests, sets the connection's principal, and lets no other request pass without a valid
 // session.
 //
-// Until the first login, frames are small and a deadline runs. The connection is not read while a
-// secret is being checked or a failure waits for its delay. Lives on the connection's loop.
+// Until the first login, frames are small, and each request has a deadline, which starts when the
+// broker is ready to read it. The connection is not read while a secret is being checked or a
+// failure waits for its delay. Lives on the connection's loop.
 
 #pragma once
 
@@ -60,6 +61,8 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   void respond(const sasl::Step& step);
   void report_failure(std::string_view api, std::string_view reason);
   void start_deadline();
+  void stop_deadline();
+  void deadline_passed();
 
   sasl::Authenticator& authenticator_;
   const sasl::ListenerSettings& settings_;
@@ -79,6 +82,7 @@ class SaslGate : public std::enable_shared_from_this<SaslGate> {
   bool waiting_ = false;
   bool served_as_node_ = false;  // another broker, identified by its certificate
   int version_requests_ = 0;
+  int stopped_deadlines_ = 0;
   Timer timer_{*facts_.loop};  // the login's deadline, or the delay of its failure
 };
 

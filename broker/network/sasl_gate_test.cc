@@ -117,6 +117,23 @@ TEST_F(SaslGateTest, OnlyAConnectionThatLogsInOutlivesTheDeadline) {
   EXPECT_TRUE(is_served(*client));
 }
 
+TEST_F(SaslGateTest, EachRequestOfALoginHasItsOwnDeadline) {
+  auto slow = port_.connect();
+  auto stalled = port_.connect();
+  port_.simulation.run_for(std::chrono::seconds(8));
+  for (Client* client : {&*slow, &*stalled}) {
+    port_.call<kafka::ApiVersionsResponse>(*client, kafka::ApiVersionsRequest(), 0);
+  }
+  port_.simulation.run_for(std::chrono::seconds(8));
+  for (Client* client : {&*slow, &*stalled}) EXPECT_EQ(handshake(*client).body.error_code, 0);
+  port_.simulation.run_for(std::chrono::seconds(8));
+  EXPECT_EQ(authenticate(*slow, plain("alice", "right")).body.error_code, 0);
+  EXPECT_FALSE(stalled->is_closed);
+  port_.simulation.run_for(std::chrono::seconds(3));
+  EXPECT_TRUE(stalled->is_closed);
+  EXPECT_TRUE(is_served(*slow));
+}
+
 TEST_F(SaslGateTest, ASessionEndsUnlessTheSameUserRenewsIt) {
   auto lazy = port_.connect();
   auto renewing = port_.connect();

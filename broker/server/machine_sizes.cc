@@ -18,6 +18,7 @@ constexpr size_t kMaxReaderThreads = 64;
 // A login holds under a tenth of this: a request, its check and the state of TLS.
 constexpr size_t kMemoryPerLogin = size_t{1} << 20;
 constexpr size_t kMaxActiveLogins = 16384;
+constexpr size_t kMemoryPerHandshake = size_t{2} << 20;
 
 }  // namespace
 
@@ -33,8 +34,10 @@ MachineSizes machine_sizes(const BrokerConfig& config, size_t memory, size_t fil
   const size_t readers =
       std::max(2 * static_cast<size_t>(config.network_threads), 4 * config.directories.size());
   size_t logins = config.max_unauthenticated_connections;
+  size_t handshakes = std::max<size_t>(logins / 4, 1);
   if (!config.file.contains("max.unauthenticated.connections")) {
     logins = std::max(logins, std::min(memory / kMemoryPerLogin, kMaxActiveLogins));
+    handshakes = std::max(handshakes, std::min(memory / kMemoryPerHandshake, kMaxActiveLogins));
   }
   return {.tail_cache_bytes =
               std::clamp(memory / kTailCacheFraction, least.tail_cache_bytes, kMaxTailCacheBytes),
@@ -42,7 +45,8 @@ MachineSizes machine_sizes(const BrokerConfig& config, size_t memory, size_t fil
           .reserved_files = reserved_files,
           .client_files = files - reserved_files,
           .reader_threads = std::clamp(readers, kLeastReaderThreads, kMaxReaderThreads),
-          .active_logins = logins};
+          .active_logins = logins,
+          .active_handshakes = handshakes};
 }
 
 }  // namespace barnabas::broker

@@ -19,6 +19,7 @@ struct MachineSizes {
   size_t client_files = 0;    // the others
   size_t reader_threads = 0;  // uncached reads that wait for the disks at the same time
   size_t active_logins = 0;
+  size_t active_handshakes = 0;
 };
 
 // `memory`: in bytes. `files`: the limit of open files.

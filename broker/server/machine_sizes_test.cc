@@ -23,6 +23,7 @@ TEST(MachineSizes, ASmallContainerHasTheSmallestSizes) {
   EXPECT_EQ(sizes.reserved_files, 8192U);
   EXPECT_EQ(sizes.reader_threads, 8U);
   EXPECT_EQ(sizes.active_logins, 1024U);
+  EXPECT_EQ(sizes.active_handshakes, 256U);
 }
 
 TEST(MachineSizes, TheyGrowWithTheMachineUpToALimit) {
@@ -32,11 +33,13 @@ TEST(MachineSizes, TheyGrowWithTheMachineUpToALimit) {
   EXPECT_EQ(medium.reserved_files, 12'500U + 4096);
   EXPECT_EQ(medium.reader_threads, 16U);
   EXPECT_EQ(medium.active_logins, 8192U);
+  EXPECT_EQ(medium.active_handshakes, 4096U);
   const MachineSizes huge = sizes_on(256, 1 << 20, 1 << 30);
   EXPECT_EQ(huge.tail_cache_bytes, size_t{2} << 30);
   EXPECT_EQ(huge.open_segment_files, 65'536U);
   EXPECT_EQ(huge.reader_threads, 64U);
   EXPECT_EQ(huge.active_logins, 16'384U);
+  EXPECT_EQ(huge.active_handshakes, 16'384U);
 }
 
 TEST(MachineSizes, SegmentFilesLeaveRoomUnderALowFileLimit) {
@@ -49,6 +52,7 @@ TEST(MachineSizes, SegmentFilesLeaveRoomUnderALowFileLimit) {
 TEST(MachineSizes, SettingsOverrideTheMachine) {
   const auto with = [](const std::string& line) { return sizes_on(64, 64 << 10, 1 << 20, line); };
   EXPECT_EQ(with("max.unauthenticated.connections=1024\n").active_logins, 1024U);
+  EXPECT_EQ(with("max.unauthenticated.connections=1024\n").active_handshakes, 256U);
   EXPECT_EQ(with("num.network.threads=5\n").reader_threads, 10U);
   const MachineSizes lowered = with("client.memory.max.bytes=268435456\n");
   EXPECT_EQ(lowered.tail_cache_bytes, size_t{64} << 20);

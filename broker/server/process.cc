@@ -40,8 +40,7 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
   tcp.reserved_connections = std::min(sizes.reserved_files / 8, kMaxReservedConnections);
   tcp.max_connections_per_ip = config.max_connections_per_ip;
   tcp.max_unauthenticated = sizes.active_logins;
-  // More handshakes at once would only make each slower, so they do not follow the memory.
-  tcp.max_handshakes = std::max<size_t>(config.max_unauthenticated_connections / 4, 1);
+  tcp.max_handshakes = sizes.active_handshakes;
   tcp.handshake_threads = static_cast<size_t>(config.network_threads);
   tcp.idle_timeout = std::max(config.connections_idle, Duration::zero());
   tcp.send_buffer_bytes = config.send_buffer_bytes;

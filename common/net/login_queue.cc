@@ -23,6 +23,7 @@ void LoginQueue::remove(uint64_t id, bool logged_in, Instant now) {
   if (active_.erase(id) + waiting_.erase(id) == 0) return;
   if (logged_in) {
     if (failures_ > 0) --failures_;
+    last_login_ = now;
   } else if (!waiting_.empty()) {
     count_failure(now);
   }
@@ -32,7 +33,9 @@ void LoginQueue::remove(uint64_t id, bool logged_in, Instant now) {
 void LoginQueue::advance(Instant now) {
   while (!waiting_.empty()) {
     if (active_.size() == max_active_) {
-      const bool is_overdue = now >= active_.begin()->second.activated + kGrace;
+      const Instant since = active_.begin()->second.activated;
+      const bool is_overdue =
+          now >= std::min(std::max(since, last_login_) + kGrace, since + kMaxGrace);
       if (!is_overdue && waiting_.size() <= max_waiting_ && !is_flooded(now)) return;
       close_oldest(now);
     }

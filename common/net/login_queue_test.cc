@@ -74,6 +74,17 @@ TEST_F(LoginQueueTest, ABurstClosesOnlyTheConnectionsThatHadStalled) {
   EXPECT_EQ(queue_.closed(), 100U);
 }
 
+TEST_F(LoginQueueTest, SlowLoginsKeepTheirSlotsWhileOthersSucceedButNotForever) {
+  connect(5000);
+  for (int second = 0; second < 9; ++second) {
+    pass(std::chrono::seconds(1));
+    end(*active_.rbegin(), true);
+  }
+  EXPECT_EQ(queue_.closed(), 0U);
+  pass(LoginQueue::kMaxGrace - std::chrono::seconds(9));
+  EXPECT_EQ(queue_.closed(), kSlots - 1);
+}
+
 TEST_F(LoginQueueTest, StalledConnectionsDelayAClientByOneGracePeriod) {
   const uint64_t client = connect(5000);
   pass(LoginQueue::kGrace - Duration(1));

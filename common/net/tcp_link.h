@@ -17,6 +17,7 @@
 #include "common/net/admission.h"
 #include "common/net/event_loop.h"
 #include "common/net/frame_reader.h"
+#include "common/net/login_queue.h"
 #include "common/net/send_queue.h"
 #include "common/net/socket_address.h"
 #include "common/net/tcp.h"
@@ -26,7 +27,7 @@
 
 namespace barnabas {
 
-class TcpLink final : public Link, private EventLoop::Watcher {
+class TcpLink final : public Link, public QueuedLogin, private EventLoop::Watcher {
  public:
   // An accepted connection; silent until start().
   TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket accepted);
@@ -44,6 +45,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   void mute(bool muted) override;
   size_t queued_bytes() const override { return queue_.memory(); }
   void limit_frames(size_t bytes) override;
+  Instant read_since() const override { return login_waits_ ? loop_.now() : read_since_; }
   void close() override;
   Endpoint local() const override { return local_; }
   Endpoint peer() const override { return peer_; }
@@ -65,6 +67,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   // Reads once through TLS, and adds to `taken`. Returns what deliver() does.
   bool read_encrypted(size_t& taken);
   void login_changed(LoginQueue::Event event);
+  void watch_login(Duration delay);
   void end_login(bool logged_in);
   // Frees what TLS and a pending login hold.
   void end_security();
@@ -97,6 +100,7 @@ class TcpLink final : public Link, private EventLoop::Watcher {
   Principal principal_;
   uint64_t login_ = 0;  // from Ticket::begin_login(); 0: none is pending
   bool login_waits_ = false;
+  Instant read_since_{};
   Timer login_timer_{loop_};
   Endpoint local_, peer_;
   TaskScope tasks_{loop_};

@@ -11,6 +11,8 @@
 namespace barnabas {
 namespace {
 
+constexpr Duration kOverdueLoginInterval = std::chrono::seconds(1);
+
 void log_tls_failure(const tls::Session& session, const Endpoint& peer, Instant now) {
   if (session.failure() == tls::Failure::kNone) return;
   static LogLimit limit(std::chrono::seconds(1));
@@ -72,7 +74,8 @@ void TcpLink::login_changed(LoginQueue::Event event) {
   if (login_ == 0) return;
   if (event == LoginQueue::Event::kActive) {
     login_waits_ = false;
-    login_timer_.after(LoginQueue::kGrace, [this] { ticket_.advance_logins(loop_.now()); });
+    read_since_ = loop_.now();
+    watch_login(LoginQueue::kGrace);
     return read_later();
   }
   static LogLimit limit(std::chrono::seconds(1));
@@ -83,6 +86,13 @@ void TcpLink::login_changed(LoginQueue::Event event) {
                  << " more since the last such line)";
   }
   finish(Close::kTimeout);
+}
+
+void TcpLink::watch_login(Duration delay) {
+  login_timer_.after(delay, [this] {
+    ticket_.advance_logins(loop_.now());
+    watch_login(kOverdueLoginInterval);
+  });
 }
 
 void TcpLink::end_login(bool logged_in) {

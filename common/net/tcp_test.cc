@@ -100,10 +100,16 @@ TEST_F(Tcp, AConnectionIsReadOnceAnEarlierOneHasLoggedInOrHasStalled) {
   ASSERT_TRUE(run([&] { return accepted_.size() == 3 && is_read(0); }));
   EXPECT_FALSE(is_read(1));
   ASSERT_TRUE(run([&] { return transport_->stats().waiting_logins == 2; }));
+  const Instant queued_until = loop_.now();
+  const auto& second = dynamic_cast<const QueuedLogin&>(*accepted_[1]->link);
+  EXPECT_GE(second.read_since(), queued_until);
   accepted_[0]->link->limit_frames(SIZE_MAX);
   ASSERT_TRUE(run([&] { return is_read(1); }));
   EXPECT_FALSE(is_read(2));
+  const Instant read_since = second.read_since();
+  EXPECT_GE(read_since, queued_until);
   ASSERT_TRUE(run([&] { return is_read(2); }));
+  EXPECT_EQ(second.read_since(), read_since);
   EXPECT_EQ(accepted_[0]->sink.why, std::nullopt);
   EXPECT_EQ(accepted_[1]->sink.why, Close::kTimeout);
   EXPECT_EQ(transport_->stats().login_waits, 2U);

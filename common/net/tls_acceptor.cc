@@ -14,6 +14,8 @@ namespace barnabas {
 namespace {
 
 constexpr Duration kFloodedHandshakeGrace = std::chrono::seconds(1);
+// Named limit on the wait for a slot, in handshake timeouts. Clients give up before that.
+constexpr int kMaxQueuedTimeouts = 6;
 // Closing a socket with unread input resets it, and the peer might lose the alert.
 constexpr Duration kAlertLinger = std::chrono::seconds(1);
 constexpr char kHandshakeRecord = 0x16;
@@ -114,7 +116,16 @@ void TlsAcceptor::read_hello(Pending& pending, bool hung_up) {
   if (static_cast<size_t>(available) < kRecordHeaderBytes + record) return;
   pending.phase = Pending::Phase::kQueued;
   queued_.insert(pending.id);
+  watch_queued(pending, kMaxQueuedTimeouts);
   schedule_activation(loop_.now());
+}
+
+void TlsAcceptor::watch_queued(Pending& pending, int timeouts_left) {
+  pending.timer.after(timeout_, [this, &pending, timeouts_left] {
+    if (timeouts_left > 1 && !is_flooded()) return watch_queued(pending, timeouts_left - 1);
+    pending.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+    time_out(pending);
+  });
 }
 
 void TlsAcceptor::step(Pending& pending) {
@@ -130,6 +141,7 @@ void TlsAcceptor::step(Pending& pending) {
   }
   loop_.unwatch(std::exchange(pending.watch, nullptr));
   if (stalls_ > 0) --stalls_;
+  last_completion_ = loop_.now();
   pending.done(std::move(pending.accepted));
   remove(pending);
 }
@@ -150,6 +162,23 @@ void TlsAcceptor::discard_input(Pending& pending) {
     if (got <= 0) break;
   }
   remove(pending);
+}
+
+void TlsAcceptor::expire(Pending& pending, bool makes_room) {
+  const std::pair slot(pending.activated, pending.id);
+  step(pending);
+  if (!active_.contains(slot)) return;
+  if (!queued_.empty()) {
+    if (loop_.now() >= last_stall_ + timeout_) stalls_ = 0;
+    stalls_ = std::min(stalls_ + 1, 2 * max_active_);
+    last_stall_ = loop_.now();
+  }
+  if (makes_room) pending.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+  time_out(pending);
+}
+
+bool TlsAcceptor::is_flooded() const {
+  return stalls_ >= max_active_ && loop_.now() < last_stall_ + timeout_;
 }
 
 void TlsAcceptor::time_out(Pending& pending) {
@@ -178,13 +207,10 @@ void TlsAcceptor::activate() {
   if (queued_.empty()) return;
   if (active_.size() >= max_active_) {
     const auto [since, oldest] = *active_.begin();
-    const Instant due =
-        since + (stalls_ >= max_active_ ? kFloodedHandshakeGrace : LoginQueue::kGrace);
+    const Instant due = is_flooded() ? since + kFloodedHandshakeGrace
+                                     : std::max(since, last_completion_) + LoginQueue::kGrace;
     if (loop_.now() < due) return schedule_activation(due);
-    stalls_ = std::min(stalls_ + 1, 2 * max_active_);
-    Pending& stalled = *pending_.at(oldest);
-    stalled.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
-    time_out(stalled);
+    expire(*pending_.at(oldest), /*makes_room=*/true);
   }
   Pending& next = *pending_.at(*queued_.rbegin());
   queued_.erase(next.id);
@@ -192,6 +218,7 @@ void TlsAcceptor::activate() {
   next.activated = loop_.now();
   next.accepted.tls = std::make_unique<tls::Session>(next.context, next.socket());
   active_.emplace(next.activated, next.id);
+  next.timer.after(timeout_, [this, &next] { expire(next, /*makes_room=*/false); });
   step(next);
   schedule_activation(loop_.now());
 }

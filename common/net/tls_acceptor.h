@@ -4,10 +4,13 @@
 //   hello --first record is complete--> queued --a slot is free--> active --> handed over
 //      \________________________________\_________________________\--> closing
 //
-// Only active connections have OpenSSL state, and their number is limited. While others wait, an
-// active one is closed after LoginQueue::kGrace, or after a second once as many have stalled as
-// there are slots. The newest waiting connection goes first, so a client gets past any number of
-// older, stalled ones.
+// Only active connections have OpenSSL state, and their number is limited. The newest queued
+// connection goes first, so a client gets past any number of older, stalled ones. The timeout
+// starts at the accept, and again at the activation.
+//
+// A burst waits for as long as handshakes complete. If none does for LoginQueue::kGrace, the oldest
+// active one makes room. Once as many have stalled as there are slots, the acceptor is flooded: an
+// active one makes room after a second, and the timeout applies to queued ones too.
 
 #pragma once
 
@@ -54,6 +57,10 @@ class TlsAcceptor {
   void step(Pending& pending);
   void close_gently(Pending& pending);
   void discard_input(Pending& pending);
+  void watch_queued(Pending& pending, int timeouts_left);
+  // Closes an active connection, unless the bytes that have arrived end its handshake.
+  void expire(Pending& pending, bool makes_room);
+  bool is_flooded() const;
   void time_out(Pending& pending);
   // Destroys `pending`.
   void remove(Pending& pending);
@@ -69,7 +76,9 @@ class TlsAcceptor {
   std::map<uint64_t, std::unique_ptr<Pending>> pending_;
   std::set<uint64_t> queued_;
   std::set<std::pair<Instant, uint64_t>> active_;  // by the time of activation
-  size_t stalls_ = 0;  // handshakes that were closed for others, less the completed ones since
+  size_t stalls_ = 0;     // handshakes that were closed for others, less the completed ones since
+  Instant last_stall_{};  // `stalls_` is forgotten a timeout later
+  Instant last_completion_{};
   Timer activation_timer_{loop_};
 };
 
