@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/group/assignment/subscriptions.h"
@@ -38,7 +39,8 @@ struct ShareGroup {
 
   // Not stored.
   AppendId last_append = 0;
-  uint64_t catalog_version = 0;  // 0: `settings` and `subscribed` are stale
+  std::vector<std::pair<std::string, Uuid>> indexed;  // its entries in ShareGroups' index of topics
+  uint64_t catalog_version = 0;                       // 0: `settings` and `subscribed` are stale
   metadata::ShareGroupSettings settings;
   std::vector<TopicInfo> subscribed;  // the tracked topics that some member names
   bool needs_assignment = true;

@@ -85,6 +85,21 @@ bool ShareGroups::forget_deleted_topics(ShareGroup& group) const {
          }) > 0;
 }
 
+void ShareGroups::index_topics(Entry& entry) {
+  auto& [id, group] = entry;
+  for (const auto& [name, topic_id] : group.indexed) by_topic_.erase({name, id, topic_id});
+  group.indexed.clear();
+  for (const auto& [topic_id, topic] : group.topics) {
+    group.indexed.emplace_back(topic.name, topic_id);
+    by_topic_.emplace(topic.name, id, topic_id);
+  }
+}
+
+LogRecord ShareGroups::topics_record(Entry& entry) {
+  index_topics(entry);
+  return share_topics_record(entry.first, &entry.second);
+}
+
 void ShareGroups::reply(const std::string& id, Token token, Result result, Effects& effects) {
   const Entry* entry = find(id);
   const AppendId after = entry == nullptr ? last_deletion_ : entry->second.last_append;
@@ -112,6 +127,7 @@ void ShareGroups::handle(Token token, const DescribeShareGroupCommand& command, 
 void ShareGroups::loaded(Now now, Effects& /*effects*/) {
   for (Entry& entry : groups_) {
     ShareGroup& group = entry.second;
+    index_topics(entry);
     std::vector<const ShareMember*> incomplete;
     for (const auto& [id, member] : group.members) {
       if (member->subscription == nullptr) incomplete.push_back(member.get());
@@ -128,6 +144,7 @@ void ShareGroups::loaded(Now now, Effects& /*effects*/) {
 }
 
 void ShareGroups::drop(ErrorCode /*error*/, Effects& /*effects*/) {
+  by_topic_.clear();
   groups_.clear();
   timers_.clear();
   last_deletion_ = 0;
@@ -155,12 +172,19 @@ void ShareGroups::each_size(VisitSize visit) const {
 }
 
 void ShareGroups::topic_deleted(const std::string& topic, Now now, Effects& effects) {
-  for (auto& [id, group] : groups_) {
-    const bool has_topic = std::ranges::any_of(
-        group.topics, [&](const auto& entry) { return entry.second.name == topic; });
-    if (!has_topic || !forget_deleted_topics(group)) continue;
+  std::set<std::string_view> affected;
+  for (auto next = by_topic_.lower_bound({topic, std::string_view(), Uuid()});
+       next != by_topic_.end(); ++next) {
+    const auto& [name, id, topic_id] = *next;
+    if (name != topic) break;
+    if (table_.options.catalog->stored_name(topic_id).empty()) affected.insert(id);
+  }
+  for (const std::string_view id : affected) {
+    Entry& entry = *find(id);
+    ShareGroup& group = entry.second;
+    if (!forget_deleted_topics(group)) continue;
     group.catalog_version = 0;
-    append(group, {share_topics_record(id, &group)}, now, effects);
+    append(group, {topics_record(entry)}, now, effects);
   }
 }
 

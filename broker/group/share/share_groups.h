@@ -8,7 +8,10 @@
 
 #include <chrono>
 #include <cstddef>
+#include <set>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -74,6 +77,9 @@ class ShareGroups final : public GroupKind {
   // Checks that `group` (null: a new group) can also track the partitions in `more`.
   Check check_room(const ShareGroup* group, const std::vector<TopicInfo>& more) const;
   bool forget_deleted_topics(ShareGroup& group) const;
+  void index_topics(Entry& entry);
+  // Call it after each change of the group's topics. It also updates the index.
+  LogRecord topics_record(Entry& entry);
   void reply(const std::string& id, Token token, Result result, Effects& effects);
   template <class ShareCommand>
   void refuse(const ShareCommand& command, Token token, Refusal refusal, Effects& effects) {
@@ -106,6 +112,8 @@ class ShareGroups final : public GroupKind {
 
   GroupTable& table_;
   ShareGroupMap groups_;
+  // Topic name, group (a key of `groups_`) and topic id. Empty until loaded().
+  std::set<std::tuple<std::string, std::string_view, Uuid>> by_topic_;
   MemberTimers<Entry, ShareMember> timers_;
   AppendId last_deletion_ = 0;  // a "not found" response waits for this append
   uint64_t last_operation_ = 0;

@@ -48,6 +48,14 @@ class ShareRig {
     shares->tick(now, effects);
     take(effects);
   }
+  // Returns the number of lookups in the catalog.
+  size_t topic_deleted(const std::string& topic) {
+    catalog->lookups = 0;
+    Effects effects;
+    shares->topic_deleted(topic, now, effects);
+    take(effects);
+    return catalog->lookups;
+  }
   void commit_one() {
     if (pending.empty()) return;
     for (LogRecord& record : pending.front().records) log.push_back(std::move(record));
@@ -147,6 +155,48 @@ TEST_F(ShareGroupsTest, AssignsPartitionsOnlyAfterTheirStateIsInitialized) {
   const size_t records = log.size();
   EXPECT_FALSE(call(share_beat("a", assigned.member_epoch)).assignment.has_value());
   EXPECT_EQ(log.size(), records) << "a steady heartbeat writes nothing";
+}
+
+TEST(ShareGroupCosts, ADeletionChecksOnlyTheGroupsOfItsTopic) {
+  for (const int size : {10, 100}) {
+    for (const bool reloads : {false, true}) {
+      ShareRig rig;
+      const auto track = [&](const std::string& group, std::vector<TopicInfo> topics) {
+        rig.call(BeginShareOperationCommand{group, Kind::kReset, std::move(topics)});
+      };
+      const auto create = [&](const std::string& name) {
+        return TopicInfo{rig.catalog->set_topic(name, 1), name, 1};
+      };
+      std::vector<TopicInfo> all;
+      for (int i = 0; i < size; ++i) {
+        all.push_back(create("t" + std::to_string(i)));
+        track(std::to_string(i), {all.back()});
+      }
+      track("wide", all);
+      track("narrow", {create("deleted")});
+      if (reloads) rig.reload();
+
+      rig.catalog->move_to_trash("t1");
+      EXPECT_EQ(rig.topic_deleted("t1"), 2U);
+      EXPECT_TRUE(rig.pending.empty());
+      rig.catalog->delete_topic("deleted");
+      EXPECT_EQ(rig.topic_deleted("deleted"), 2U);
+      EXPECT_EQ(rig.pending.size(), 1U);
+      EXPECT_EQ(rig.stored().find("deleted"), std::string::npos);
+      EXPECT_EQ(rig.topic_deleted("deleted"), 0U);
+    }
+  }
+}
+
+TEST_F(ShareGroupsTest, ADeletedGroupLeavesTheIndexOfTopics) {
+  call(share_join("a"));
+  EXPECT_EQ(topic_deleted("jobs"), 1U);
+  call(share_beat("a", kLeaveEpoch));
+  pass(kShareOperationTimeout);
+  const auto begun = call(BeginShareOperationCommand{"g", Kind::kDeleteGroup, {}});
+  call(EndShareOperationCommand{"g", begun.operation.id});
+  ASSERT_FALSE(shares->has("g"));
+  EXPECT_EQ(topic_deleted("jobs"), 0U);
 }
 
 TEST_F(ShareGroupsTest, ToleratesLostResponsesAndFencesOtherEpochs) {

@@ -175,7 +175,7 @@ void ShareGroups::refresh(Entry& entry, std::vector<LogRecord>& records, Effects
     info.partitions = topic.tracked;
     group.awaits_state |= topic.initialized < topic.tracked;
   }
-  if (changed) records.push_back(share_topics_record(id, &group));
+  if (changed) records.push_back(topics_record(entry));
   if (topics == group.subscribed) return;
   group.subscribed = std::move(topics);
   if (!group.needs_assignment) note_change(entry, RebalanceKind::kTopicsChanged, "", effects);

@@ -68,7 +68,7 @@ void ShareGroups::handle(Token token, const BeginShareOperationCommand& command,
       topics.push_back({id, topic.name, topic.tracked});
     }
   }
-  if (!topics.empty()) append(group, {share_topics_record(command.group, &group)}, now, effects);
+  if (!topics.empty()) append(group, {topics_record(*entry)}, now, effects);
   reply(command.group, token,
         ShareOperationAnswer{.operation = begin(group, command.kind, std::move(topics), now)},
         effects);
@@ -91,7 +91,7 @@ void ShareGroups::end_initialization(Entry& entry, const ShareOperation& operati
   if (changed) {
     group.catalog_version = 0;
     group.needs_assignment = true;
-    append(group, {share_topics_record(id, &group)}, now, effects);
+    append(group, {topics_record(entry)}, now, effects);
   }
   const bool failed = command.cause != ErrorCode::kNone;
   group.next_initialization =
@@ -130,7 +130,7 @@ void ShareGroups::handle(Token token, const EndShareOperationCommand& command, N
     if (operation.kind == Kind::kDeleteGroup && command.failed.empty()) {
       erase(*entry, now, effects);
     } else if (!operation.topics.empty()) {
-      append(group, {share_topics_record(command.group, &group)}, now, effects);
+      append(group, {topics_record(*entry)}, now, effects);
     }
   }
   reply(command.group, token, ShareOperationAnswer(), effects);
@@ -139,6 +139,7 @@ void ShareGroups::handle(Token token, const EndShareOperationCommand& command, N
 void ShareGroups::erase(Entry& entry, Now now, Effects& effects) {
   CHECK(entry.second.members.empty() && entry.second.topics.empty());
   const std::string id = entry.first;
+  index_topics(entry);
   groups_.erase(id);
   ++table_.counted.deleted_groups;
   last_deletion_ = table_.append_records(

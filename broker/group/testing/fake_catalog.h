@@ -61,6 +61,7 @@ class FakeCatalog final : public Catalog {
 
   uint64_t version() const override { return version_; }
   std::optional<TopicInfo> topic_by_name(std::string_view name) const override {
+    ++lookups;
     const auto found = topics_.find(name);
     if (found == topics_.end()) return std::nullopt;
     return found->second;
@@ -72,6 +73,7 @@ class FakeCatalog final : public Catalog {
     return std::nullopt;
   }
   std::string stored_name(const Uuid& id) const override {
+    ++lookups;
     return trash_.contains(id) ? trash_name(id) : topic(id).value_or(TopicInfo()).name;
   }
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override {
@@ -98,6 +100,7 @@ class FakeCatalog final : public Catalog {
 
   bool topic_ids = true;
   mutable size_t names_listed = 0;
+  mutable size_t lookups = 0;  // calls of topic_by_name() and stored_name()
 
  private:
   std::map<std::string, TopicInfo, std::less<>> topics_;
