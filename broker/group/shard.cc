@@ -167,6 +167,12 @@ void Shard::topic_deleted(const std::string& topic, Now now, Effects& effects) {
   for (const auto& kind : coordination_->table.kinds) kind->topic_deleted(topic, now, effects);
 }
 
+void Shard::topics_changed(const std::set<Uuid>& ids, bool trash_changed, Now now,
+                           Effects& effects) {
+  // Without the trash, topic_deleted() has done the work.
+  if (active() && trash_changed) coordination_->offsets.topics_changed(ids, now, effects);
+}
+
 void Shard::reconcile_topics(Now now, Effects& effects) {
   if (active()) coordination_->offsets.reconcile(now, effects);
 }

@@ -34,6 +34,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -108,8 +109,10 @@ class Shard final : public coordinator::StateMachine<Command, Effects, Coordinat
   bool waits_for_appends(const Command& command) const override {
     return std::holds_alternative<FetchOffsetsCommand>(command);
   }
-  // Both delete the committed offsets of deleted topics, or move them to the trash and back.
+  // These delete the committed offsets of deleted topics, or move them to the trash and back.
   void topic_deleted(const std::string& topic, Now now, Effects& effects) override;
+  void topics_changed(const std::set<Uuid>& ids, bool trash_changed, Now now,
+                      Effects& effects) override;
   void reconcile_topics(Now now, Effects& effects) override;
 
   void committed(AppendId id, Now now, Effects& effects) override;

@@ -41,6 +41,13 @@ class OffsetTopicIds : public ::testing::Test {
     machine->reconcile_topics(now, effects);
     store(effects);
   }
+  // Notifies the shard of a change in the trash, as the runtime does.
+  void trash_changed(const Uuid& id, bool deleted = false) {
+    Effects effects;
+    if (deleted) machine->topic_deleted("t", now, effects);
+    machine->topics_changed({id}, /*trash_changed=*/true, now, effects);
+    store(effects);
+  }
   void store(Effects& effects) {
     while (!effects.appends.empty()) {
       for (Append& append : std::exchange(effects.appends, {})) {
@@ -235,6 +242,74 @@ TEST_F(OffsetTopicIds, APurgeDeletesTheOffsetsInTheTrash) {
   catalog->purge(topic_id);
   reconcile();
   EXPECT_EQ(machine->statistics().offsets, 0U);
+}
+
+TEST_F(OffsetTopicIds, TheTrashCostsTheSameWithTenTimesTheTopics) {
+  std::vector<size_t> lookups;
+  for (const size_t others : {10U, 100U}) {
+    log.clear();
+    reload();
+    topic_id = recreate();
+    for (size_t i = 0; i < others; ++i) {
+      const std::string name = "other" + std::to_string(i);
+      CommitOffsetsCommand command;
+      command.topics = {{name, {{0, 1, -1, ""}}, catalog->set_topic(name, 1)}};
+      for (const std::string& group : {std::string("g"), name}) {
+        command.group = group;
+        run(command);
+      }
+    }
+    commit(2);
+    commit(10, /*transactional=*/true);
+    catalog->lookups = 0;
+
+    catalog->move_to_trash("t");
+    trash_changed(topic_id, /*deleted=*/true);
+    commit_transaction();
+    EXPECT_EQ(machine->statistics().offsets, 2 * others + 1);
+    catalog->undelete(topic_id, "t");
+    trash_changed(topic_id);
+    EXPECT_EQ(machine->statistics().offsets, 2 * others + 1);
+    const size_t before_fetch = catalog->lookups;
+    EXPECT_EQ(fetch_stable("t").offset, 10);
+    catalog->lookups = before_fetch;
+    catalog->move_to_trash("t");
+    trash_changed(topic_id, /*deleted=*/true);
+    catalog->purge(topic_id);
+    trash_changed(topic_id);
+    EXPECT_EQ(machine->statistics().offsets, 2 * others);
+    lookups.push_back(catalog->lookups);
+  }
+  EXPECT_EQ(lookups[0], lookups[1]);
+}
+
+TEST_F(OffsetTopicIds, APurgeFindsACopyThatIsNotCommittedYet) {
+  commit(100);
+  catalog->move_to_trash("t");
+  Effects effects;
+  machine->topic_deleted("t", now, effects);
+  catalog->purge(topic_id);
+  machine->topics_changed({topic_id}, /*trash_changed=*/true, now, effects);
+  store(effects);
+  EXPECT_EQ(machine->statistics().offsets, 0U);
+}
+
+TEST_F(OffsetTopicIds, AnUndeleteKeepsTheOffsetsOfANamesakeWhoseDeletionIsNotReportedYet) {
+  commit(100);
+  const Uuid old = topic_id;
+  catalog->move_to_trash("t");
+  trash_changed(old, /*deleted=*/true);
+  topic_id = catalog->set_topic("t", 1);
+  commit(7);
+  catalog->move_to_trash("t");
+  catalog->undelete(old, "t");
+  trash_changed(old);
+  trash_changed(topic_id, /*deleted=*/true);
+  catalog->undelete(topic_id, "u");
+  trash_changed(topic_id);
+  EXPECT_EQ(fetch_stable("t").offset, 100);
+  EXPECT_EQ(fetch_stable("u").offset, 7);
+  EXPECT_EQ(machine->statistics().offsets, 2U);
 }
 
 TEST_F(OffsetTopicIds, AnOffsetFromTheTrashSupersedesNoNewerCommit) {

@@ -189,7 +189,7 @@ void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, 
     // The commit of a namesake may arrive before topic_deleted().
     if (group != nullptr && with_ids && !deleted &&
         has_offsets_of_namesake(*group, topic.topic, topic.topic_id)) {
-      copy_misplaced(*group, current, now, effects);
+      copy_misplaced(*group, current, /*only=*/nullptr, now, effects);
     }
     for (size_t j = 0; j < topic.partitions.size(); ++j) {
       OffsetToCommit& offset = topic.partitions[j];
@@ -300,12 +300,14 @@ void OffsetCommands::hide_unstable(const std::string& group, CurrentTopics& curr
 void OffsetCommands::handle(Token token, const MarkerCommand& command, Now now, Effects& effects) {
   const auto apply = [this, marker = command.args.marker](Now at, Effects& consequences) {
     CurrentTopics current(table_);
-    const bool was_interrupted = table_.pending_offsets.any_of(
-        marker.producer, [&](const std::string& topic, const StoredOffset& offset) {
-          return current.is_misplaced(topic, offset);
+    std::set<Uuid> moved;
+    table_.pending_offsets.each_of_producer(
+        marker.producer,
+        [&](const std::string&, const std::string& topic, int32_t, const StoredOffset& offset) {
+          if (current.is_misplaced(topic, offset)) moved.insert(offset.topic_id);
         });
     transactional_.apply_marker(marker.producer, marker.commit);
-    if (was_interrupted) reconcile(at, consequences);
+    if (!moved.empty()) topics_changed(moved, at, consequences);
   };
   transactional_.append_marker(token, command, apply, now, effects);
 }
@@ -354,20 +356,36 @@ void OffsetCommands::topic_deleted(const std::string& deleted, Now now, Effects&
     return offset.topic_id.is_none() || table_.options.catalog == nullptr ||
            current.stored_name(offset.topic_id) != topic;
   };
-  drop_obsolete(current, is_deleted, now, effects);
+  const StoredNames names = {deleted};
+  drop_obsolete(current, is_deleted, &names, now, effects);
+}
+
+void OffsetCommands::topics_changed(const std::set<Uuid>& ids, Now now, Effects& effects) {
+  if (table_.options.catalog == nullptr) return;
+  StoredNames names = table_.stored_names(ids);
+  transactional_.each_open(
+      [&](const std::string&, const std::string& topic, int32_t, const StoredOffset& offset) {
+        if (ids.contains(offset.topic_id)) names.insert(topic);
+      });
+  if (names.empty()) return;
+  CurrentTopics current(table_);
+  drop_misplaced(current, &names, now, effects);
+}
+
+void OffsetCommands::drop_misplaced(CurrentTopics& current, const StoredNames* only, Now now,
+                                    Effects& effects) {
+  const auto is_obsolete = [&](const std::string& topic, const StoredOffset& offset) {
+    return offset.topic_id.is_none() ? current.id_of(topic).is_none()
+                                     : current.is_misplaced(topic, offset);
+  };
+  drop_obsolete(current, is_obsolete, only, now, effects);
 }
 
 void OffsetCommands::reconcile(Now now, Effects& effects) {
   const Catalog* const catalog = table_.options.catalog.get();
   if (catalog == nullptr) return;
   CurrentTopics current(table_);
-  drop_obsolete(
-      current,
-      [&](const std::string& topic, const StoredOffset& offset) {
-        return offset.topic_id.is_none() ? current.id_of(topic).is_none()
-                                         : current.is_misplaced(topic, offset);
-      },
-      now, effects);
+  drop_misplaced(current, /*only=*/nullptr, now, effects);
   if (!catalog->offsets_have_topic_ids()) return;
   const auto lacks_id = [](const std::string&, const Uuid& id) { return id.is_none(); };
   for (const std::string& name : table_.groups_with_offsets(lacks_id)) {
@@ -387,9 +405,10 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
 
 // Writes each offset that is under an outdated name again, under its topic's present one. False: a
 // copy has to wait, because it would supersede or hide the offset of an open transaction.
-bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now now,
-                                    Effects& effects) {
+bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, const StoredNames* only,
+                                    Now now, Effects& effects) {
   std::map<OffsetPlace, const StoredOffset*> latest;
+  bool overwrites_namesake = false;
   const auto consider = [&](const std::string& topic, int32_t partition,
                             const StoredOffset& offset) {
     if (!current.is_misplaced(topic, offset)) return;
@@ -402,17 +421,23 @@ bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now no
         !is_later_commit(offset, *there)) {
       return;
     }
+    if (there != nullptr && there->topic_id != offset.topic_id) overwrites_namesake = true;
     const StoredOffset*& copy = latest[{name, partition}];
     if (copy == nullptr || is_later_commit(offset, *copy)) copy = &offset;
   };
-  group.offsets.each_working(consider);
+  group.offsets.each_working(consider, only);
   // A marker may have just committed an offset that a namesake's append is about to overwrite.
-  for (const auto& [topic, partitions] : group.offsets.committed()) {
-    for (const auto& [partition, offset] : partitions) {
-      if (!current.is_misplaced(topic, offset)) continue;
-      const StoredOffset* const next = group.offsets.find_working(topic, partition);
-      if (next != nullptr && next->topic_id != offset.topic_id) consider(topic, partition, offset);
-    }
+  group.offsets.each_committed(
+      [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+        if (!current.is_misplaced(topic, offset)) return;
+        const StoredOffset* const next = group.offsets.find_working(topic, partition);
+        if (next != nullptr && next->topic_id != offset.topic_id)
+          consider(topic, partition, offset);
+      },
+      only);
+  // The catalog can be ahead of the notifications, so the namesake's offset may have no copy yet.
+  if (overwrites_namesake && only != nullptr) {
+    return copy_misplaced(group, current, /*only=*/nullptr, now, effects);
   }
   if (latest.empty()) return true;
   bool is_complete = true;
@@ -432,26 +457,28 @@ bool OffsetCommands::copy_misplaced(Group& group, CurrentTopics& current, Now no
 
 // A tombstone deletes a partition's committed and pending offsets alike. So it is written only if
 // all of them are obsolete. A pending offset has no copy, so it is obsolete only with its topic.
-void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now,
-                                   Effects& effects) {
+void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete,
+                                   const StoredNames* only, Now now, Effects& effects) {
   std::map<std::string, std::map<OffsetPlace, bool>> verdicts;  // by group
   transactional_.each_open([&](const std::string& group, const std::string& topic,
                                int32_t partition, const StoredOffset& offset) {
+    if (only != nullptr && !only->contains(topic)) return;
     bool& obsolete = verdicts[group].try_emplace({topic, partition}, true).first->second;
     obsolete = obsolete && is_obsolete(topic, offset) && !current.is_live_or_trashed(offset);
   });
-  std::set<std::string> concerned =
-      table_.groups_with_offsets([&](const std::string& topic, const Uuid& topic_id) {
-        StoredOffset any;
-        any.topic_id = topic_id;
-        return is_obsolete(topic, any) || current.is_misplaced(topic, any);
-      });
+  const auto is_outdated = [&](const std::string& topic, const Uuid& topic_id) {
+    StoredOffset any;
+    any.topic_id = topic_id;
+    return is_obsolete(topic, any) || current.is_misplaced(topic, any);
+  };
+  std::set<std::string> concerned = only == nullptr ? table_.groups_with_offsets(is_outdated)
+                                                    : table_.groups_with_offsets_under(*only);
   for (const auto& [group, places] : verdicts) concerned.insert(group);
   for (const std::string& id : concerned) {
     Group* const group = table_.lookup(id);
     if (group == nullptr) continue;  // it has only pending offsets
     // The next reconcile() retries.
-    if (!copy_misplaced(*group, current, now, effects)) {
+    if (!copy_misplaced(*group, current, only, now, effects)) {
       verdicts.erase(id);
       continue;
     }
@@ -463,7 +490,8 @@ void OffsetCommands::drop_obsolete(CurrentTopics& current, IsObsolete is_obsolet
           } else if (has_open) {
             verdicts[id].erase({topic, partition});
           }
-        });
+        },
+        only);
   }
   for (const auto& [group, places] : verdicts) {
     std::vector<OffsetChange> deleted;

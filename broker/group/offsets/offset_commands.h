@@ -16,6 +16,7 @@
 #include <absl/functional/function_ref.h>
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "broker/group/offsets/transactional_offsets.h"
@@ -38,6 +39,8 @@ class OffsetCommands {
   void handle(Token token, const DeleteOffsetsCommand& command, Now now, Effects& effects);
   void handle(Token token, const MarkerCommand& command, Now now, Effects& effects);
   void topic_deleted(const std::string& deleted, Now now, Effects& effects);
+  // Moves or deletes the offsets of these topics, after a deletion, an undelete or a purge.
+  void topics_changed(const std::set<Uuid>& ids, Now now, Effects& effects);
   // Catches up on deletions, undeletes and purges, and gives ids to offsets without one.
   void reconcile(Now now, Effects& effects);
   // Deletes offsets older than the retention time, and empty groups that have no offset left.
@@ -50,9 +53,13 @@ class OffsetCommands {
                      FetchOffsetsAnswer& answer) const;
   // Of the offset, it may read only the topic id.
   using IsObsolete = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
-  // `current` is the view of the topics that `is_obsolete` uses.
-  void drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, Now now, Effects& effects);
-  bool copy_misplaced(Group& group, CurrentTopics& current, Now now, Effects& effects);
+  // `current` is the view of the topics that `is_obsolete` uses. If `only` is null, these three
+  // check all offsets, and otherwise those under its names.
+  void drop_obsolete(CurrentTopics& current, IsObsolete is_obsolete, const StoredNames* only,
+                     Now now, Effects& effects);
+  void drop_misplaced(CurrentTopics& current, const StoredNames* only, Now now, Effects& effects);
+  bool copy_misplaced(Group& group, CurrentTopics& current, const StoredNames* only, Now now,
+                      Effects& effects);
   void expire_group(Group& group, Now now, Effects& effects);
 
   GroupTable& table_;

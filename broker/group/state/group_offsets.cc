@@ -83,15 +83,34 @@ GroupOffsets::Size GroupOffsets::working_size() const {
   return size;
 }
 
-void GroupOffsets::each_working(
-    absl::FunctionRef<void(const std::string& topic, int32_t partition, const StoredOffset& offset)>
-        visit) const {
-  for (const auto& [topic, partitions] : committed_) {
-    for (const auto& [partition, offset] : partitions) {
-      if (uncommitted_ != nullptr && uncommitted_->contains({topic, partition})) continue;
-      visit(topic, partition, offset);
+void GroupOffsets::each_working(Visit visit, const StoredNames* only) const {
+  if (uncommitted_ == nullptr) return each_committed(visit, only);
+  each_committed(
+      [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+        if (!uncommitted_->contains({topic, partition})) visit(topic, partition, offset);
+      },
+      only);
+  each_uncommitted([&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+    if (only == nullptr || only->contains(topic)) visit(topic, partition, offset);
+  });
+}
+
+void GroupOffsets::each_committed(Visit visit, const StoredNames* only) const {
+  const auto visit_topic = [&](const Topics::value_type& topic) {
+    for (const auto& [partition, offset] : topic.second) visit(topic.first, partition, offset);
+  };
+  if (only != nullptr && only->size() < committed_.size()) {
+    for (const std::string& name : *only) {
+      if (const auto found = committed_.find(name); found != committed_.end()) visit_topic(*found);
     }
+    return;
   }
+  for (const auto& topic : committed_) {
+    if (only == nullptr || only->contains(topic.first)) visit_topic(topic);
+  }
+}
+
+void GroupOffsets::each_uncommitted(Visit visit) const {
   if (uncommitted_ == nullptr) return;
   for (const auto& [place, appended] : *uncommitted_) {
     if (appended.value.has_value()) visit(place.first, place.second, *appended.value);

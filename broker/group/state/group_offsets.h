@@ -15,6 +15,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,6 +51,9 @@ struct TopicPositions {
 };
 using Positions = std::shared_ptr<const std::vector<TopicPositions>>;
 
+// Names under which offsets are stored: those of topics, and trash names.
+using StoredNames = std::set<std::string>;
+
 class GroupOffsets {
  public:
   using Partitions = absl::btree_map<int32_t, StoredOffset>;
@@ -80,9 +84,12 @@ class GroupOffsets {
   }
   Size working_size() const;
   bool working_empty() const { return working_size().offsets == 0; }
-  void each_working(absl::FunctionRef<void(const std::string& topic, int32_t partition,
-                                           const StoredOffset& offset)>
-                        visit) const;
+  using Visit = absl::FunctionRef<void(const std::string& topic, int32_t partition,
+                                       const StoredOffset& offset)>;
+  // With `only`, these two visit just the offsets that are stored under those names.
+  void each_working(Visit visit, const StoredNames* only = nullptr) const;
+  void each_committed(Visit visit, const StoredNames* only) const;
+  void each_uncommitted(Visit visit) const;
 
  private:
   struct Appended {

@@ -46,6 +46,7 @@ bool GroupTable::visible(const Group& group) {
 void GroupTable::clear() {
   groups_.clear();
   by_topic_.clear();
+  names_by_id_.clear();
   appending_.clear();
   unstored_ = {};
   timers.clear();
@@ -79,12 +80,18 @@ void GroupTable::commit_offset(Group& group, OffsetChange change, AppendId id) {
   if (change.value.has_value()) added = change.value->topic_id;
   const std::optional<Uuid> removed = group.offsets.commit(std::move(change), id);
   if (added == removed) return;
-  if (added.has_value()) ++by_topic_[{topic, *added}][group.id()];
+  if (added.has_value()) {
+    auto& by_group = by_topic_[{topic, *added}];
+    if (by_group.empty()) names_by_id_.emplace(*added, topic);
+    ++by_group[group.id()];
+  }
   if (!removed.has_value()) return;
   const auto counts = by_topic_.find({topic, *removed});
   CHECK(counts != by_topic_.end()) << "an offset was committed past the index";
   if (--counts->second.at(group.id()) == 0) counts->second.erase(group.id());
-  if (counts->second.empty()) by_topic_.erase(counts);
+  if (!counts->second.empty()) return;
+  by_topic_.erase(counts);
+  names_by_id_.erase({*removed, topic});
 }
 
 std::set<std::string> GroupTable::groups_with_offsets(IsWanted wanted) const {
@@ -93,6 +100,37 @@ std::set<std::string> GroupTable::groups_with_offsets(IsWanted wanted) const {
   for (const auto& [topic, counts] : by_topic_) {
     if (!wanted(topic.first, topic.second)) continue;
     for (const auto& [group, count] : counts) names.insert(group);
+  }
+  return names;
+}
+
+std::set<std::string> GroupTable::groups_with_offsets_under(const StoredNames& names) const {
+  std::set<std::string> groups;
+  for (const auto& [id, group] : appending_) groups.insert(group->id());
+  for (const std::string& name : names) {
+    for (auto next = by_topic_.lower_bound({name, Uuid()});
+         next != by_topic_.end() && next->first.first == name; ++next) {
+      for (const auto& [group, count] : next->second) groups.insert(group);
+    }
+  }
+  return groups;
+}
+
+StoredNames GroupTable::stored_names(const std::set<Uuid>& topics) const {
+  StoredNames names;
+  for (const Uuid& id : topics) {
+    for (auto next = names_by_id_.lower_bound({id, ""});
+         next != names_by_id_.end() && next->first == id; ++next) {
+      names.insert(next->second);
+    }
+  }
+  std::set<const Group*> visited;
+  for (const auto& [append, group] : appending_) {
+    if (!visited.insert(group).second) continue;
+    group->offsets.each_uncommitted(
+        [&](const std::string& name, int32_t, const StoredOffset& offset) {
+          if (topics.contains(offset.topic_id)) names.insert(name);
+        });
   }
   return names;
 }

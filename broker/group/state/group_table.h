@@ -72,6 +72,10 @@ class GroupTable {
   // called once for each pair of a topic's name and id.
   using IsWanted = absl::FunctionRef<bool(const std::string& topic, const Uuid& id)>;
   std::set<std::string> groups_with_offsets(IsWanted wanted) const;
+  // The groups that have a committed offset under one of the names, or any uncommitted one.
+  std::set<std::string> groups_with_offsets_under(const StoredNames& names) const;
+  // The names under which these topics have committed or uncommitted offsets.
+  StoredNames stored_names(const std::set<Uuid>& topics) const;
 
   // Responds once `group->last_state_append` is committed, or at once if `group` is null.
   void reply(const Group* group, Token token, Result result, Effects& effects);
@@ -109,7 +113,8 @@ class GroupTable {
   Groups groups_;
   // Topic name and id -> group -> number of committed offsets.
   absl::btree_map<std::pair<std::string, Uuid>, absl::btree_map<std::string, size_t>> by_topic_;
-  std::map<AppendId, const Group*> appending_;  // the uncommitted appends of offsets
+  std::set<std::pair<Uuid, std::string>> names_by_id_;  // the keys of `by_topic_`, reversed
+  std::map<AppendId, const Group*> appending_;          // the uncommitted appends of offsets
   Rebalances unstored_;
 };
 

@@ -62,16 +62,17 @@ std::vector<OffsetRecord> PendingOffsets::end(ProducerId producer, bool commit) 
   return effective;
 }
 
-bool PendingOffsets::any_of(ProducerId producer, Matches matches) const {
+void PendingOffsets::each_of_producer(ProducerId producer, Visit visit) const {
   const auto written = by_producer_.find(producer);
-  if (written == by_producer_.end()) return false;
-  return std::ranges::any_of(written->second, [&](const Key& key) {
+  if (written == by_producer_.end()) return;
+  for (const Key& key : written->second) {
     const auto found = by_key_.find(key);
-    if (found == by_key_.end()) return false;
+    if (found == by_key_.end()) continue;
     const auto own = std::ranges::find(found->second, producer, &Pending::producer);
-    return own != found->second.end() && own->value.has_value() &&
-           matches(std::get<1>(key), *own->value);
-  });
+    if (own == found->second.end() || !own->value.has_value()) continue;
+    const auto& [group, topic, partition] = key;
+    visit(group, topic, partition, *own->value);
+  }
 }
 
 bool PendingOffsets::contains(const std::string& group) const {

@@ -31,8 +31,6 @@ class PendingOffsets {
   // The producer's marker. Returns the offsets that take effect.
   std::vector<OffsetRecord> end(ProducerId producer, bool commit);
 
-  using Matches = absl::FunctionRef<bool(const std::string& topic, const StoredOffset& offset)>;
-  bool any_of(ProducerId producer, Matches matches) const;
   bool contains(const std::string& group) const;
   bool contains(const std::string& group, const std::string& topic, int32_t partition) const {
     return by_key_.contains({group, topic, partition});
@@ -43,6 +41,7 @@ class PendingOffsets {
                                        int32_t partition, const StoredOffset& offset)>;
   void each_of_all(Visit visit) const;
   void each_of(const std::string& group, Visit visit) const;
+  void each_of_producer(ProducerId producer, Visit visit) const;
   void clear();
 
  private:
