@@ -106,8 +106,8 @@ struct BrokerSettings {
           .change = KeyChange::kRuntime);
   SETTING(size_t, max_unauthenticated_connections, "max.unauthenticated.connections", kInt, "1024",
           "Connections that may be in a SASL login; further ones wait, and replace those that "
-          "stall. A quarter as many TLS handshakes run at once. If unset, logins grow with the "
-          "memory: one per MiB, up to 16384.",
+          "stall. A quarter as many TLS handshakes run at once. If unset, both grow with the "
+          "memory: one login per MiB and one handshake per 2 MiB, up to 16384.",
           .min = 4, .max = INT32_MAX);
   SETTING(int, quota_windows, "quota.window.num", kInt, "11",
           "A client can save up its quota for this many windows, less one.", .min = 2, .max = 1000,

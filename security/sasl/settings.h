@@ -95,8 +95,8 @@ struct ServerSettings {
           "Largest request before a login.", .min = 1024, .max = INT32_MAX,
           .kafka_min = kAnyNumber);
   SETTING(Duration, login_timeout, "sasl.server.login.timeout.ms", kInt, "10000",
-          "A connection to a SASL listener is closed if it has not logged in by then.", .min = 100,
-          .max = 600'000);
+          "A connection to a SASL listener is closed if a step of its login takes longer.",
+          .min = 100, .max = 600'000);
   SETTING(Duration, failure_delay, "connection.failed.authentication.delay.ms", kInt, "100",
           "Delay before a failed login gets its response.", .min = 0, .max = 60'000,
           .kafka_min = 0);

@@ -18,8 +18,7 @@
 //   - Memory is bounded by the limits on locks and on waiting records, not by the distance between
 //     the start offset and the newest delivered offset.
 //   - With share.ordering=key, a record is acquired only when the completion of every earlier
-//   record
-//     with its key is durable (key_order.h).
+//     record with its key is durable (key_order.h).
 //   - With share.delivery.delay.ms, all offsets that are not due are New (delivery_delay.h).
 
 #pragma once
