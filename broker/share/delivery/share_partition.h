@@ -150,6 +150,8 @@ class SharePartition {
   // Takes the keys from next_scan() on, up to due_end() at most.
   void look_ahead(const KeyScan& scan);
   int64_t look_ahead_size() const { return order_ == nullptr ? 0 : order_->size(); }
+  // The memory budget ends the look-ahead at this size, for held_key(). kEndless: it does not.
+  void note_memory_limit(int64_t records) { memory_limit_ = records; }
   // False: held_key() has no result.
   bool look_ahead_is_crowded() const;
   // The key that nearly fills the look-ahead. If that is full and all its keys wait for a retry or
@@ -230,7 +232,7 @@ class SharePartition {
   int64_t wanted_by(const Acquisition& acquisition) const;
   void order_stored(std::span<const StateBatch> changes);
   bool look_ahead_is_full() const;
-  int64_t crowded_size() const { return settings_.partition_max_waiting_records * 9 / 10; }
+  int64_t crowded_size() const;
   int64_t scan_start() const;
   // Extends the look-ahead over offsets that hold no deliverable record.
   void look_past(int64_t end);
@@ -248,6 +250,7 @@ class SharePartition {
   std::unique_ptr<KeyOrder> order_;
   // The changes from before `order_` that are not durable. It does not know their keys.
   int64_t unstored_before_order_ = 0;
+  int64_t memory_limit_ = kEndless;
   std::map<MemberId, Instant> fetched_at_;
   Instant next_member_sweep_{};
 };

@@ -132,6 +132,10 @@ void SharePartition::look_ahead(const KeyScan& scan) {
   ++version_;
 }
 
+int64_t SharePartition::crowded_size() const {
+  return std::min<int64_t>(settings_.partition_max_waiting_records, memory_limit_) * 9 / 10;
+}
+
 bool SharePartition::look_ahead_is_crowded() const {
   return order_ != nullptr && order_->size() >= crowded_size();
 }
@@ -139,7 +143,8 @@ bool SharePartition::look_ahead_is_crowded() const {
 kafka::HeldKey SharePartition::held_key() const {
   if (!look_ahead_is_crowded()) return {};
   const kafka::HeldKey longest = order_->longest_queue();
-  const bool stalled = look_ahead_is_full() && order_->ready_count() + count(Phase::kAcquired) == 0;
+  const bool full = look_ahead_is_full() || order_->size() >= memory_limit_;
+  const bool stalled = full && order_->ready_count() + count(Phase::kAcquired) == 0;
   return longest.records > 1 && (stalled || longest.records >= crowded_size()) ? longest
                                                                                : kafka::HeldKey{};
 }

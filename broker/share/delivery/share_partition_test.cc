@@ -126,6 +126,26 @@ TEST_F(SharePartitionTest, TheLookAheadStopsAtItsLimitAndNamesTheKey) {
   EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
 }
 
+TEST_F(SharePartitionTest, AHeldKeyIsMeasuredAgainstTheMemoryLimit) {
+  settings.orders_keys = true;
+  log = {{0, 60}};
+  scan(1);
+  EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
+  partition().note_memory_limit(60);
+  EXPECT_EQ(partition().held_key(), (kafka::HeldKey{0, 60}));
+  partition().note_memory_limit(kEndless);
+  EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
+
+  settings.retry.initial = seconds(10);
+  fail_over();
+  scan(2);
+  partition().note_memory_limit(60);
+  ASSERT_EQ(fetch(1, 10), (Ranges{{0, 2, 1}}));
+  EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
+  ASSERT_EQ(ack(1, {{0, 2, kRelease}}), ErrorCode::kNone);
+  EXPECT_EQ(partition().held_key(), (kafka::HeldKey{0, 30}));
+}
+
 TEST_F(SharePartitionTest, DelayedRecordsBecomeDueInOffsetOrder) {
   settings.delivery_delay = seconds(10);
   const int64_t wall = now.wall.time_since_epoch().count();

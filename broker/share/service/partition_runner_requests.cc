@@ -155,8 +155,14 @@ void PartitionRunner::look_ahead(Offset from, const partition::FetchResult& read
   if (job.most * KeyOrder::kBytesPerRecord + job.bytes.size() > active.charge->room()) {
     active.charge->count_refusal();
     active.memory_retry_at = loop_.now() + kMaxRetry;
-    if (size >= kMinLookAhead / 2) return;
+    if (size >= kMinLookAhead / 2) {
+      active.partition.note_memory_limit(active.partition.look_ahead_size());
+      return after_change();
+    }
+    active.partition.note_memory_limit(kMinLookAhead);
     job.most = kMinLookAhead - size;
+  } else {
+    active.partition.note_memory_limit(kEndless);
   }
   active.charge->set((size + job.most) * KeyOrder::kBytesPerRecord + job.bytes.size());
   start_scan(std::move(job));
