@@ -1,10 +1,11 @@
 // Checks share.ordering=key and share.delivery.delay.ms against the durable state. Writes fail,
-// scans return late, the setting changes, retention deletes, and leaders fail over.
+// scans return late, the settings change, retention deletes, and leaders fail over.
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "broker/share/delivery/share_partition.h"
 #include "broker/share/delivery/state_writer.h"
@@ -62,6 +63,7 @@ class OrderWorld {
         log_start_ = std::min(log_start_ + draw(8), log_.back().end);
       } else if (choice < 98) {
         settings_.orders_keys = random_->chance(70);
+        if (random_->chance(60)) settings_.delivery_delay = milliseconds(draw(4) * draw(600));
         partition_->configure(settings_);
       } else {
         fail_over();
@@ -103,7 +105,7 @@ class OrderWorld {
     const auto wanted = partition_->next_scan();
     const auto batches = wanted.has_value() ? read(wanted->from) : std::span<const LogBatch>();
     if (batches.empty()) return;
-    KeyScan scan{wanted->from, partition_->due_end(wanted->from, batches, now_)};
+    KeyScan scan{wanted->from, partition_->scan_end(wanted->from, batches, now_)};
     for (int64_t offset = scan.from; offset < scan.end; ++offset) {
       if (!batch_at(offset)->deliverable) continue;
       const bool unknown = unreadable_[static_cast<size_t>(offset)];
@@ -126,6 +128,7 @@ class OrderWorld {
     for (const AcquiredRange& range : acquisition.ranges) {
       for (int64_t offset = range.first; offset < range.end; ++offset) {
         check_delivery(offset);
+        delivered_.insert(offset);
         owners_[offset] = member;
       }
     }
@@ -138,13 +141,15 @@ class OrderWorld {
   void check_delivery(int64_t offset) {
     expect(batch_at(offset)->deliverable, "delivered a marker", offset);
     const std::vector<StateBatch> stored = store_.batches();
+    const bool is_first = !delivered_.contains(offset);
     for (int64_t earlier = log_start_; earlier <= offset; ++earlier) {
       const LogBatch& batch = *batch_at(earlier);
       if (!batch.deliverable) continue;
       const int64_t stamp =
           batch.timestamp_ms < 0 ? kBeginMs : std::min(batch.timestamp_ms, kBeginMs);
-      expect(now_.wall.time_since_epoch() >= milliseconds(stamp) + settings_.delivery_delay,
-             "delivered early", offset);
+      const bool due =
+          now_.wall.time_since_epoch() >= milliseconds(stamp) + settings_.delivery_delay;
+      expect(due || !is_first || delivered_.contains(earlier), "delivered early", offset);
       if (!settings_.orders_keys || earlier == offset || key_at(offset) == kNoKey ||
           key_at(earlier) != key_at(offset)) {
         continue;
@@ -197,6 +202,7 @@ class OrderWorld {
   std::vector<LogBatch> log_;
   std::vector<KeyHash> keys_;     // by offset
   std::vector<bool> unreadable_;  // by offset
+  std::set<int64_t> delivered_;
   int64_t log_start_ = 0;
   Now now_{Instant(std::chrono::seconds(1)), WallTime(milliseconds(kBeginMs))};
   StoredState store_;

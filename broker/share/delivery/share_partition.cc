@@ -79,17 +79,19 @@ SharePartition::SharePartition(const StoredState& stored, metadata::ShareGroupSe
     }
     ranges_.assign(first, end, state);
   }
-  restart_order_and_delay();
+  restart_order();
+  apply_delay(/*raised=*/true);
   for (const StateBatch& batch : batches) {
     if (delay_ != nullptr && DeliveryDelay::is_mark(batch.progress)) delay_->load(batch, now);
   }
 }
 
 void SharePartition::configure(metadata::ShareGroupSettings settings) {
-  const bool restarts = settings.orders_keys != settings_.orders_keys ||
-                        settings.delivery_delay != settings_.delivery_delay;
-  settings_ = std::move(settings);
-  if (restarts) restart_order_and_delay();
+  const metadata::ShareGroupSettings before = std::exchange(settings_, std::move(settings));
+  if (settings_.orders_keys != before.orders_keys) restart_order();
+  if (settings_.delivery_delay != before.delivery_delay) {
+    apply_delay(/*raised=*/settings_.delivery_delay > before.delivery_delay);
+  }
   ++version_;
 }
 
@@ -200,7 +202,7 @@ void SharePartition::acquire(Acquisition& acquisition, int64_t from,
   CHECK(!batches.empty() && acquisition.member != 0);
   const int64_t read_end = batches.back().end;
   const int64_t open_end =
-      order_ != nullptr ? std::min(read_end, order_->end()) : due_end(from, batches, now);
+      order_ != nullptr ? std::min(read_end, order_->end()) : advance_delay(from, batches, now);
   int64_t covered = from;
   for (const LogBatch& batch : batches) {
     if (!batch.deliverable) continue;
@@ -209,9 +211,10 @@ void SharePartition::acquire(Acquisition& acquisition, int64_t from,
   }
   skip(covered, open_end);
 
+  const int64_t new_end = delay_ == nullptr ? read_end : delay_->end();
   acquisition.wanted = wanted_by(acquisition);
   while (acquisition.count < acquisition.wanted) {
-    std::optional<Range> range = next_acquirable(std::max(from, acquisition.next), open_end);
+    std::optional<Range> range = next_acquirable(std::max(from, acquisition.next), new_end);
     if (!range.has_value() || range->first >= read_end) break;
     range->end = end_of_acquirable_part(acquisition, *range, batches);
     if (range->end == range->first) break;

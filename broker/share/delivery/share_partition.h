@@ -19,7 +19,8 @@
 //     the start offset and the newest delivered offset.
 //   - With share.ordering=key, a record is acquired only when the completion of every earlier
 //     record with its key is durable (key_order.h).
-//   - With share.delivery.delay.ms, all offsets that are not due are New (delivery_delay.h).
+//   - With share.delivery.delay.ms, a New offset is acquired only when it is due
+//   (delivery_delay.h).
 
 #pragma once
 
@@ -143,13 +144,16 @@ class SharePartition {
   void note_fetch(MemberId member, Instant now);
   // The earlier the leader sees a record, the earlier a timestamp in the future is clamped.
   void note_log_end(int64_t log_end, Instant now);
-  // The part of the log whose keys are needed next; nullopt: none.
+  // The part of the log whose keys are needed next; nullopt: none. Below look_ahead_end(), only
+  // its timestamps are needed.
   std::optional<Read> next_scan() const;
-  // `batches` is the log from the offset `from` on. Returns the end of the part that is due.
-  int64_t due_end(int64_t from, std::span<const LogBatch> batches, Now now);
-  // Takes the keys from next_scan() on, up to due_end() at most.
+  // `batches` is the log from the offset `from` on. Applies the delay, and returns the end of the
+  // part whose keys are needed.
+  int64_t scan_end(int64_t from, std::span<const LogBatch> batches, Now now);
+  // Takes the keys from next_scan() on, up to scan_end() at most.
   void look_ahead(const KeyScan& scan);
   int64_t look_ahead_size() const { return order_ == nullptr ? 0 : order_->size(); }
+  int64_t look_ahead_end() const { return order_ == nullptr ? 0 : order_->end(); }
   // The memory budget ends the look-ahead at this size, for held_key(). kEndless: it does not.
   void note_memory_limit(int64_t records) { memory_limit_ = records; }
   // False: held_key() has no result.
@@ -226,7 +230,14 @@ class SharePartition {
   void set(const Range& range, const State& state);
 
   // ---- share_partition_order.cc ----
-  void restart_order_and_delay();
+  void restart_order();
+  void apply_delay(bool raised);
+  // The first New offset that is not known to be due.
+  int64_t first_delayed() const { return next_in(Phase::kNew, delay_->end())->first; }
+  // The end of the offsets that are due, or that a retry may follow.
+  int64_t delay_horizon() const;
+  // Applies the delay to `batches`, the log from `from` on. Returns their end, up to the horizon.
+  int64_t advance_delay(int64_t from, std::span<const LogBatch> batches, Now now);
   std::optional<Range> next_in_order(int64_t from) const;
   // The offsets that the acquisition may have in all.
   int64_t wanted_by(const Acquisition& acquisition) const;

@@ -9,38 +9,53 @@
 
 namespace barnabas::share {
 
-void SharePartition::restart_order_and_delay() {
-  if (settings_.delivery_delay.count() == 0) {
-    delay_.reset();
-  } else {
-    if (delay_ == nullptr) delay_ = std::make_unique<DeliveryDelay>();
-    // Records become due in offset order, so all before the last range have been due.
-    delay_->configure(settings_.delivery_delay, ranges_.all().rbegin()->first);
-  }
+void SharePartition::restart_order() {
   order_ = settings_.orders_keys ? std::make_unique<KeyOrder>() : nullptr;
   unstored_before_order_ = order_ == nullptr ? 0 : unstored_ + std::ssize(changes_);
 }
 
 // ---- The delay ----
 
+// Ordering, now or earlier, leaves New offsets between delivered ones, so a longer delay checks all
+// New offsets again.
+void SharePartition::apply_delay(bool raised) {
+  if (settings_.delivery_delay.count() == 0) return delay_.reset();
+  if (delay_ == nullptr) delay_ = std::make_unique<DeliveryDelay>();
+  delay_->configure(settings_.delivery_delay, raised ? start() : delay_->end());
+  delay_->pass(first_delayed());
+}
+
 void SharePartition::note_log_end(int64_t log_end, Instant now) {
   if (delay_ != nullptr) delay_->note_log_end(log_end, now);
 }
 
-int64_t SharePartition::due_end(int64_t from, std::span<const LogBatch> batches, Now now) {
+int64_t SharePartition::delay_horizon() const {
+  return std::max(delay_->end(), ranges_.all().rbegin()->first);
+}
+
+int64_t SharePartition::advance_delay(int64_t from, std::span<const LogBatch> batches, Now now) {
   if (delay_ == nullptr) return batches.back().end;
+  delay_->pass(first_delayed());
   if (const auto mark = delay_->advance(from, batches, now)) changes_.push_back(*mark);
-  return std::min(batches.back().end, delay_->end());
+  return std::min(batches.back().end, delay_horizon());
 }
 
 // ---- Delivery by key ----
 
 auto SharePartition::next_in_order(int64_t from) const -> std::optional<Range> {
-  const auto ready = order_->next_ready(from);
-  if (!ready.has_value() || unstored_before_order_ > 0) return std::nullopt;
-  const Range range = ranges_.at(ready->first);
-  CHECK(is_acquirable(range.value.phase)) << "offset " << ready->first << " is not ready";
-  return Range{ready->first, std::min(ready->second, range.end), range.value};
+  if (unstored_before_order_ > 0) return std::nullopt;
+  while (const auto ready = order_->next_ready(from)) {
+    const Range range = ranges_.at(ready->first);
+    CHECK(is_acquirable(range.value.phase)) << "offset " << ready->first << " is not ready";
+    int64_t end = std::min(ready->second, range.end);
+    if (delay_ != nullptr && range.value.phase == Phase::kNew) end = std::min(end, delay_->end());
+    if (ready->first < end) return Range{ready->first, end, range.value};
+    // No later New offset is due, but retries have no delay.
+    const std::optional<Range> retry = next_in(Phase::kAvailable, ready->first);
+    if (!retry.has_value()) break;
+    from = retry->first;
+  }
+  return std::nullopt;
 }
 
 void SharePartition::note_fetch(MemberId member, Instant now) {
@@ -90,14 +105,24 @@ int64_t SharePartition::scan_start() const {
 auto SharePartition::next_scan() const -> std::optional<Read> {
   // A scan has a fixed cost, so it takes at least this fraction of the limit.
   constexpr int64_t kScansPerLookAhead = 8;
-  if (order_ == nullptr || look_ahead_is_full()) return std::nullopt;
-  const int64_t from = scan_start();
-  if (delay_ != nullptr && delay_->waits_until().has_value() && from >= delay_->end()) {
-    return std::nullopt;
+  if (order_ == nullptr) return std::nullopt;
+  const bool waits = delay_ != nullptr && delay_->waits_until().has_value();
+  if (const int64_t first = delay_ == nullptr || waits ? kEndless : first_delayed();
+      first < order_->end()) {
+    return Read{first, std::min(order_->end() - first, kMaxScanRecords)};
   }
+  const int64_t from = scan_start();
+  if (look_ahead_is_full() || (waits && from >= delay_horizon())) return std::nullopt;
   const int64_t limit = settings_.partition_max_waiting_records;
   const int64_t wanted = std::max(limit - order_->size(), limit / kScansPerLookAhead);
   return Read{from, std::min(wanted, kMaxScanRecords)};
+}
+
+int64_t SharePartition::scan_end(int64_t from, std::span<const LogBatch> batches, Now now) {
+  const int64_t end = advance_delay(from, batches, now);
+  if (from >= look_ahead_end()) return end;
+  ++version_;  // records in the look-ahead may have become due
+  return from;
 }
 
 // A lock on such an offset may still be released, and the offset must then be ready.
@@ -114,10 +139,7 @@ void SharePartition::look_past(int64_t end) {
 
 void SharePartition::look_ahead(const KeyScan& scan) {
   // The settings may have changed since next_scan().
-  if (order_ == nullptr || scan.from > scan_start() || order_->ends_with_unknown_key() ||
-      (delay_ != nullptr && scan.end > delay_->end())) {
-    return;
-  }
+  if (order_ == nullptr || scan.from > scan_start() || order_->ends_with_unknown_key()) return;
   const auto skip_to = [&](int64_t end) {
     skip(order_->end(), end);
     look_past(end);

@@ -44,11 +44,15 @@ class SharePartitionTest : public ::testing::Test {
   ErrorCode ack(MemberId member, const std::vector<Ack>& acks) {
     return partition().acknowledge(member, acks, now);
   }
+  std::span<const LogBatch> log_from(int64_t from) const {
+    return {std::ranges::upper_bound(log, from, {}, &LogBatch::end), log.end()};
+  }
   // Offset n has key number n modulo `keys`.
   void scan(int64_t keys) {
     while (const auto read = partition().next_scan()) {
       if (read->from >= log.back().end) return;
-      KeyScan found{read->from, std::min(read->from + read->offsets, log.back().end)};
+      const int64_t end = partition().scan_end(read->from, log_from(read->from), now);
+      KeyScan found{read->from, std::min(read->from + read->offsets, end)};
       for (int64_t offset = found.from; offset < found.end; ++offset) {
         found.records.push_back({offset, static_cast<KeyHash>(2 + offset % keys)});
       }
@@ -156,6 +160,56 @@ TEST_F(SharePartitionTest, DelayedRecordsBecomeDueInOffsetOrder) {
   EXPECT_FALSE(partition().next_read({.member = 1, .wanted = 10}).has_value());
   wait(milliseconds(1));
   EXPECT_EQ(fetch(1, 10), (Ranges{{1, 3, 1}}));
+}
+
+// Offset 2 was held by its key and never delivered. Offset 3, after it, waits for a retry.
+class HeldRecordDelayTest : public SharePartitionTest {
+ protected:
+  HeldRecordDelayTest() {
+    settings.orders_keys = true;
+    settings.delivery_delay = seconds(1);
+    const int64_t stamp = now.wall.time_since_epoch().count() - 1000;
+    log = {{0, 2, true, stamp}, {2, 4, true, stamp}};
+    scan(2);
+    EXPECT_EQ(fetch(1, 10), (Ranges{{0, 2, 1}}));
+    EXPECT_EQ(ack(1, {{1, 2, kAccept}}), ErrorCode::kNone);
+    store_durably();
+    EXPECT_EQ(fetch(1, 10), (Ranges{{3, 4, 1}}));
+    EXPECT_EQ(ack(1, {{0, 1, kAccept}, {3, 4, kRelease}}), ErrorCode::kNone);
+    store_durably();
+    settings.delivery_delay = seconds(11);
+  }
+  void store_durably() {
+    const std::vector<StateBatch> changes = partition().take_changes();
+    stored.merge(partition().start(), changes);
+    partition().stored(changes);
+  }
+  void expect_only_the_first_delivery_to_wait() {
+    scan(2);
+    EXPECT_EQ(fetch(1, 10), (Ranges{{3, 4, 2}}));
+    wait(milliseconds(9999));
+    scan(2);
+    EXPECT_EQ(fetch(1, 10), Ranges{});
+    wait(milliseconds(1));
+    scan(2);
+    EXPECT_EQ(fetch(1, 10), (Ranges{{2, 3, 1}}));
+  }
+};
+
+TEST_F(HeldRecordDelayTest, ARaisedDelayApplies) {
+  partition().configure(settings);
+  expect_only_the_first_delivery_to_wait();
+}
+
+TEST_F(HeldRecordDelayTest, ARaisedDelayAppliesAtANewLeader) {
+  fail_over();
+  expect_only_the_first_delivery_to_wait();
+}
+
+TEST_F(HeldRecordDelayTest, ARaisedDelayAppliesAfterOrderingIsTurnedOff) {
+  settings.orders_keys = false;
+  partition().configure(settings);
+  expect_only_the_first_delivery_to_wait();
 }
 
 TEST_F(SharePartitionTest, FutureAndMissingTimestampsWaitOneDelayAcrossLeaders) {

@@ -78,12 +78,14 @@ bool PartitionRunner::confirmed(Instant since) {
 
 std::optional<SharePartition::Read> PartitionRunner::next_scan() {
   if (active_->scanning) return std::nullopt;
-  if (active_->partition.look_ahead_size() >= kMinLookAhead / 2 &&
-      loop_.now() < active_->memory_retry_at) {
+  const SharePartition& partition = active_->partition;
+  const std::optional<SharePartition::Read> read = partition.next_scan();
+  if (read.has_value() && read->from >= partition.look_ahead_end() &&
+      partition.look_ahead_size() >= kMinLookAhead / 2 && loop_.now() < active_->memory_retry_at) {
     active_->fetch_is_held = true;  // the next write may shrink the look-ahead
     return std::nullopt;
   }
-  return active_->partition.next_scan();
+  return read;
 }
 
 PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Instant attached) {
@@ -142,7 +144,7 @@ void PartitionRunner::look_ahead(Offset from, const partition::FetchResult& read
   const auto wanted = active_ == nullptr ? std::nullopt : next_scan();
   if (!wanted.has_value() || wanted->from != job.from) return;
   Active& active = *active_;
-  job.end = active.partition.due_end(job.from, job.batches, now());
+  job.end = active.partition.scan_end(job.from, job.batches, now());
   after_change();
   if (job.end <= job.from) return;
   job.enough = static_cast<size_t>(wanted->offsets);
