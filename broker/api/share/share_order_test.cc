@@ -23,6 +23,32 @@ class ShareOrderTest : public ::testing::Test {
                      [](const auto&) {});
     EXPECT_TRUE(port.until([&] { return replica->view().high_watermark == end; }));
   }
+  // Fills the segment with records that have the key `filler`, and compacts it.
+  void compact(std::string_view filler) {
+    const auto replica =
+        std::static_pointer_cast<partition::PartitionShell>(port.partitions.find(port.job(0)));
+    metadata::TopicSettings settings;
+    settings.compacted = true;
+    settings.segment_bytes = 400;
+    settings.min_cleanable_dirty_ratio = 0;
+    replica->update_settings(settings);
+    for (int i = 0; i < 8; ++i) produce(filler);
+    wait_seconds(1);
+    const auto job = replica->plan_compaction(port.disk, size_t{1} << 20);
+    ASSERT_NE(job, nullptr);
+    while (replica->continue_compaction(*job, 1000)) {
+    }
+  }
+  void back_off_five_minutes() {
+    port.set("share.retry.backoff.max.ms", "300000");
+    port.set("share.retry.backoff.ms", "300000");
+  }
+  // Waits a little longer than the interval of the checks for removed records.
+  std::string long_fetch() {
+    auto request = one.request<kafka::ShareFetchRequest>();
+    request.max_wait_ms = 3000;
+    return ShareMember::describe(one.send(request));
+  }
   void wait_seconds(int count) { port.simulation.run_for(std::chrono::seconds(count)); }
 
   testing_support::SharePort port;
@@ -53,6 +79,36 @@ TEST_F(ShareOrderTest, AHeldPartitionIsReportedUntilItsKeyMovesOn) {
   wait_seconds(3);
   EXPECT_EQ(port.summary().status.held, kafka::HeldKey{});
   EXPECT_EQ(one.fetch(), "1-3#1");
+}
+
+TEST_F(ShareOrderTest, ATrimOfARecordInItsBackoffWakesTheFetchThatWaitsForItsKey) {
+  port.set("share.ordering", "key");
+  back_off_five_minutes();
+  produce("aa");
+  ASSERT_EQ(one.fetch(), "0-0#1");
+  ASSERT_EQ(one.fetch({{0, 0, {2}}}), "");
+  port.partitions.find(port.job(0))
+      ->delete_records(Offset{1}, Instant::max(), port.broker, [](const auto&) {});
+  EXPECT_EQ(long_fetch(), "1-1#1");
+}
+
+TEST_F(ShareOrderTest, ACompactedRecordInItsBackoffFreesItsKey) {
+  port.set("share.ordering", "key");
+  back_off_five_minutes();
+  produce("aaab");
+  ASSERT_EQ(one.fetch(), "0-0#1 3-3#1");
+  ASSERT_EQ(one.fetch({{0, 0, {2}}}), "");
+  port.configure(metadata::ResourceType::kTopic, "jobs", "cleanup.policy", "compact");
+  compact("b");
+  EXPECT_EQ(long_fetch(), "2-2#1");
+}
+
+TEST_F(ShareOrderTest, AGapThatCompactionLeftInABatchIsNotDelivered) {
+  port.set("share.ordering", "key");
+  produce("aaab");
+  ASSERT_EQ(one.fetch(), "0-0#1 3-3#1");
+  compact("b");  // the topic's policy is unchanged, so only a fetch can notice
+  EXPECT_EQ(one.fetch({{0, 0, {1}}}), "2-2#1");
 }
 
 TEST_F(ShareOrderTest, TheEndOfTheDelayWakesAFetch) {

@@ -29,6 +29,10 @@ void KeyOrder::set_acquirable(int64_t first, int64_t end, bool acquirable) {
   }
 }
 
+void KeyOrder::confirm(int64_t offset, int32_t removed) {
+  if (const auto one = records_.find(offset); one != records_.end()) one->second.removed = removed;
+}
+
 void KeyOrder::completed(int64_t first, int64_t end) {
   if (end > end_) unstored_.insert(first);
 }
@@ -64,6 +68,13 @@ std::optional<std::pair<int64_t, int64_t>> KeyOrder::next_ready(int64_t from) co
   int64_t end = first;
   for (; one != ready_.end() && *one == end && end - first < kMaxRun; ++one) ++end;
   return std::pair(first, end);
+}
+
+int64_t KeyOrder::first_unconfirmed(int64_t first, int64_t end, int32_t removed) const {
+  for (auto one = records_.lower_bound(first); one != records_.end() && one->first < end; ++one) {
+    if (one->second.removed != removed) return one->first;
+  }
+  return end;
 }
 
 kafka::HeldKey KeyOrder::longest_queue() const {

@@ -30,6 +30,7 @@ struct KeyScan {
   struct Record {
     int64_t offset = 0;
     KeyHash key = kNoKey;
+    int32_t removed = 0;  // LogBatch::removed of its batch
   };
   int64_t from = 0;
   int64_t end = 0;
@@ -53,6 +54,8 @@ class KeyOrder {
   void add(int64_t offset, KeyHash key, bool acquirable);
   void extend_to(int64_t end);
   void set_acquirable(int64_t first, int64_t end, bool acquirable);
+  // A scan has found the record in a batch with this LogBatch::removed.
+  void confirm(int64_t offset, int32_t removed);
   // The offsets are complete, but not durably.
   void completed(int64_t first, int64_t end);
   // Once for each completed(). True: more records may be ready.
@@ -60,6 +63,8 @@ class KeyOrder {
 
   // The first run of ready offsets from `from` on, as [first, end).
   std::optional<std::pair<int64_t, int64_t>> next_ready(int64_t from) const;
+  // The first record in [first, end) that confirm() has not seen with `removed`; `end`: none.
+  int64_t first_unconfirmed(int64_t first, int64_t end, int32_t removed) const;
   // The key with the most records. Takes time in proportion to size().
   kafka::HeldKey longest_queue() const;
 
@@ -67,7 +72,8 @@ class KeyOrder {
   struct Entry {
     KeyHash key = kNoKey;
     bool acquirable = false;
-    bool leads = false;  // no earlier record has its key
+    bool leads = false;   // no earlier record has its key
+    int32_t removed = 0;  // from confirm()
   };
 
   void promote(int64_t offset);

@@ -1,5 +1,5 @@
 // Checks share.ordering=key and share.delivery.delay.ms against the durable state. Writes fail,
-// scans return late, the settings change, retention deletes, and leaders fail over.
+// scans return late, the settings change, retention and compaction delete, and leaders fail over.
 
 #include <gtest/gtest.h>
 
@@ -55,6 +55,10 @@ class OrderWorld {
         partition_->release(member, random_->chance(50), now_);
       } else if (choice < 65) {
         wait(milliseconds(draw(80)));
+      } else if (choice < 67) {
+        compact();
+      } else if (choice < 69) {
+        check_log();
       } else if (choice < 90) {
         write(/*succeeds=*/random_->chance(80));
       } else if (choice < 95) {
@@ -101,18 +105,61 @@ class OrderWorld {
     return {first, first + std::min<ptrdiff_t>(1 + draw(4), log_.cend() - first)};
   }
 
+  KeyScan scan_of(int64_t from, int64_t end) const {
+    KeyScan scan{from, end};
+    for (int64_t offset = scan.from; offset < scan.end; ++offset) {
+      const LogBatch& batch = *batch_at(offset);
+      if (!batch.deliverable || removed_.contains(offset)) continue;
+      const bool unknown = unreadable_[static_cast<size_t>(offset)];
+      if (unknown) scan.end = std::min(scan.end, batch.end);
+      scan.records.push_back({offset, unknown ? kUnknownKey : key_at(offset), batch.removed});
+    }
+    return scan;
+  }
+  KeyScan rescan_of(int64_t from, std::span<const LogBatch> batches) const {
+    return scan_of(from, std::min(batches.back().end, partition_->look_ahead_end()));
+  }
+
   void begin_scan() {
-    const auto wanted = partition_->next_scan();
+    const auto wanted = scan_.has_value() ? std::nullopt : partition_->next_scan();
     const auto batches = wanted.has_value() ? read(wanted->from) : std::span<const LogBatch>();
     if (batches.empty()) return;
-    KeyScan scan{wanted->from, partition_->scan_end(wanted->from, batches, now_)};
-    for (int64_t offset = scan.from; offset < scan.end; ++offset) {
-      if (!batch_at(offset)->deliverable) continue;
-      const bool unknown = unreadable_[static_cast<size_t>(offset)];
-      if (unknown) scan.end = std::min(scan.end, batch_at(offset)->end);
-      scan.records.push_back({offset, unknown ? kUnknownKey : key_at(offset)});
-    }
+    KeyScan scan = scan_of(wanted->from, partition_->scan_end(wanted->from, batches, now_));
     if (scan.end > scan.from) scan_ = std::move(scan);
+  }
+
+  // Removes some records near the start offset. A batch keeps its offsets.
+  void compact() {
+    const int64_t first = partition_->start() + draw(20);
+    const int64_t end = std::min(first + 1 + draw(10), log_.back().end);
+    for (int64_t offset = first; offset < end; ++offset) {
+      if (unreadable_[static_cast<size_t>(offset)] || random_->chance(40) ||
+          !removed_.insert(offset).second) {
+        continue;
+      }
+      LogBatch& batch = log_[static_cast<size_t>(batch_at(offset) - log_.cbegin())];
+      if (++batch.removed == batch.end - batch.first) batch.deliverable = false;
+    }
+  }
+
+  // Afterwards, no removed record of the look-ahead waits for a delivery.
+  void check_log() {
+    if (scan_.has_value()) partition_->look_ahead(*std::exchange(scan_, std::nullopt));
+    partition_->log_start_moved(log_start_);
+    const int64_t end = partition_->look_ahead_end();
+    for (int64_t from = log_start_; from < end;) {
+      const auto batches = read(from);
+      const auto again = partition_->check_log(from, batches);
+      if (again.has_value()) partition_->look_ahead(rescan_of(*again, batches));
+      from = again.value_or(batches.back().end);
+    }
+    for (int64_t offset = 0; offset < end; ++offset) {
+      if (offset >= log_start_ && !removed_.contains(offset)) continue;
+      using enum SharePartition::Phase;
+      const auto phase = partition_->phase(offset);
+      expect(phase != kNew && phase != kAvailable && phase != kWaiting, "a removed record is kept",
+             offset);
+    }
   }
 
   void fetch(MemberId member) {
@@ -122,7 +169,8 @@ class OrderWorld {
     while (const auto next = partition_->next_read(acquisition)) {
       const auto batches = read(next->from);
       if (batches.empty()) break;
-      partition_->acquire(acquisition, next->from, batches, now_);
+      const auto again = partition_->acquire(acquisition, next->from, batches, now_);
+      if (again.has_value() && !scan_.has_value()) scan_ = rescan_of(*again, batches);
     }
     begin_scan();
     for (const AcquiredRange& range : acquisition.ranges) {
@@ -140,11 +188,12 @@ class OrderWorld {
 
   void check_delivery(int64_t offset) {
     expect(batch_at(offset)->deliverable, "delivered a marker", offset);
+    expect(!settings_.orders_keys || !removed_.contains(offset), "delivered a gap", offset);
     const std::vector<StateBatch> stored = store_.batches();
     const bool is_first = !delivered_.contains(offset);
     for (int64_t earlier = log_start_; earlier <= offset; ++earlier) {
       const LogBatch& batch = *batch_at(earlier);
-      if (!batch.deliverable) continue;
+      if (!batch.deliverable || removed_.contains(earlier)) continue;
       const int64_t stamp =
           batch.timestamp_ms < 0 ? kBeginMs : std::min(batch.timestamp_ms, kBeginMs);
       const bool due =
@@ -202,6 +251,7 @@ class OrderWorld {
   std::vector<LogBatch> log_;
   std::vector<KeyHash> keys_;     // by offset
   std::vector<bool> unreadable_;  // by offset
+  std::set<int64_t> removed_;     // by compaction
   std::set<int64_t> delivered_;
   int64_t log_start_ = 0;
   Now now_{Instant(std::chrono::seconds(1)), WallTime(milliseconds(kBeginMs))};

@@ -197,25 +197,26 @@ int64_t SharePartition::end_of_acquirable_part(Acquisition& acquisition, const R
   return end;
 }
 
-void SharePartition::acquire(Acquisition& acquisition, int64_t from,
-                             std::span<const LogBatch> batches, Now now) {
+std::optional<int64_t> SharePartition::acquire(Acquisition& acquisition, int64_t from,
+                                               std::span<const LogBatch> batches, Now now) {
   CHECK(!batches.empty() && acquisition.member != 0);
   const int64_t read_end = batches.back().end;
   const int64_t open_end =
       order_ != nullptr ? std::min(read_end, order_->end()) : advance_delay(from, batches, now);
-  int64_t covered = from;
-  for (const LogBatch& batch : batches) {
-    if (!batch.deliverable) continue;
-    if (covered < batch.first) skip(covered, std::min(batch.first, open_end));
-    covered = batch.end;
-  }
-  skip(covered, open_end);
+  skip_gaps(from, open_end, batches);
 
+  std::optional<int64_t> rescan_from;
   const int64_t new_end = delay_ == nullptr ? read_end : delay_->end();
   acquisition.wanted = wanted_by(acquisition);
   while (acquisition.count < acquisition.wanted) {
     std::optional<Range> range = next_acquirable(std::max(from, acquisition.next), new_end);
     if (!range.has_value() || range->first >= read_end) break;
+    // librdkafka does not acknowledge a response of only gaps, so a gap's lock would hold its key.
+    if (order_ != nullptr) range->end = first_to_rescan(range->first, range->end, batches);
+    if (range->end == range->first) {
+      rescan_from = range->first;
+      break;
+    }
     range->end = end_of_acquirable_part(acquisition, *range, batches);
     if (range->end == range->first) break;
     const auto deliveries =
@@ -232,13 +233,23 @@ void SharePartition::acquire(Acquisition& acquisition, int64_t from,
     if (deliveries > 1) counters_.redelivered += size;
   }
   acquisition.next = std::max(acquisition.next, read_end);
+  return rescan_from;
+}
+
+void SharePartition::skip_gaps(int64_t from, int64_t end, std::span<const LogBatch> batches) {
+  int64_t covered = from;
+  for (const LogBatch& batch : batches) {
+    if (!batch.deliverable) continue;
+    if (covered < batch.first) skip(covered, std::min(batch.first, end));
+    covered = batch.end;
+  }
+  skip(covered, end);
 }
 
 int64_t SharePartition::skip(int64_t first, int64_t end) {
   int64_t skipped = 0;
   ranges_.for_each(first, end, [&](const Range& part) {
-    const Phase phase = part.value.phase;
-    if (phase != Phase::kNew && phase != Phase::kAvailable && phase != Phase::kWaiting) return;
+    if (!is_skippable(part.value.phase)) return;
     complete(part);
     skipped += part.end - part.first;
   });

@@ -18,9 +18,9 @@
 //   - Memory is bounded by the limits on locks and on waiting records, not by the distance between
 //     the start offset and the newest delivered offset.
 //   - With share.ordering=key, a record is acquired only when the completion of every earlier
-//     record with its key is durable (key_order.h).
-//   - With share.delivery.delay.ms, a New offset is acquired only when it is due
-//   (delivery_delay.h).
+//     record with its key is durable (key_order.h). An offset whose record compaction has removed
+//     is not acquired.
+//   - With share.delivery.delay.ms, a New offset is acquired only once due (delivery_delay.h).
 
 #pragma once
 
@@ -128,7 +128,9 @@ class SharePartition {
   // The part of the log to read next; nullopt: the acquisition is full, or a limit is reached.
   std::optional<Read> next_read(const Acquisition& acquisition) const;
   // `batches` is the log from the offset `from` on. The state may have changed since next_read().
-  void acquire(Acquisition& acquisition, int64_t from, std::span<const LogBatch> batches, Now now);
+  // Returns an offset from which `batches` must be scanned again, as check_log() does.
+  std::optional<int64_t> acquire(Acquisition& acquisition, int64_t from,
+                                 std::span<const LogBatch> batches, Now now);
   // All or nothing. `acks` ascend and do not overlap. The member must hold each lock.
   kafka::ErrorCode acknowledge(MemberId member, std::span<const Ack> acks, Now now);
   // The member's session has ended. Its delivery attempts count; `back_off` delays the retries.
@@ -150,8 +152,16 @@ class SharePartition {
   // `batches` is the log from the offset `from` on. Applies the delay, and returns the end of the
   // part whose keys are needed.
   int64_t scan_end(int64_t from, std::span<const LogBatch> batches, Now now);
-  // Takes the keys from next_scan() on, up to scan_end() at most.
+  // Takes the keys from next_scan() on, up to scan_end() at most. Below look_ahead_end(), it only
+  // completes the offsets that have no record.
   void look_ahead(const KeyScan& scan);
+  // Completes the offsets of the look-ahead whose batches are gone from `batches`, the log from
+  // `from` on. Returns the first offset that must be scanned again: its batch has lost records.
+  std::optional<int64_t> check_log(int64_t from, std::span<const LogBatch> batches);
+  // Some records of the look-ahead are neither ready nor locked, so no fetch reads them.
+  bool holds_records() const;
+  // The first offset from `from` on that is not Done.
+  int64_t first_unfinished(int64_t from) const;
   int64_t look_ahead_size() const { return order_ == nullptr ? 0 : order_->size(); }
   int64_t look_ahead_end() const { return order_ == nullptr ? 0 : order_->end(); }
   // The memory budget ends the look-ahead at this size, for held_key(). kEndless: it does not.
@@ -212,6 +222,7 @@ class SharePartition {
   static bool is_acquirable(Phase phase) {
     return phase == Phase::kNew || phase == Phase::kAvailable;
   }
+  static bool is_skippable(Phase phase) { return is_acquirable(phase) || phase == Phase::kWaiting; }
   bool locks_exhausted() const;
   bool backlog_full() const;
   // The first range of this phase that reaches `from` or beyond, cut to begin there.
@@ -223,6 +234,8 @@ class SharePartition {
                                  std::span<const LogBatch> batches) const;
   // Completes the offsets that a fetch would otherwise acquire, and returns their number.
   int64_t skip(int64_t first, int64_t end);
+  // Skips the offsets in [from, end) that are in no deliverable batch.
+  void skip_gaps(int64_t from, int64_t end, std::span<const LogBatch> batches);
   void apply(AckType type, const Range& range, Now now);
   void attempt_failed(const Range& range, bool back_off, Now now);
   void give_up(const Range& range, Cause cause);
@@ -244,7 +257,10 @@ class SharePartition {
   void order_stored(std::span<const StateBatch> changes);
   bool look_ahead_is_full() const;
   int64_t crowded_size() const;
-  int64_t scan_start() const;
+  int64_t scan_start() const { return first_unfinished(order_->end()); }
+  // The first skippable offset in [first, end) whose batch has lost records since its scan; `end`:
+  // none.
+  int64_t first_to_rescan(int64_t first, int64_t end, std::span<const LogBatch> batches) const;
   // Extends the look-ahead over offsets that hold no deliverable record.
   void look_past(int64_t end);
 

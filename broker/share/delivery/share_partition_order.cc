@@ -96,8 +96,8 @@ bool SharePartition::look_ahead_is_full() const {
          order_->ends_with_unknown_key();
 }
 
-int64_t SharePartition::scan_start() const {
-  const int64_t from = std::max(order_->end(), start());
+int64_t SharePartition::first_unfinished(int64_t from) const {
+  from = std::max(from, start());
   const Range range = ranges_.at(from);
   return range.value.phase == Phase::kDone ? range.end : from;
 }
@@ -138,20 +138,56 @@ void SharePartition::look_past(int64_t end) {
 }
 
 void SharePartition::look_ahead(const KeyScan& scan) {
-  // The settings may have changed since next_scan().
-  if (order_ == nullptr || scan.from > scan_start() || order_->ends_with_unknown_key()) return;
-  const auto skip_to = [&](int64_t end) {
-    skip(order_->end(), end);
-    look_past(end);
+  // The settings may have changed since the scan began.
+  if (order_ == nullptr) return;
+  const bool extends = scan.from <= scan_start() && !order_->ends_with_unknown_key();
+  const int64_t end = extends ? scan.end : std::min(scan.end, order_->end());
+  int64_t covered = scan.from;
+  const auto skip_to = [&](int64_t to) {
+    // A completion that reached beyond the look-ahead would hold back the records within it.
+    skip(covered, std::min(to, order_->end()));
+    skip(order_->end(), to);
+    look_past(to);
   };
-  for (const auto& [offset, key] : scan.records) {
-    if (offset < order_->end()) continue;
+  for (const auto& [offset, key, removed] : scan.records) {
+    if (offset >= end) break;
     skip_to(offset);
-    const Phase state = phase(offset);
-    if (state != Phase::kDone) order_->add(offset, key, is_acquirable(state));
+    covered = offset + 1;
+    if (offset >= order_->end()) {
+      const Phase state = phase(offset);
+      if (state != Phase::kDone) order_->add(offset, key, is_acquirable(state));
+    }
+    if (removed > 0) order_->confirm(offset, removed);
   }
-  skip_to(scan.end);
+  skip_to(end);
   ++version_;
+}
+
+int64_t SharePartition::first_to_rescan(int64_t first, int64_t end,
+                                        std::span<const LogBatch> batches) const {
+  auto batch = std::ranges::upper_bound(batches, first, {}, &LogBatch::end);
+  for (; batch != batches.end() && batch->first < end; ++batch) {
+    if (batch->removed == 0) continue;
+    ranges_.for_each(
+        std::max(first, batch->first), std::min(end, batch->end), [&](const Range& part) {
+          if (part.first >= end || !is_skippable(part.value.phase)) return;
+          const int64_t found = order_->first_unconfirmed(part.first, part.end, batch->removed);
+          if (found < part.end) end = found;
+        });
+  }
+  return end;
+}
+
+std::optional<int64_t> SharePartition::check_log(int64_t from, std::span<const LogBatch> batches) {
+  if (order_ == nullptr) return std::nullopt;
+  const int64_t end = std::min(batches.back().end, order_->end());
+  skip_gaps(from, end, batches);
+  const int64_t first = first_to_rescan(from, end, batches);
+  return first < end ? std::optional(first) : std::nullopt;
+}
+
+bool SharePartition::holds_records() const {
+  return order_ != nullptr && order_->size() > order_->ready_count() + count(Phase::kAcquired);
 }
 
 int64_t SharePartition::crowded_size() const {

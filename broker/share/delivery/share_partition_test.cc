@@ -130,6 +130,41 @@ TEST_F(SharePartitionTest, TheLookAheadStopsAtItsLimitAndNamesTheKey) {
   EXPECT_EQ(partition().held_key(), kafka::HeldKey{});
 }
 
+TEST_F(SharePartitionTest, ABatchThatLostRecordsIsScannedAgainBeforeADelivery) {
+  settings.orders_keys = true;
+  log = {{0, 5}};
+  scan(1);
+  ASSERT_EQ(fetch(1, 10), (Ranges{{0, 1, 1}}));
+  log[0].removed = 4;
+  ASSERT_EQ(ack(1, {{0, 1, kAccept}}), ErrorCode::kNone);
+  store();
+  Acquisition acquisition{.member = 1, .wanted = 10};
+  EXPECT_EQ(partition().acquire(acquisition, 1, log, now), 1);
+  EXPECT_EQ(acquisition.count, 0);
+  partition().look_ahead({1, 5, {{.offset = 4, .key = 2, .removed = 4}}});
+  EXPECT_EQ(fetch(1, 10), Ranges{}) << "the completions are not stored yet";
+  store();
+  EXPECT_EQ(fetch(1, 10), (Ranges{{4, 5, 1}}));
+}
+
+TEST_F(SharePartitionTest, ACompactedRecordDoesNotWaitForItsBackoff) {
+  settings.orders_keys = true;
+  settings.retry.initial = seconds(10);
+  log = {{0, 1}, {1, 4}};
+  scan(2);
+  ASSERT_EQ(fetch(1, 10), (Ranges{{0, 2, 1}}));
+  ASSERT_EQ(ack(1, {{0, 2, kRelease}}), ErrorCode::kNone);
+  EXPECT_TRUE(partition().holds_records());
+  EXPECT_EQ(partition().check_log(0, log), std::nullopt);
+  log = {{.first = 1, .end = 4, .removed = 1}};
+  EXPECT_EQ(partition().check_log(0, log), 1);
+  partition().look_ahead({1, 4, {{2, 2, 1}, {3, 3, 1}}});
+  EXPECT_EQ(partition().check_log(0, log), std::nullopt);
+  store();
+  EXPECT_FALSE(partition().holds_records());
+  EXPECT_EQ(fetch(1, 10), (Ranges{{2, 4, 1}}));
+}
+
 TEST_F(SharePartitionTest, AHeldKeyIsMeasuredAgainstTheMemoryLimit) {
   settings.orders_keys = true;
   log = {{0, 60}};

@@ -19,8 +19,8 @@ KeyHash hash_key(std::optional<std::string_view> key) {
 
 // Adds the records of `batch` in [first, scan.end). Returns the size of its records, or nullopt if
 // they cannot be decoded.
-std::optional<size_t> scan_batch(const kafka::BatchView& batch, int64_t first, size_t most,
-                                 KeyScan& scan) {
+std::optional<size_t> scan_batch(const kafka::BatchView& batch, int32_t removed, int64_t first,
+                                 size_t most, KeyScan& scan) {
   absl::StatusOr<std::string> plain = std::string();
   if (batch.compressed()) plain = kafka::decompress(batch.codec(), batch.payload());
   if (!plain.ok()) return std::nullopt;
@@ -33,7 +33,7 @@ std::optional<size_t> scan_batch(const kafka::BatchView& batch, int64_t first, s
     previous = offset;
     if (scan.records.size() == most) scan.end = std::min(scan.end, offset);
     if (offset >= scan.end) break;
-    if (offset >= first) scan.records.push_back({offset, hash_key(record->key)});
+    if (offset >= first) scan.records.push_back({offset, hash_key(record->key), removed});
   }
   return reader.status().ok() ? std::optional(records.size()) : std::nullopt;
 }
@@ -53,14 +53,14 @@ KeyScan scan_keys(const ScanJob& job) {
     const int64_t first = std::max(batch.first, scan.end);
     scan.end = std::clamp(batch.end, scan.end, job.end);
     if (!batch.deliverable || first >= scan.end) continue;
-    if (const std::optional<size_t> size = scan_batch(view, first, job.most, scan)) {
+    if (const std::optional<size_t> size = scan_batch(view, batch.removed, first, job.most, scan)) {
       bytes += *size;
       continue;
     }
     scan.records.resize(known);
     scan.end = std::min(scan.end, first + static_cast<int64_t>(job.most - known));
     for (int64_t offset = first; offset < scan.end; ++offset) {
-      scan.records.push_back({offset, kUnknownKey});
+      scan.records.push_back({offset, kUnknownKey, batch.removed});
     }
     break;
   }

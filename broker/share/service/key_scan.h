@@ -16,7 +16,7 @@ namespace barnabas::share {
 inline constexpr size_t kMaxScanBytes = size_t{1} << 20;
 
 struct ScanJob {
-  Buffer bytes;                   // whole batches, from the one that holds `from` on
+  Buffer bytes;  // whole batches, from the one that holds `from` or an earlier one on
   std::vector<LogBatch> batches;  // of `bytes`
   int64_t from = 0;
   int64_t end = 0;

@@ -20,7 +20,7 @@ ScanJob two_batches_to_scan(kafka::Codec codec, bool damages_first = false) {
     builder.append_at(2, 1, std::nullopt, "v");
     builder.append_at(4, 1, "a", "v");
     bytes += builder.finish();
-    job.batches.push_back({first, first + 5});
+    job.batches.push_back({.first = first, .end = first + 5, .removed = 1});
   }
   if (damages_first) bytes[kafka::kBatchHeaderSize] ^= 0x55;
   job.bytes = Buffer::own(std::move(bytes));
@@ -35,6 +35,7 @@ TEST(KeyScan, ReadsKeysAndLeavesOutGapsAndHiddenBatches) {
     EXPECT_EQ(scan.end, 10);
     ASSERT_EQ(scan.records.size(), 4u);
     EXPECT_EQ(scan.records[3].offset, 4);
+    EXPECT_EQ(scan.records[3].removed, 1);
     EXPECT_EQ(scan.records[0].key, scan.records[3].key);
     EXPECT_GT(scan.records[1].key, kUnknownKey) << "an empty key is a key";
     EXPECT_EQ(scan.records[2].key, kNoKey);

@@ -263,7 +263,8 @@ Instant PartitionRunner::next_event() const {
   const bool has_letters = !active_->writing && active_->partition.count(Phase::kArchiving) > 0;
   return std::min({active_->partition.next_deadline().value_or(Instant::max()),
                    active_->writer.due().value_or(Instant::max()),
-                   has_letters ? active_->retry_at : Instant::max(), next_held_check()});
+                   has_letters ? active_->retry_at : Instant::max(), next_held_check(),
+                   next_log_check()});
 }
 
 void PartitionRunner::after_change() {
@@ -295,6 +296,10 @@ void PartitionRunner::step() {
       active.held_check_at = time.steady + kHeldKeyInterval;
       const kafka::HeldKey before = std::exchange(active.held, active.partition.held_key());
       if (before.records + active.held.records > 0) active.writer.request();
+    }
+    if (next_log_check() <= time.steady) {
+      active.log_check_at = Instant::max();
+      loop_.post(while_current([](PartitionRunner& self) { self.check_log(); }));
     }
     if (auto write = active.writer.take(active.partition.start(), time.steady)) {
       command.emplace(Command::Kind::kWrite, key_);
@@ -431,6 +436,50 @@ void PartitionRunner::update_charge() {
 Instant PartitionRunner::next_held_check() const {
   const bool needed = active_->held.records > 0 || active_->partition.look_ahead_is_crowded();
   return needed ? active_->held_check_at : Instant::max();
+}
+
+Instant PartitionRunner::next_log_check() const {
+  return active_->partition.holds_records() ? active_->log_check_at : Instant::max();
+}
+
+// The replica reports neither a new log start nor a compaction, so the runner polls.
+void PartitionRunner::check_log() {
+  const api::Services& services = links_->services();
+  bool compacts = false;
+  services.session.with_image([&](const metadata::Image& image) {
+    compacts = metadata::topic_settings(image, replica_->topic(), services.options.self).compacted;
+  });
+  const partition::PartitionView log = replica_->view();
+  const auto read = std::make_shared<partition::FetchResult>();
+  partition::FetchArgs args;
+  Task done;
+  {
+    MutexLock lock(mutex_);
+    if (active_ == nullptr) return;
+    if (!log.leading || log.leader_epoch != epoch_) return continue_log_check(std::nullopt);
+    Active& active = *active_;
+    active.partition.log_start_moved(log.log_start.value());
+    active.was_compacted |= compacts;
+    // Tiered records are not compacted.
+    const int64_t from = active.partition.first_unfinished(
+        std::max({active.log_check_from, log.log_start.value(), log.local_start.value()}));
+    const int64_t offsets = active.partition.look_ahead_end() - from;
+    if (!active.was_compacted || offsets <= 0) return continue_log_check(std::nullopt);
+    after_change();
+    args = fetch_args({from, std::min(offsets, SharePartition::kMaxScanRecords)}, kMaxScanBytes);
+    args.at_least_one = true;
+    done = while_current(
+        [read, from](PartitionRunner& self) { self.log_check_returned(Offset{from}, *read); });
+  }
+  links_->off_loop([read, args, replica = replica_] { *read = replica->fetch(args); },
+                   std::move(done));
+}
+
+void PartitionRunner::continue_log_check(std::optional<int64_t> from) {
+  active_->log_check_from = from.value_or(0);
+  active_->log_check_at =
+      loop_.now() + (from.has_value() ? kLogCheckReadInterval : kLogCheckInterval);
+  after_change();
 }
 
 }  // namespace barnabas::share

@@ -62,6 +62,10 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // The records that a look-ahead may hold when the memory budget refuses more.
   static constexpr int64_t kMinLookAhead = 100;
   static constexpr Duration kHeldKeyInterval = std::chrono::seconds(2);
+  // While a look-ahead holds records back: the pause between two checks for removed records, and
+  // between the reads of one check. Only a compacted log is read, kMaxScanBytes at a time.
+  static constexpr Duration kLogCheckInterval = std::chrono::seconds(2);
+  static constexpr Duration kLogCheckReadInterval = std::chrono::milliseconds(100);
 
   PartitionRunner(Key key, LeaderEpoch epoch, std::shared_ptr<partition::Partition> replica,
                   std::shared_ptr<Links> links, std::unique_ptr<Random> random);
@@ -150,6 +154,9 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     Instant memory_retry_at = Instant::min();
     kafka::HeldKey held{};
     Instant held_check_at = Instant::min();
+    Instant log_check_at = Instant::min();  // max: a check is running
+    int64_t log_check_from = 0;
+    bool was_compacted = false;  // the topic, at any check
   };
 
   // ---- partition_runner.cc ----
@@ -177,11 +184,23 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   void update_charge() REQUIRES(mutex_);
   // Instant::max(): no check is needed.
   Instant next_held_check() const REQUIRES(mutex_);
+  Instant next_log_check() const REQUIRES(mutex_);
+  // Completes the records of the look-ahead that retention, DeleteRecords or compaction removed.
+  void check_log();
+  // nullopt: the check has ended.
+  void continue_log_check(std::optional<int64_t> from) REQUIRES(mutex_);
 
   // ---- partition_runner_requests.cc ----
   bool confirmed(Instant since) REQUIRES(mutex_);
   bool has_lease(Instant received) REQUIRES(mutex_);
   std::optional<SharePartition::Read> next_scan() REQUIRES(mutex_);
+  partition::FetchArgs fetch_args(SharePartition::Read read, size_t max_bytes) const
+      REQUIRES(mutex_);
+  // Scans batches of the look-ahead again, unless a scan is running. Either's end wakes the
+  // waiters.
+  void rescan(int64_t from, const Buffer& bytes, const std::vector<LogBatch>& batches)
+      REQUIRES(mutex_);
+  void log_check_returned(Offset from, const partition::FetchResult& read);
 
   const Key key_;
   const LeaderEpoch epoch_;

@@ -35,8 +35,10 @@ BatchIndex index_batches(const partition::FetchResult& read) {
     if (!batch.has_value()) break;
     const bool hidden = batch->control() || batch->record_count() <= 0 ||
                         (batch->transactional() && is_aborted(*batch));
-    index.batches.push_back({batch->base_offset().value(), batch->next_offset().value(), !hidden,
-                             batch->max_timestamp()});
+    const int64_t first = batch->base_offset().value();
+    const int64_t end = batch->next_offset().value();
+    index.batches.push_back({first, end, !hidden, batch->max_timestamp(),
+                             static_cast<int32_t>(end - first - batch->record_count())});
     index.positions.push_back(index.positions.back() + batch->size());
   }
   return index;
@@ -102,15 +104,20 @@ PartitionRunner::Plan PartitionRunner::plan(const Acquisition& acquisition, Inst
   out.looks_ahead = !read.has_value();
   if (out.looks_ahead) read = next_scan();
   if (!read.has_value()) return out;
-  partition::FetchArgs& args = out.read.emplace();
-  args.offset = Offset{read->from};
+  out.read = fetch_args(*read, out.looks_ahead ? kMaxScanBytes : kMaxReadBytes);
+  return out;
+}
+
+partition::FetchArgs PartitionRunner::fetch_args(SharePartition::Read read,
+                                                 size_t max_bytes) const {
+  partition::FetchArgs args;
+  args.offset = Offset{read.from};
   args.leader_epoch = epoch_;
   args.read_committed = settings_.read_committed;
   // A little more than the estimate, because a second read means a copy of both.
-  const size_t bytes = static_cast<size_t>(read->offsets) * bytes_per_offset_;
-  args.max_bytes = std::min(bytes + bytes / 16 + bytes_per_batch_,
-                            out.looks_ahead ? kMaxScanBytes : kMaxReadBytes);
-  return out;
+  const size_t bytes = static_cast<size_t>(read.offsets) * bytes_per_offset_;
+  args.max_bytes = std::min(bytes + bytes / 16 + bytes_per_batch_, max_bytes);
+  return args;
 }
 
 bool PartitionRunner::has_lease(Instant received) {
@@ -129,7 +136,9 @@ bool PartitionRunner::acquire(Acquisition& acquisition, Instant received, Offset
     const int64_t offsets = index.batches.back().end - index.batches.front().first;
     bytes_per_offset_ = index.positions.back() / static_cast<size_t>(offsets) + 1;
     bytes_per_batch_ = index.positions.back() / index.batches.size();
-    active_->partition.acquire(acquisition, from.value(), index.batches, now());
+    const std::optional<int64_t> rescan_from =
+        active_->partition.acquire(acquisition, from.value(), index.batches, now());
+    if (rescan_from.has_value()) rescan(*rescan_from, read.records, index.batches);
     after_change();
   }
   slice_batches(read.records, index, std::span(acquisition.ranges).subspan(known), records);
@@ -168,6 +177,32 @@ void PartitionRunner::look_ahead(Offset from, const partition::FetchResult& read
   }
   active.charge->set((size + job.most) * KeyOrder::kBytesPerRecord + job.bytes.size());
   start_scan(std::move(job));
+}
+
+void PartitionRunner::rescan(int64_t from, const Buffer& bytes,
+                             const std::vector<LogBatch>& batches) {
+  Active& active = *active_;
+  if (active.scanning) return;
+  const int64_t end = std::min(batches.back().end, active.partition.look_ahead_end());
+  const auto most = static_cast<size_t>(std::min(end - from, SharePartition::kMaxScanRecords));
+  // The budget cannot refuse this scan, because it lets the look-ahead shrink.
+  if (active.charge.has_value()) {
+    active.charge->set(active.charge->bytes() + bytes.size() + most * sizeof(KeyScan::Record));
+  }
+  start_scan(
+      {.bytes = bytes, .batches = batches, .from = from, .end = end, .enough = most, .most = most});
+}
+
+void PartitionRunner::log_check_returned(Offset from, const partition::FetchResult& read) {
+  const std::vector<LogBatch> batches = index_batches(read).batches;
+  MutexLock lock(mutex_);
+  if (active_ == nullptr) return;
+  if (read.error != kafka::ErrorCode::kNone || batches.empty()) {
+    return continue_log_check(std::nullopt);
+  }
+  const std::optional<int64_t> rescan_from = active_->partition.check_log(from.value(), batches);
+  if (rescan_from.has_value()) rescan(*rescan_from, read.records, batches);
+  continue_log_check(rescan_from.value_or(batches.back().end));
 }
 
 void PartitionRunner::log_start_moved(Offset log_start) {
