@@ -95,7 +95,7 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::R
   Offset& from = request.from;
   for (int i = 0; i < kReadsAtMost && from < request.below; ++i) {
     if (const Offset next = log.segments().skip_emptied(from); next < request.below) from = next;
-    ASSIGN_OR_RETURN(const Buffer bytes, log.read(request, cold, &unlocked));
+    ASSIGN_OR_RETURN(Buffer bytes, log.read(request, cold, &unlocked));
     if (bytes.empty()) break;
     if (bytes.piped()) return bytes;  // each batch has records (ReadRequest::pin_below)
     if (Buffer filled = with_records(bytes, from); !filled.empty()) return filled;
