@@ -30,11 +30,7 @@ class Shrinker {
     cut_time();
     cut_sizes();
     cut_kinds();
-    // Without a later fault, an earlier one may no longer be needed.
-    for (size_t before = SIZE_MAX; best_.struck.size() < before;) {
-      before = best_.struck.size();
-      cut_faults();
-    }
+    cut_faults();
     cut_sizes();  // what was needed among many faults may not be among few
     end_after_the_last_fault();
     return {joined(chosen_), best_, trials_};
