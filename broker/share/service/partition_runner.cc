@@ -465,6 +465,14 @@ void PartitionRunner::check_log() {
         std::max({active.log_check_from, log.log_start.value(), log.local_start.value()}));
     const int64_t offsets = active.partition.look_ahead_end() - from;
     if (!active.was_compacted || offsets <= 0) return continue_log_check(std::nullopt);
+    if (active.log_check_from == 0) {
+      const int64_t removed = log.traffic.bytes_in - static_cast<int64_t>(log.size_bytes);
+      if (std::exchange(active.removed_bytes, removed) == removed &&
+          loop_.now() < active.reread_at) {
+        return continue_log_check(std::nullopt);
+      }
+      active.reread_at = loop_.now() + kUnchangedLogInterval;
+    }
     after_change();
     args = fetch_args({from, std::min(offsets, SharePartition::kMaxScanRecords)}, kMaxScanBytes);
     args.at_least_one = true;

@@ -66,6 +66,8 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
   // between the reads of one check. Only a compacted log is read, kMaxScanBytes at a time.
   static constexpr Duration kLogCheckInterval = std::chrono::seconds(2);
   static constexpr Duration kLogCheckReadInterval = std::chrono::milliseconds(100);
+  // A log that has not shrunk is read again so rarely: for removed records that were locked.
+  static constexpr Duration kUnchangedLogInterval = std::chrono::minutes(1);
 
   PartitionRunner(Key key, LeaderEpoch epoch, std::shared_ptr<partition::Partition> replica,
                   std::shared_ptr<Links> links, std::unique_ptr<Random> random);
@@ -156,6 +158,8 @@ class PartitionRunner : public std::enable_shared_from_this<PartitionRunner> {
     Instant held_check_at = Instant::min();
     Instant log_check_at = Instant::min();  // max: a check is running
     int64_t log_check_from = 0;
+    int64_t removed_bytes = 0;  // from the log, when it was last read
+    Instant reread_at = Instant::min();
     bool was_compacted = false;  // the topic, at any check
   };
 

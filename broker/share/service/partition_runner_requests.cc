@@ -198,10 +198,14 @@ void PartitionRunner::log_check_returned(Offset from, const partition::FetchResu
   MutexLock lock(mutex_);
   if (active_ == nullptr) return;
   if (read.error != kafka::ErrorCode::kNone || batches.empty()) {
+    active_->reread_at = Instant::min();
     return continue_log_check(std::nullopt);
   }
   const std::optional<int64_t> rescan_from = active_->partition.check_log(from.value(), batches);
-  if (rescan_from.has_value()) rescan(*rescan_from, read.records, batches);
+  if (rescan_from.has_value()) {
+    active_->reread_at = Instant::min();  // a check that continues at offset 0 looks like a new one
+    rescan(*rescan_from, read.records, batches);
+  }
   continue_log_check(rescan_from.value_or(batches.back().end));
 }
 
