@@ -48,6 +48,8 @@ enum class Condition : uint8_t {
   kCredentialsReadable,
   kClientMemoryHigh,
   kClientsRefused,
+  kConnectionsFull,
+  kLimitReached,
   kTieredStoreFailing,
   kTieredStoreMismatch,
   kTieredObjectDamaged,
@@ -56,6 +58,7 @@ enum class Condition : uint8_t {
   kLogDirectoryMoveFailed,
   kOnlyReplicaOffline,
   kReplicaOffline,
+  kReplicaRetry,
   kOldCopyKept,
   kSchemasUnavailable,
   kSchemasReadOnly,
@@ -164,6 +167,13 @@ inline constexpr ConditionType kConditionTypes[] = {
      "the node closes that user's connections, or refuses its new groups and offsets",
      "look at that user's clients, or raise client.memory.per.user.max.bytes and "
      "client.memory.max.bytes"},
+    {"connections_full", Severity::kDegraded, "this broker refuses every new client",
+     "look for an application that leaks connections: barnabas client list counts them. See "
+     "\"Clients are throttled or refused\" in docs/guide/runbooks.md"},
+    {"limit_reached", Severity::kWarning,
+     "the node has refused clients in the last minute, because a limit that they share is used up",
+     "look for an application that leaks clients or ids, or do what the message says. See "
+     "\"Clients are throttled or refused\" in docs/guide/runbooks.md"},
     {"tiered_store_failing", Severity::kDegraded,
      "tiered topics grow on the local disk, and reads of tiered records and new replicas wait",
      "fix the reported error; the broker keeps trying. To empty a full store, lower a retention, "
@@ -190,11 +200,13 @@ inline constexpr ConditionType kConditionTypes[] = {
      "fix the reported error, and request the move again"},
     {"only_replica_offline", Severity::kDegraded,
      "the partition has no other replica, so clients cannot use it",
-     "fix the reported error, and restart the broker unless it only lacked space. See "
-     "docs/guide/damage.md"},
+     "fix the reported error; the broker keeps trying, unless replica_retry asks for a restart. "
+     "See docs/guide/damage.md"},
     {"replica_offline", Severity::kWarning, "this replica cannot lead or follow",
-     "fix the reported error, and restart this broker unless it only lacked space. A damaged "
-     "replica is copied again once another one leads. See docs/guide/damage.md"},
+     "fix the reported error; the broker keeps trying, unless replica_retry asks for a restart. A "
+     "damaged replica is copied again once another one leads. See docs/guide/damage.md"},
+    {"replica_retry", Severity::kNotice, "this is the broker's next step for an offline replica",
+     "fix the error that is reported for the replica. See docs/guide/damage.md"},
     {"old_copy_kept", Severity::kWarning,
      "a damaged or outdated copy stays on the disk until its replacement is in sync",
      "let the replica catch up; it needs a leader and free space. See \"A broker has kept "
