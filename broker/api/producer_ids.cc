@@ -3,20 +3,16 @@
 #include <optional>
 #include <utility>
 
+#include "common/refusals.h"
+
 namespace barnabas::api {
-namespace {
 
-// Request the next block when fewer ids than this are left.
-constexpr int32_t kLow = 100;
-
-ProducerId allocate_id(broker::ProducerIdBlock& from) {
-  const ProducerId id = from.first;
-  from.first = from.first.next();
-  --from.count;
+ProducerId ProducerIds::take_id() {
+  const ProducerId id = present_.first;
+  present_.first = id.next();
+  if (--present_.count == 0) present_ = std::exchange(following_, {});
   return id;
 }
-
-}  // namespace
 
 void ProducerIds::answer(Waiting waiting, absl::StatusOr<ProducerId> id) {
   waiting.loop->post(
@@ -26,30 +22,31 @@ void ProducerIds::answer(Waiting waiting, absl::StatusOr<ProducerId> id) {
 void ProducerIds::next(Executor& loop, Done done) {
   absl::StatusOr<ProducerId> id = absl::UnavailableError("too many requests wait for producer ids");
   std::optional<Waiting> asker = Waiting{&loop, std::move(done)};
-  bool ask_now = false;
   {
     MutexLock lock(mutex_);
-    if (present_.count == 0) present_ = std::exchange(following_, {});
     if (present_.count > 0) {
-      id = allocate_id(present_);
+      id = take_id();
     } else if (waiting_.size() < kMaxWaiting) {
       waiting_.push_back(*std::exchange(asker, std::nullopt));
+    } else {
+      note_refusal(SharedLimit::kProducerIdWaiters);
     }
-    ask_now = !asked_ && present_.count + following_.count < kLow;
-    asked_ |= ask_now;
   }
   if (asker.has_value()) answer(*std::move(asker), std::move(id));
-  if (ask_now) ask();
+  refill();
 }
 
-void ProducerIds::ask() {
+void ProducerIds::refill() {
+  {
+    MutexLock lock(mutex_);
+    if (following_.count > 0 || std::exchange(asked_, true)) return;
+  }
   session_.allocate_producer_ids(
       [this](absl::StatusOr<broker::ProducerIdBlock> block) { arrived(std::move(block)); });
 }
 
 void ProducerIds::arrived(absl::StatusOr<broker::ProducerIdBlock> block) {
   std::deque<std::pair<Waiting, absl::StatusOr<ProducerId>>> answers;
-  bool ask_again = false;
   {
     MutexLock lock(mutex_);
     if (!block.ok()) {
@@ -58,15 +55,14 @@ void ProducerIds::arrived(absl::StatusOr<broker::ProducerIdBlock> block) {
     } else {
       (present_.count == 0 ? present_ : following_) = *block;
       while (!waiting_.empty() && present_.count > 0) {
-        answers.emplace_back(std::move(waiting_.front()), allocate_id(present_));
+        answers.emplace_back(std::move(waiting_.front()), take_id());
         waiting_.pop_front();
       }
     }
-    ask_again = !waiting_.empty();
-    asked_ = ask_again;
+    asked_ = false;
   }
   for (auto& [waiting, id] : answers) answer(std::move(waiting), std::move(id));
-  if (ask_again) ask();
+  if (block.ok()) refill();
 }
 
 }  // namespace barnabas::api

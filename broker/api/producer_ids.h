@@ -1,5 +1,5 @@
 // Allocates producer ids from blocks that the controller assigns, so no id is ever used twice in a
-// cluster. Requests the next block before the current one runs out.
+// cluster. Keeps a whole block in reserve, so that producers can start while there is no quorum.
 
 #pragma once
 
@@ -25,20 +25,22 @@ class ProducerIds {
   using Done = absl::AnyInvocable<void(absl::StatusOr<ProducerId>)>;
   // Thread-safe. `done` runs on `loop`, never inside this call.
   void next(Executor& loop, Done done);
+  // Requests blocks until one is in reserve, or a request fails. Thread-safe.
+  void refill();
 
  private:
   struct Waiting {
     Executor* loop;
     Done done;
   };
-  void ask();
+  ProducerId take_id() REQUIRES(mutex_);
   void arrived(absl::StatusOr<broker::ProducerIdBlock> block);
   static void answer(Waiting waiting, absl::StatusOr<ProducerId> id);
 
   broker::ControllerSession& session_;
   Mutex mutex_;
   broker::ProducerIdBlock present_ GUARDED_BY(mutex_);
-  broker::ProducerIdBlock following_ GUARDED_BY(mutex_);
+  broker::ProducerIdBlock following_ GUARDED_BY(mutex_);  // empty if `present_` is
   bool asked_ GUARDED_BY(mutex_) = false;
   std::deque<Waiting> waiting_ GUARDED_BY(mutex_);
 };

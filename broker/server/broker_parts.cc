@@ -372,6 +372,10 @@ void add_request_services(BrokerParts& broker) {
       broker.config.quiet_rechecks.value_or(replication::kQuietRechecks), broker.random,
       seams.memory);
   auto& producer_ids = list.make<api::ProducerIds>(session);
+  const auto refill = [&] {
+    if (broker.owner.is_serving() && session.attached()) producer_ids.refill();
+  };
+  list.add({.serve = [&] { producer_ids.refill(); }, .tick = refill});
   auto& auto_creation = list.make<api::AutoCreation>(session);
   auto& services = list.make<api::Services>(api::Services{
       broker.options, session, dirs, *session.checked_clock(), fetch_sessions, producer_ids,

@@ -242,6 +242,28 @@ TEST_F(Forwarded, ProducerIdsComeFromBlocksAndAreNeverGivenTwice) {
   EXPECT_EQ(answer<InitProducerIdResponse>(4).body.producer_id, 5000);
 }
 
+TEST_F(Forwarded, ProducerIdsThatWereFetchedInAdvanceNeedNoController) {
+  auto& asked = port.session.blocks;
+  port.producer_ids.refill();
+  port.producer_ids.refill();
+  ASSERT_EQ(asked.size(), 1u);
+  asked[0](absl::UnavailableError("no controller"));
+  ASSERT_EQ(asked.size(), 1u) << "a failure is not retried at once";
+  port.producer_ids.refill();
+  asked.at(1)(broker::ProducerIdBlock{ProducerId{10}, 2});
+  asked.at(2)(broker::ProducerIdBlock{ProducerId{50}, 2});
+  port.producer_ids.refill();
+  ASSERT_EQ(asked.size(), 3u) << "one block is in reserve";
+
+  InitProducerIdRequest message;
+  message.transactional_id.reset();
+  for (const int64_t expected : {10, 11, 50, 51}) {
+    send(message, 4);
+    EXPECT_EQ(answer<InitProducerIdResponse>(4).body.producer_id, expected);
+  }
+  EXPECT_EQ(asked.size(), 4u);
+}
+
 TEST_F(Forwarded, AllVersionsOfInitProducerId) {
   InitProducerIdRequest message;
   message.transactional_id.reset();
