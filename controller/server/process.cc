@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/limits/memory_report.h"
+#include "common/limits/refusal_report.h"
 #include "common/process/process.h"
 #include "common/status.h"
 #include "controller/rpc/admin_service.h"
@@ -182,6 +183,7 @@ absl::Status ControllerProcess::open_port() {
                                       .memory = memory_.get()};
   http::watch_security(parts, *conditions_);
   watch_memory(memory_, system_clock(), *conditions_);
+  watch_refusals(*conditions_);
   conditions_->set_setting_warnings(config_.warnings);
   conditions_->set_open_listeners(config_.remarks);
   if (config_.tls.has_value() && config_.accepts_plaintext) {
