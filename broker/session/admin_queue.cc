@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/limits/memory_budget.h"
+#include "common/refusals.h"
 #include "kafka/errors.h"
 
 namespace barnabas::broker {
@@ -30,6 +31,7 @@ void AdminQueue::add(proto::AdminRequest request, Instant deadline,
   const std::string user = user_of(request.principal(), request.client_host());
   if (!has_room(user, bytes.size())) drop_abandoned(/*sent=*/false);
   if (!has_room(user, bytes.size())) {
+    note_refusal(SharedLimit::kForwardedRequests, user);
     return done(absl::ResourceExhaustedError("too many requests wait for the active controller"));
   }
   ++shares_[user].requests;
