@@ -11,6 +11,7 @@
 #include "common/http/router.h"
 #include "common/http/server.h"
 #include "common/limits/memory_report.h"
+#include "common/limits/refusal_report.h"
 #include "common/process/process_metrics.h"
 #include "common/status.h"
 #include "common/timer.h"
@@ -216,6 +217,7 @@ class ServedPort final : public OperationsPort {
           if (options_.certificates != nullptr) options_.certificates->collect(out);
           if (options_.conditions != nullptr) options_.conditions->collect(out);
           if (options_.memory != nullptr) collect_memory(*options_.memory, out);
+          collect_refusals(out);
           collect_process(out);
           respond({200, "text/plain; version=0.0.4; charset=utf-8", out.text()});
         });

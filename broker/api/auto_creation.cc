@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/refusals.h"
 #include "kafka/errors.h"
 #include "proto/admin.pb.h"
 #include "security/acl/authorizer.h"
@@ -50,7 +51,10 @@ void AutoCreation::create(const std::vector<std::string>& names, const Connectio
     for (const std::string& name : names) {
       const auto known = under_way_.find(name);
       if (known == under_way_.end()) {
-        if (under_way_.size() >= kMaxUnderWay) continue;
+        if (under_way_.size() >= kMaxUnderWay) {
+          note_refusal(SharedLimit::kAutoCreations, name);
+          continue;
+        }
         fresh.push_back(name);
       }
       under_way_[name].push_back(waiter);

@@ -10,6 +10,7 @@
 #include "broker/server/mirror_access.h"
 #include "broker/server/tcp_limits.h"
 #include "common/limits/memory_report.h"
+#include "common/limits/refusal_report.h"
 #include "common/limits/worker_pool.h"
 #include "common/net/busy_loops.h"
 #include "common/process/process.h"
@@ -222,6 +223,7 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
                                       .memory = memory_.get()};
   http::watch_security(parts, *conditions_);
   watch_memory(memory_, system_clock(), *conditions_);
+  watch_refusals(*conditions_);
   conditions_->set_setting_warnings(config.warnings);
   conditions_->set_open_listeners(config.remarks);
   conditions_->watch([this](Conditions::Raise raise) { tls_.raise_conditions(raise); });

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::transaction {
 
@@ -94,7 +95,10 @@ bool Machine::make_room(const InitCommand& command, Now now, Effects& effects) {
     }
   } else if (entries_.size() >= options_.max_ids) {
     victim = idle_.longest_idle_of_heaviest();
-    if (!victim.has_value()) return false;
+    if (!victim.has_value()) {
+      note_refusal(SharedLimit::kTransactionalIds, command.user);
+      return false;
+    }
   } else {
     return true;
   }

@@ -7,6 +7,7 @@
 
 #include "broker/transaction/machine.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::transaction {
 namespace {
@@ -55,6 +56,7 @@ void Machine::park(Entry& entry, Token token, Command command, Now now, Effects&
   CHECK(entry.completion != nullptr) << "a request is parked, but no markers are pending";
   std::vector<Parked>& parked = entry.completion->parked;
   if (parked.size() >= kMaxParkedPerId) {
+    note_refusal(SharedLimit::kTransactionRequests, entry.id);
     effects.answers.push_back({token, {.error = ErrorCode::kConcurrentTransactions}});
     return;
   }

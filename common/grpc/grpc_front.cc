@@ -7,6 +7,7 @@
 
 #include "common/grpc/grpc_tls.h"
 #include "common/net/tls_acceptor.h"
+#include "common/refusals.h"
 
 namespace barnabas {
 namespace {
@@ -72,7 +73,10 @@ void GrpcFront::ready(uint32_t /*events*/) {
       if (errno != EAGAIN) retry_timer_.after(kAcceptRetryDelay, [this] { ready(0); });
       return;
     }
-    if (undecided_.size() >= kMaxUndecided) undecided_.erase(undecided_.begin());
+    if (undecided_.size() >= kMaxUndecided) {
+      note_refusal(SharedLimit::kPendingLogins);
+      undecided_.erase(undecided_.begin());
+    }
     auto connection = std::make_unique<Undecided>(*this, std::move(accepted));
     Undecided& added = *connection;
     undecided_.emplace(added.id, std::move(connection));

@@ -10,6 +10,7 @@
 #include "common/http/connection.h"
 #include "common/log_limit.h"
 #include "common/net/listening_socket.h"
+#include "common/refusals.h"
 #include "common/status.h"
 
 namespace barnabas::http {
@@ -83,6 +84,7 @@ class ThreadServer final : public Server, EventLoop::Watcher {
                    << " connections: closing the longest idle one from " << victim->host() << " ("
                    << *held_back << " more not shown)";
     }
+    note_refusal(SharedLimit::kHttpConnections, victim->host());
     victim->close();
   }
 
@@ -101,6 +103,7 @@ class ThreadServer final : public Server, EventLoop::Watcher {
                    << options_.max_held_bytes << " bytes: closing the largest connection, from "
                    << largest->host() << " (" << *held_back << " more not shown)";
     }
+    note_refusal(SharedLimit::kHttpConnections, largest->host());
     largest->close();
   }
 

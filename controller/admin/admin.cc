@@ -9,6 +9,7 @@
 
 #include "common/limits/memory_budget.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 #include "controller/admin/describe.h"
 #include "controller/admin/operations.h"
 #include "controller/admin/upgrade.h"
@@ -176,6 +177,7 @@ void Admin::execute(const AdminRequest& request, Answered answered) {
 
 void Admin::wait_for_events(const AdminRequest& request, Answered answered) {
   if (!state_.events.has_room_to_wait()) {
+    note_refusal(SharedLimit::kEventReaders);
     return answered(
         failed({ErrorCode::kThrottlingQuotaExceeded,
                 absl::StrCat(EventLog::kMaxWaiters, " requests already wait for events.")}));

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/escape.h"
+#include "common/refusals.h"
 #include "metadata/default_layers.h"
 #include "metadata/delegation_tokens.h"
 #include "metadata/feature_levels.h"
@@ -71,6 +72,7 @@ Failure create_token(const metadata::Image& image, const TokenRequest& request,
   }
   const TokenSweep sweep = plan_token_sweep(image, request);
   if (!sweep.has_room) {
+    note_refusal(SharedLimit::kDelegationTokens, request.caller());
     return {ErrorCode::kPolicyViolation,
             absl::StrCat("A cluster has at most ", metadata::kMaxDelegationTokens,
                          " delegation tokens, and one requester ", metadata::kMaxTokensPerRequester,

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "common/refusals.h"
 #include "controller/rpc/methods.h"
 
 namespace barnabas::controller {
@@ -71,6 +72,7 @@ GrpcTransport::Watch event_streams(Executor& loop, AdminCall call) {
     if (!request.ok()) return watcher->end(request.status());
     // This handler and each stream hold one reference.
     if (static_cast<size_t>(context.use_count()) > kMaxEventStreams) {
+      note_refusal(SharedLimit::kEventReaders);
       return watcher->end(absl::ResourceExhaustedError(
           absl::StrCat("a controller serves at most ", kMaxEventStreams, " event streams")));
     }

@@ -5,11 +5,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/refusals.h"
+
 namespace barnabas::sasl {
 
 void CheckQueue::add(const std::string& address, Check check) {
-  check = [&clock = threads_.back()->clock(), due = threads_.back()->now() + kMaxWait,
-           inner = std::move(check)](bool run) mutable { inner(run && clock.now() < due); };
+  check = [&clock = threads_.back()->clock(), due = threads_.back()->now() + kMaxWait, address,
+           inner = std::move(check)](bool run) mutable {
+    run = run && clock.now() < due;
+    if (!run) note_refusal(SharedLimit::kPasswordChecks, address);
+    inner(run);
+  };
   Check dropped;
   {
     MutexLock lock(mutex_);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/log_limit.h"
+#include "common/refusals.h"
 #include "common/status.h"
 #include "common/task_scope.h"
 #include "security/sasl/authenticator.h"
@@ -206,7 +207,10 @@ class NodeGate::Accepted final : public NodeLink {
 NodeGate::~NodeGate() { listening.reset(); }
 
 void NodeGate::add(Channel channel, LinkPtr link) {
-  if (pending_.size() >= NodeLoginTransport::kMaxPendingLogins) pending_.erase(pending_.begin());
+  if (pending_.size() >= NodeLoginTransport::kMaxPendingLogins) {
+    note_refusal(SharedLimit::kPendingLogins);
+    pending_.erase(pending_.begin());
+  }
   const uint64_t id = ++last_id_;
   auto& placed = pending_[id] = std::make_unique<Accepted>(*this, id, channel, std::move(link));
   placed->begin();

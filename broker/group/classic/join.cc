@@ -9,6 +9,7 @@
 
 #include "broker/group/classic/membership.h"
 #include "broker/group/classic/text.h"
+#include "common/refusals.h"
 #include "common/utf8.h"
 
 namespace barnabas::group {
@@ -95,6 +96,7 @@ void Membership::handle(Token token, JoinCommand command, Now now, Effects& effe
     // Remove the rejected member, so that the rebalance does not wait for it.
     if (member != nullptr) remove_member(*group, std::string(member->id), effects);
     forget_pending(*group, command.member_id);
+    note_refusal(SharedLimit::kGroupSize, command.group);
     refuse_join(group, token, ErrorCode::kGroupMaxSizeReached, "", effects);
     if (group->state == GroupState::kPreparingRebalance) maybe_complete_join(*group, now, effects);
     return;

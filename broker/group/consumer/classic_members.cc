@@ -8,6 +8,7 @@
 #include "broker/group/consumer/consumer_protocol.h"
 #include "broker/group/consumer/embedded_protocol.h"
 #include "broker/group/state/refusals.h"
+#include "common/refusals.h"
 
 namespace barnabas::group {
 namespace {
@@ -118,6 +119,7 @@ Consumer* ConsumerProtocol::admit(ConsumerGroup& group, JoinCommand& command, Er
     return nullptr;
   }
   if (member == nullptr && std::cmp_greater_equal(group.size(), group.settings.max_size)) {
+    note_refusal(SharedLimit::kGroupSize, command.group);
     error = ErrorCode::kGroupMaxSizeReached;
     return nullptr;
   }

@@ -8,6 +8,7 @@
 
 #include "broker/group/consumer/consumer_protocol.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::group {
 namespace {
@@ -79,7 +80,8 @@ bool repeats_previous_epoch(const Consumer& member, const ConsumerHeartbeatComma
                        command.owned->end());
 }
 
-ConsumerHeartbeatAnswer group_is_full(int32_t max_size) {
+ConsumerHeartbeatAnswer group_is_full(const std::string& group, int32_t max_size) {
+  note_refusal(SharedLimit::kGroupSize, group);
   return {ErrorCode::kGroupMaxSizeReached,
           absl::StrCat("The group has ", max_size,
                        " members, the most that group.consumer.max.size allows.")};
@@ -154,7 +156,7 @@ ConsumerHeartbeatAnswer ConsumerProtocol::respond(ConsumerHeartbeatCommand& comm
     const bool replaces = base != nullptr && command.instance_id.has_value() &&
                           base->find_static(*command.instance_id) != nullptr;
     if (base != nullptr && !replaces && std::cmp_greater_equal(base->size(), settings.max_size)) {
-      return group_is_full(settings.max_size);
+      return group_is_full(command.group, settings.max_size);
     }
     const absl::StatusOr<ConsumerGroup*> upgraded = upgrade(command.group, settings, now, effects);
     if (!upgraded.ok()) {
@@ -216,7 +218,7 @@ Consumer* ConsumerProtocol::admit(ConsumerGroup& group, ConsumerHeartbeatCommand
     return member;
   }
   if (std::cmp_greater_equal(group.size(), group.settings.max_size)) {
-    refusal = group_is_full(group.settings.max_size);
+    refusal = group_is_full(command.group, group.settings.max_size);
     return nullptr;
   }
   return &add_member(group, command.member_id, command.instance_id, now, effects);

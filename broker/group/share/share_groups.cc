@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "common/refusals.h"
+
 namespace barnabas::group {
 
 using kafka::ErrorCode;
@@ -28,6 +30,7 @@ ShareGroups::Check ShareGroups::check_new_group(const std::string& id) {
   }
   if (table_.holds(id)) return not_found(id);
   if (groups_.size() < kMaxShareGroupsPerShard) return std::nullopt;
+  note_refusal(SharedLimit::kShareGroups, id);
   return Refusal{ErrorCode::kPolicyViolation,
                  absl::StrCat("A partition of __consumer_offsets holds at most ",
                               kMaxShareGroupsPerShard, " share groups. Delete unused ones.")};

@@ -6,6 +6,7 @@
 #include "broker/group/share/share_assignor.h"
 #include "broker/group/share/share_groups.h"
 #include "broker/group/state/group_records.h"
+#include "common/refusals.h"
 
 namespace barnabas::group {
 
@@ -65,6 +66,7 @@ ShareGroups::Check ShareGroups::check_join(const ShareHeartbeatCommand& command,
   }
   const int32_t max_size = table_.options.catalog->share_settings(command.group).max_size;
   if (std::ssize(group->members) < max_size) return std::nullopt;
+  note_refusal(SharedLimit::kGroupSize, command.group);
   return Refusal{ErrorCode::kGroupMaxSizeReached,
                  absl::StrCat("The share group has reached its maximum capacity of ", max_size,
                               " members (group.share.max.size).")};

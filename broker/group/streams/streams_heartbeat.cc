@@ -10,6 +10,7 @@
 #include "broker/group/streams/streams_protocol.h"
 #include "broker/group/streams/task_assignor.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::group {
 namespace {
@@ -249,6 +250,7 @@ StreamsHeartbeatAnswer StreamsProtocol::check_join(const StreamsGroup* group,
   }
   const int32_t max_size = table_.options.catalog->streams_settings(command.group).max_size;
   if (earlier != nullptr || std::cmp_less(group->size(), max_size)) return {};
+  note_refusal(SharedLimit::kGroupSize, command.group);
   return {ErrorCode::kGroupMaxSizeReached,
           absl::StrCat("The streams group has reached its maximum capacity of ", max_size,
                        " members (group.streams.max.size).")};

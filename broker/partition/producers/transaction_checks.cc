@@ -7,6 +7,7 @@
 
 #include "broker/partition/producers/producer_state.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::partition {
 namespace {
@@ -70,6 +71,7 @@ SequenceCheck ProducerState::check(const TransactionGuard& guard) const {
     return retry("the batch was verified by a former transaction coordinator");
   }
   if (transactions_.open_count() >= max_producers_ / 2) {
+    note_refusal(SharedLimit::kOpenTransactions);
     return rejection(ErrorCode::kPolicyViolation,
                      absl::StrCat("the partition has ", transactions_.open_count(),
                                   " open transactions, which is the limit"));

@@ -3,6 +3,7 @@
 #include "broker/registry/decide/configure.h"
 #include "broker/registry/decide/errors.h"
 #include "broker/registry/state/names.h"
+#include "common/refusals.h"
 #include "common/status.h"
 #include "common/utf8.h"
 
@@ -31,9 +32,14 @@ absl::Status check_not_read_only(const Store& store, const std::string& subject)
                 " is read-only: its mode is ", mode_name(mode));
 }
 
+absl::Status check_capacity(const char* what, size_t amount, size_t limit) {
+  if (amount > limit) note_refusal(SharedLimit::kRegistrySize, what);
+  return check_limit(what, amount, limit);
+}
+
 absl::Status check_total_bytes(const Environment& env, size_t added) {
-  return check_limit("bytes in the registry", env.store.totals().bytes + added,
-                     env.limits.total_bytes);
+  return check_capacity("bytes in the registry", env.store.totals().bytes + added,
+                        env.limits.total_bytes);
 }
 
 absl::Status check_batch(const Limits& limits, const Records& records) {

@@ -14,6 +14,8 @@ namespace barnabas::registry {
 absl::Status check_name(const Environment& env, const std::string& subject);
 absl::Status check_not_read_only(const Store& store, const std::string& subject);
 absl::Status check_total_bytes(const Environment& env, size_t added);
+// As check_limit(), for a limit that all clients share.
+absl::Status check_capacity(const char* what, size_t amount, size_t limit);
 absl::Status check_batch(const Limits& limits, const Records& records);
 
 }  // namespace barnabas::registry

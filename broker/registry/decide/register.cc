@@ -72,12 +72,14 @@ absl::Status check_room(const Environment& env, const Version& version) {
   const Limits& limits = env.limits;
   const Store::Totals totals = store.totals();
   const size_t siblings = store.versions(version.subject).size();
-  if (siblings == 0) RETURN_IF_ERROR(check_limit("subjects", totals.subjects + 1, limits.subjects));
+  if (siblings == 0)
+    RETURN_IF_ERROR(check_capacity("subjects", totals.subjects + 1, limits.subjects));
   if (!store.contexts().contains(context_of(version.subject))) {
-    RETURN_IF_ERROR(check_limit("contexts", store.contexts().size() + 1, limits.contexts));
+    RETURN_IF_ERROR(check_capacity("contexts", store.contexts().size() + 1, limits.contexts));
   }
-  RETURN_IF_ERROR(check_limit("versions in a subject", siblings + 1, limits.versions_per_subject));
-  RETURN_IF_ERROR(check_limit("versions in the registry", totals.versions + 1, limits.versions));
+  RETURN_IF_ERROR(
+      check_capacity("versions in a subject", siblings + 1, limits.versions_per_subject));
+  RETURN_IF_ERROR(check_capacity("versions in the registry", totals.versions + 1, limits.versions));
   const std::string& text = *version.definition.text;
   return check_total_bytes(env, version.subject.size() + version.definition.extra_bytes() +
                                     (store.with_text(text).empty() ? text.size() : 0));

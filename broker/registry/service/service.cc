@@ -9,6 +9,7 @@
 #include "broker/registry/state/names.h"
 #include "common/limits/memory_budget.h"
 #include "common/metrics/metrics.h"
+#include "common/refusals.h"
 
 namespace barnabas::registry {
 
@@ -115,7 +116,10 @@ bool Service::admit(const std::string& user, size_t bytes) {
   const MutexLock lock(mutex_);
   const auto found = pending_by_user_.find(user);
   const size_t own = found == pending_by_user_.end() ? 0 : found->second;
-  if (pending_bytes_ + bytes > kMaxPendingBytes || own + bytes > kMaxPendingBytes / 2) return false;
+  if (pending_bytes_ + bytes > kMaxPendingBytes || own + bytes > kMaxPendingBytes / 2) {
+    note_refusal(SharedLimit::kRegistryRequests, user);
+    return false;
+  }
   pending_bytes_ += bytes;
   pending_by_user_[user] = own + bytes;
   return true;

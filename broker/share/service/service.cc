@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/api/replicas.h"
+#include "common/refusals.h"
 #include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
@@ -91,6 +92,7 @@ Service::Found Service::runner(const Key& key, LeaderEpoch epoch) {
   }
   if (runners_.size() >= static_cast<size_t>(settings_.max_led)) {
     ++past_.over_limit;
+    note_refusal(SharedLimit::kSharePartitions);
     return {.error = ErrorCode::kPolicyViolation};
   }
   const size_t number = created_++;

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "common/refusals.h"
+
 namespace barnabas::share {
 
 using kafka::ErrorCode;
@@ -28,6 +30,7 @@ Sessions::Found Sessions::open(std::string_view group, std::string_view member,
       (same_connection ? session : previous) = remove(found);
     } else if (entries_.size() >= max_sessions) {
       ++refused_;
+      note_refusal(SharedLimit::kShareSessions, group);
       return {.error = ErrorCode::kShareSessionLimitReached};
     }
     if (session == nullptr) session = std::make_shared<Session>(name.first, ++last_member_);

@@ -7,6 +7,7 @@
 
 #include "broker/share/state/records.h"
 #include "common/probe.h"
+#include "common/refusals.h"
 #include "common/status.h"
 
 namespace barnabas::share {
@@ -247,7 +248,10 @@ ErrorCode Machine::write(Entry& entry, Command& command, Now now, Effects& effec
   if (std::max(entry.state.size(), command.batches.size()) > kMaxRanges / 2) {
     StoredState trial = entry.state;
     trial.merge(command.start, command.batches);
-    if (trial.size() > kMaxRanges) return ErrorCode::kPolicyViolation;
+    if (trial.size() > kMaxRanges) {
+      note_refusal(SharedLimit::kShareState);
+      return ErrorCode::kPolicyViolation;
+    }
   }
   const int64_t start_before = entry.start();
   entry.merge(command.start, command.batches);
