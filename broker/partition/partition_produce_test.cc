@@ -2,6 +2,7 @@
 // from their own repetition.
 
 #include "broker/partition/testing/two_nodes.h"
+#include "common/refusals.h"
 #include "kafka/records/compression.h"
 
 namespace barnabas::partition {
@@ -297,6 +298,41 @@ class ProducerLimit : public TwoNodes {
   }
   ErrorCode error_of(const Batch& batch) { return a.produce(batch, 1).value().error; }
 };
+
+class ProducerShare : public TwoNodes {
+ protected:
+  ProducerShare() {
+    a.producers_max = 100;
+    a.close_objects();
+    a.reopen();
+    lead_alone();
+  }
+  ErrorCode error_for(std::string_view user, const Batch& batch) {
+    WorkAllowance allowance{.user = user};
+    return a.partition
+        ->produce_within(allowance, bytes_of(batch, a.loop.clock().wall()), nullptr, nullptr, 1,
+                         a.loop.now() + seconds(30), a.loop, [](const ProduceResult&) {})
+        .value()
+        .error;
+  }
+};
+
+TEST_F(ProducerShare, OneUsersChurnNeverStopsTheNewProducersOfAnother) {
+  const uint64_t refused_before = refusals_at(SharedLimit::kUserProducers).count;
+  int id = 0;
+  int churned = 0;
+  for (int minute = 0; minute < 20; ++minute) {
+    while (error_for("User:churn", {++id, 0}) == ErrorCode::kNone) ASSERT_LT(++churned, 1000);
+    if (minute == 0) {
+      EXPECT_EQ(churned, 80);
+      EXPECT_EQ(error_for("User:churn", {1, 1}), ErrorCode::kNone) << "its producers go on";
+    }
+    EXPECT_EQ(error_for("User:calm", {++id, 0}), ErrorCode::kNone) << minute;
+    run(seconds(60));
+  }
+  EXPECT_GT(churned, 200) << "its share is renewed";
+  EXPECT_EQ(refusals_at(SharedLimit::kUserProducers).count, refused_before + 20);
+}
 
 TEST_F(ProducerLimit, ANewProducerWaitsUntilAnotherCanNoLongerRetry) {
   EXPECT_EQ(error_of({10, 0}), ErrorCode::kRequestTimedOut);

@@ -131,8 +131,12 @@ struct MemoryBudget::Pool {
   std::string last_refused GUARDED_BY(mutex);
 };
 
+std::string_view user_view(std::string_view principal, std::string_view host) {
+  return principal.empty() || principal == kAnonymousPrincipal ? host : principal;
+}
+
 std::string user_of(std::string_view principal, std::string_view host) {
-  return std::string(principal.empty() || principal == kAnonymousPrincipal ? host : principal);
+  return std::string(user_view(principal, host));
 }
 
 MemoryBudget::MemoryBudget(size_t node_bytes, size_t user_bytes)

@@ -28,6 +28,8 @@ inline constexpr std::array kMemoryUses = {MemoryUse::kConnections, MemoryUse::k
 
 // The account for a client's memory and time: its principal, or its address if it has none.
 std::string user_of(std::string_view principal, std::string_view host);
+// The same, as a view of one of the arguments.
+std::string_view user_view(std::string_view principal, std::string_view host);
 
 class MemoryBudget {
  public:

@@ -53,9 +53,12 @@ ProduceResult failed_verification(ErrorCode error, int16_t version) {
 
 partition::WorkAllowance HeldBatches::inline_allowance(const Services& services,
                                                        const Request& request) {
-  if (services.workers == nullptr) return {};
-  return {
-      std::min(kInlineWorkBytes + kInlineWorkPerByte * request.frame.size(), kMaxInlineWorkBytes)};
+  const ConnectionFacts& from = *request.connection;
+  partition::WorkAllowance out{.user = user_view(from.principal.name, from.peer.host)};
+  if (services.workers == nullptr) return out;
+  out.limit =
+      std::min(kInlineWorkBytes + kInlineWorkPerByte * request.frame.size(), kMaxInlineWorkBytes);
+  return out;
 }
 
 HeldBatches::HeldBatches(Services& services, const Request& request,
@@ -237,7 +240,7 @@ void HeldBatches::append_on_worker() {
     const Batch& batch = self->batches_[self->next_batch_];
     Executor& loop = *self->connection_->loop;
     const Instant begun = loop.now();
-    partition::WorkAllowance work;
+    partition::WorkAllowance work{.user = self->allowance_.user};
     std::optional<ProduceResult> answer = batch.replica->produce_within(
         work, batch.records, batch.schemas.get(), batch.guard ? &*batch.guard : nullptr,
         self->acks_, self->deadline_, loop, batch.done);

@@ -118,6 +118,7 @@ class ProducerState {
   bool has_transactional_producer() const;
 
   size_t size() const { return producers_.size(); }
+  bool contains(ProducerId id) const { return find(id) != nullptr; }
   // The last offset of each producer's last batch, by producer id.
   absl::flat_hash_map<int64_t, Offset> ends() const;
 

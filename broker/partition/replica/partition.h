@@ -81,6 +81,8 @@ struct WorkAllowance {
   size_t limit = SIZE_MAX;
   size_t used = 0;
   bool is_exceeded = false;  // set if the last batch exceeded the limit
+  // Whose share of the partition's producer ids a new producer takes. Empty: it takes none.
+  std::string_view user = {};
 
   size_t left() const { return used < limit ? limit - used : 0; }
 };

@@ -27,6 +27,19 @@ bool ProducerTracker::has_room_for(const kafka::BatchView& batch) {
   return false;
 }
 
+// A partition with few producers counts nothing, so that it needs no memory for that.
+bool ProducerTracker::takes_share(const kafka::BatchView& batch, std::string_view user) const {
+  constexpr size_t kUncountedFraction = 20;
+  const auto most = static_cast<size_t>(replica_.environment().producers_max);
+  return state().size() >= most / kUncountedFraction && !user.empty() && batch.has_producer() &&
+         !state().contains(batch.producer_id());
+}
+
+bool ProducerTracker::has_share(std::string_view user) const {
+  const auto most = static_cast<size_t>(replica_.environment().producers_max);
+  return new_producers_.count(user, replica_.clock().now()) < most * kUserSharePercent / 100;
+}
+
 absl::Status ProducerTracker::rebuild() {
   snapshot_base_ = log().active_segment_base();
   const auto recover = [this] {
@@ -96,6 +109,7 @@ absl::Status ProducerTracker::tick() {
   derived_.producers().expire(replica_.expiry_time(),
                               std::chrono::duration_cast<std::chrono::milliseconds>(
                                   replica_.environment().upkeep->producer_expiry.load()));
+  new_producers_.expire(replica_.clock().now());
   derived_.aborted().drop_below(log().local_start());
   // The newest part of the index stays in memory, and is written whole.
   const bool large =

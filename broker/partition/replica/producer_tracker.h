@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/partition/producers/derived_state.h"
+#include "broker/partition/producers/new_producers.h"
 #include "broker/partition/replica/replica.h"
 
 namespace barnabas::partition {
@@ -18,6 +19,10 @@ class ProducerTracker {
  public:
   // How long a producer may retry a batch: librdkafka's default, which is above the Java client's.
   static constexpr std::chrono::milliseconds kRetryWindow = std::chrono::minutes(5);
+  // Named limit: the part of a partition's producer ids that one user may add in that time.
+  // Eviction needs a tenth to be idle, and the first twentieth is not counted, so a tenth remains
+  // for others.
+  static constexpr size_t kUserSharePercent = 75;
 
   // The state is empty until rebuild().
   explicit ProducerTracker(const Replica& replica);
@@ -27,6 +32,12 @@ class ProducerTracker {
   // False if a producer that may still retry would have to be forgotten for this batch. Its retry
   // would then be appended twice.
   bool has_room_for(const kafka::BatchView& batch);
+  // Whether the batch brings a producer that counts towards its user's share.
+  bool takes_share(const kafka::BatchView& batch, std::string_view user) const;
+  bool has_share(std::string_view user) const;
+  void note_new_producer(std::string_view user) {
+    new_producers_.add(user, replica_.clock().now());
+  }
 
   // Reads the state from the newest snapshot and the log after it.
   absl::Status rebuild();
@@ -95,6 +106,7 @@ class ProducerTracker {
 
   const Replica& replica_;
   DerivedState derived_;
+  NewProducers new_producers_{kRetryWindow};
   WallTime rebuilt_at_{};
   Instant full_until_{};  // has_room_for() does not search again before this time
   Offset snapshot_base_;  // base offset of the active segment at the last snapshot

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/probe.h"
+#include "common/refusals.h"
 
 namespace barnabas::partition {
 
@@ -104,7 +105,8 @@ ProduceResult LeaderAppender::failed_produce(ErrorCode error, std::string messag
 }
 
 std::optional<ProduceResult> LeaderAppender::append(const CheckedBatch& checked,
-                                                    const TransactionGuard* guard, int16_t acks,
+                                                    const TransactionGuard* guard,
+                                                    std::string_view user, int16_t acks,
                                                     Instant deadline, Executor& loop,
                                                     ProduceDone& done, Outcome& outcome) {
   std::string message;
@@ -124,7 +126,7 @@ std::optional<ProduceResult> LeaderAppender::append(const CheckedBatch& checked,
     return error;
   }
   std::optional<ProducedBatch> duplicate;
-  if (auto error = reject_batch(batch, guard, duplicate)) return error;
+  if (auto error = reject_batch(batch, guard, user, duplicate)) return error;
 
   ProduceResult answer;
   Offset end;
@@ -136,9 +138,11 @@ std::optional<ProduceResult> LeaderAppender::append(const CheckedBatch& checked,
     end = duplicate->last_offset.next();
     INJECTED_BUG("partition: a duplicate is answered at once", return answer);
   } else {
+    const bool takes_share = producers_.takes_share(batch, user);
     answer = write(checked.bytes, end, outcome);
     if (answer.error == ErrorCode::kKafkaStorageError) remember_refused(batch, answer.error);
     if (answer.error != ErrorCode::kNone) return answer;
+    if (takes_share) producers_.note_new_producer(user);
     if (guard != nullptr) producers_.note_verified(*guard);
     traffic_.records_in.add(batch.record_count());
     traffic_.bytes_in.add(static_cast<int64_t>(checked.bytes.size()));
@@ -149,6 +153,7 @@ std::optional<ProduceResult> LeaderAppender::append(const CheckedBatch& checked,
 
 std::optional<ProduceResult> LeaderAppender::reject_batch(const kafka::BatchView& batch,
                                                           const TransactionGuard* guard,
+                                                          std::string_view user,
                                                           std::optional<ProducedBatch>& duplicate) {
   const bool fits = guard == nullptr ? !batch.transactional()
                                      : batch.transactional() && batch.has_producer() &&
@@ -168,12 +173,7 @@ std::optional<ProduceResult> LeaderAppender::reject_batch(const kafka::BatchView
     return failed_produce(ErrorCode::kKafkaStorageError,
                           "damaged batches are being repaired, and may be this producer's");
   }
-  if (!producers_.has_room_for(batch)) {
-    remember_refused(batch, ErrorCode::kRequestTimedOut);
-    return failed_produce(ErrorCode::kRequestTimedOut,
-                          absl::StrCat("the partition has ", producers.size(),
-                                       " producers that may still retry, which is the limit"));
-  }
+  if (auto error = reject_new_producer(batch, user)) return error;
   const std::optional<int32_t> next = producers.next_sequence(batch);
   if (guard != nullptr) {
     if (auto error = reject(*guard)) {
@@ -203,6 +203,22 @@ std::optional<ProduceResult> LeaderAppender::reject_batch(const kafka::BatchView
   }
   reached("partition: a sequence was refused");
   return failed_produce(sequence.error, std::move(sequence.message));
+}
+
+std::optional<ProduceResult> LeaderAppender::reject_new_producer(const kafka::BatchView& batch,
+                                                                 std::string_view user) {
+  const bool is_over_share = producers_.takes_share(batch, user) && !producers_.has_share(user);
+  if (!is_over_share && producers_.has_room_for(batch)) return std::nullopt;
+  const PartitionContext& context = replica_.context();
+  note_refusal(
+      is_over_share ? SharedLimit::kUserProducers : SharedLimit::kPartitionProducers,
+      absl::StrCat(std::string(user), " on ", context.topic, "-", context.id.index.value()));
+  remember_refused(batch, ErrorCode::kRequestTimedOut);
+  return failed_produce(
+      ErrorCode::kRequestTimedOut,
+      absl::StrCat("the partition has ", producers_.state().size(),
+                   " producers that may still retry, ",
+                   is_over_share ? "and this user has its share of them" : "which is the limit"));
 }
 
 // A sequence error is fatal to a librdkafka producer, so accept a gap if a sole replica lost the

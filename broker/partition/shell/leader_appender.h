@@ -29,6 +29,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "broker/partition/replica/fetch_waiters.h"
 #include "broker/partition/replica/flush_progress.h"
@@ -52,8 +53,8 @@ class LeaderAppender {
   // As Partition::produce(), or produce_transactional() if there is a guard. Takes `done` only if
   // it parks the request and returns nullopt.
   std::optional<ProduceResult> append(const CheckedBatch& checked, const TransactionGuard* guard,
-                                      int16_t acks, Instant deadline, Executor& loop,
-                                      ProduceDone& done, Outcome& outcome);
+                                      std::string_view user, int16_t acks, Instant deadline,
+                                      Executor& loop, ProduceDone& done, Outcome& outcome);
   // As Partition::was_refused().
   void remember_refused(const kafka::BatchView& batch, kafka::ErrorCode error);
   void remember_refused(const RefusedBatch& batch) { refused_.note(batch); }
@@ -100,8 +101,11 @@ class LeaderAppender {
   bool precedes_undelete(Offset offset) const;
   // `duplicate` is set if the batch is in the log already.
   std::optional<ProduceResult> reject_batch(const kafka::BatchView& batch,
-                                            const TransactionGuard* guard,
+                                            const TransactionGuard* guard, std::string_view user,
                                             std::optional<ProducedBatch>& duplicate);
+  // Refuses a new producer for which the partition, or its user's share of it, has no room.
+  std::optional<ProduceResult> reject_new_producer(const kafka::BatchView& batch,
+                                                   std::string_view user);
   // Returns `answer`, or parks it until `acks` is satisfied for the records below `end`.
   std::optional<ProduceResult> acknowledge(ProduceResult answer, Offset end, int16_t acks,
                                            Instant deadline, Executor& loop, ProduceDone& done,

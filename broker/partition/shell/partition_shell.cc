@@ -123,8 +123,8 @@ std::optional<ProduceResult> PartitionShell::validate_and_append(WorkAllowance& 
   }
 
   ReplicaStep step(parts_);
-  std::optional<ProduceResult> answer =
-      parts_.appender.append(checked, guard, acks, deadline, loop, done, step.outcome);
+  std::optional<ProduceResult> answer = parts_.appender.append(checked, guard, allowance.user, acks,
+                                                               deadline, loop, done, step.outcome);
   if (parts_.replica.has_log()) parts_.after_step(step.outcome);
   return answer;
 }
