@@ -22,7 +22,9 @@
 namespace barnabas::broker {
 namespace {
 
-// Connections from other brokers may use an eighth of the reserved descriptors, up to this.
+// The reserve for other brokers, and the schema registry's port, each get this part of the reserved
+// descriptors.
+constexpr size_t kReservedFilesFraction = 8;
 constexpr size_t kMaxReservedConnections = 1024;
 // Lower than the network threads, but uploads must keep up with producers on a busy machine.
 constexpr int kStoreThreadNiceness = 5;
@@ -38,7 +40,8 @@ TcpOptions tcp_options(const BrokerConfig& config, const MemoryBudget& memory,
         std::min(tcp.max_unfinished_bytes, memory.unfinished_request_bytes());
   }
   tcp.max_connections = std::min(config.max_connections, sizes.client_files);
-  tcp.reserved_connections = std::min(sizes.reserved_files / 8, kMaxReservedConnections);
+  tcp.reserved_connections =
+      std::min(sizes.reserved_files / kReservedFilesFraction, kMaxReservedConnections);
   tcp.max_connections_per_ip = config.max_connections_per_ip;
   tcp.max_unauthenticated = sizes.active_logins;
   tcp.max_handshakes = sizes.active_handshakes;
@@ -238,7 +241,8 @@ absl::Status BrokerProcess::open_port(const BrokerConfig& config) {
 }
 
 absl::Status BrokerProcess::open_registry_port(RegistrySettings& settings) {
-  auto port = std::make_unique<RegistryPort>(settings, logins_.authenticator());
+  auto port = std::make_unique<RegistryPort>(settings, logins_.authenticator(),
+                                             sizes_.reserved_files / kReservedFilesFraction);
   RETURN_IF_ERROR(port->reserve(tls_.registry()));
   settings.listener->port = port->endpoint().port;
   registry_port_ = std::move(port);

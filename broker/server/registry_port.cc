@@ -3,6 +3,7 @@
 #include <absl/strings/match.h>
 #include <glog/logging.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "broker/registry/decide/errors.h"
@@ -54,7 +55,7 @@ void RegistryPort::close() {
 }
 
 absl::Status RegistryPort::listen() {
-  const http::Options options{.max_connections = kMaxConnections,
+  const http::Options options{.max_connections = std::min(kMaxConnections, files_),
                               .max_header_bytes = kMaxHeaderBytes,
                               .read_limit = kTransferLimit,
                               .answer_limit = registry::Service::kRequestLimit * 2,

@@ -30,9 +30,9 @@ class RegistryPort {
   static constexpr Duration kTransferLimit = std::chrono::seconds(30);
 
   // `logins` is needed unless the protocol is PLAINTEXT. Its threads must stop before this object
-  // is destroyed.
-  RegistryPort(RegistrySettings settings, sasl::Authenticator* logins)
-      : settings_(std::move(settings)), logins_(logins) {}
+  // is destroyed. Its connections take at most `files` descriptors.
+  RegistryPort(RegistrySettings settings, sasl::Authenticator* logins, size_t files)
+      : settings_(std::move(settings)), logins_(logins), files_(files) {}
 
   // Reports a port that is in use. Only a port that the kernel chose stays open, and responds 503.
   absl::Status reserve(std::shared_ptr<tls::Context> tls);
@@ -51,6 +51,7 @@ class RegistryPort {
   std::shared_ptr<tls::Context> tls_;
   bool is_closed_ = false;
   sasl::Authenticator* const logins_;
+  const size_t files_;
   std::atomic<registry::Service*> service_{nullptr};
   std::unique_ptr<http::Server> server_;  // last, so that it stops first
 };
