@@ -30,6 +30,7 @@
 #include "common/buffer.h"
 #include "common/executor.h"
 #include "common/principal.h"
+#include "common/refusals.h"
 
 namespace barnabas {
 
@@ -94,6 +95,12 @@ class Link {
   // For an accepted link that has yet to log in: lowers the limit on later frames. SIZE_MAX
   // restores the transport's. A gRPC link applies a limit of its own.
   virtual void limit_frames(size_t /*bytes*/) {}
+  // True for a link that was accepted beyond a limit on connections. It is soon closed, unless its
+  // owner finds that the peer is a broker and calls admit_broker().
+  virtual bool is_brokers_only() const { return false; }
+  // Makes an accepted link such a link. Both return false if the reserve for brokers has no room.
+  virtual bool require_broker(SharedLimit /*exceeded*/) { return false; }
+  virtual bool admit_broker() { return false; }
   // Sends what is queued, then closes; closed(kLocal) follows.
   virtual void close() = 0;
   virtual Endpoint local() const = 0;

@@ -130,9 +130,14 @@ bool is_from_broker(const Services& services, const Request& request) {
       request.api_key != kafka::SchemaLogRequest::kApiKey) {
     return false;
   }
-  return trusts_any_broker(services, from) &&
-         access_of(services, from, "")
-             .allows(acl::Operation::kClusterAction, acl::Resource::kCluster);
+  return has_broker_rights(services, from);
+}
+
+bool has_broker_rights(const Services& services, const ConnectionFacts& connection) {
+  return connection.principal.node.has_value() ||
+         (trusts_any_broker(services, connection) &&
+          access_of(services, connection, "")
+              .allows(acl::Operation::kClusterAction, acl::Resource::kCluster));
 }
 
 kafka::WriteTxnMarkersResponse refused_markers(const kafka::WriteTxnMarkersRequest& message,

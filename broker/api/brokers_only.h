@@ -46,6 +46,9 @@ inline bool trusts_any_broker(const Services& services, const ConnectionFacts& c
 // fetch, the Fetch handler decides that.
 bool is_from_broker(const Services& services, const Request& request);
 
+// Whether the connection has a node's certificate, or may claim to be a broker.
+bool has_broker_rights(const Services& services, const ConnectionFacts& connection);
+
 // Whether the requests of this connection must pass refuse_coordinator_request().
 inline bool is_secured_client(const Services& services, const ConnectionFacts& connection) {
   return !connection.principal.node.has_value() && !trusts_any_broker(services, connection);

@@ -11,6 +11,7 @@
 #include "broker/api/table.h"
 #include "broker/clients/client_table.h"
 #include "broker/network/sasl_gate.h"
+#include "broker/peer/client_ids.h"
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "security/acl/authorizer.h"
@@ -66,9 +67,14 @@ void Connection::start() {
           if (const auto self = weak.lock()) self->evict();
         });
       });
-  const bool admitted = quotas_->admit();
+  const bool admitted = link_->is_brokers_only() || quotas_->admit() ||
+                        link_->require_broker(SharedLimit::kConnectionRate);
+  brokers_only_ = link_->is_brokers_only();
   link_->start(*this);
-  if (!admitted) return close_because("its address exceeds the quota connection_creation_rate");
+  if (!admitted) {
+    note_refusal(SharedLimit::kConnectionRate, facts_->peer.host);
+    return close_because("its address exceeds the quota connection_creation_rate");
+  }
   set_mute();
 }
 
@@ -100,6 +106,26 @@ void Connection::identify(const api::Request& request) {
   if (request.api_key == api::kApiVersionsKey) return;
   client_id_ = client_id;
   facts_->account = services_.client_table.open(api::identity_of(request), facts_->listener);
+}
+
+// A client is refused at its first request, so it costs no login.
+bool Connection::may_be_broker(const api::Request& request) const {
+  return facts_->principal.node.has_value() || peer::is_broker_client_id(request.client_id);
+}
+
+bool Connection::admit_from_reserve(const api::Request& request) {
+  const bool has_certificate = facts_->principal.node.has_value();
+  // Without an introduction, it is the ApiVersions request that precedes a login.
+  if (!has_certificate && !peer::introduces_broker(request.api_key, request.client_id)) return true;
+  if (!api::has_broker_rights(services_, *facts_) || !link_->admit_broker()) return false;
+  brokers_only_ = false;
+  return true;
+}
+
+// The transport counts and logs the refusal, because it knows the limit.
+void Connection::refuse() {
+  closing_ = true;
+  link_->close();
 }
 
 void Connection::frame(Buffer bytes) {
@@ -137,6 +163,7 @@ void Connection::frame(Buffer bytes) {
       services_.authorizer->is_revoked_node(*certified_, facts_->peer.host) != was_revoked_) {
     return close_because("a Deny ACL for the principal of this node was added or removed");
   }
+  if (brokers_only_ && !may_be_broker(request)) return refuse();
   request.frame = std::move(bytes);
   request.connection = facts_;
   request.received = loop_.now();
@@ -151,6 +178,7 @@ void Connection::frame(Buffer bytes) {
 
   api::Responder responder(weak_from_this(), slot, request);
   if (sasl_ != nullptr && !sasl_->admit(request, responder)) return set_mute();
+  if (brokers_only_ && !admit_from_reserve(request)) return refuse();
   if (api::is_secured_client(services_, *facts_) &&
       api::refuse_coordinator_request(services_, request, responder)) {
     return set_mute();

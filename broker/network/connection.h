@@ -121,6 +121,11 @@ class Connection final : public LinkSink,
   void notice(const api::Request& request);
   // Opens the account of the request's client, or closes it once the peer proves to be a broker.
   void identify(const api::Request& request);
+  // For a connection beyond the limits (S109). Both return false if it must be refused. The first
+  // comes before the login, and the second after it.
+  bool may_be_broker(const api::Request& request) const;
+  bool admit_from_reserve(const api::Request& request);
+  void refuse();
   void send_ready_responses();
   void set_mute();
   void count_answer(const Slot& slot, size_t bytes, int16_t error);
@@ -147,7 +152,8 @@ class Connection final : public LinkSink,
   size_t decoded_bytes_ = 0;
   size_t records_bytes_ = 0;
   Duration turn_used_{0};
-  Timer rest_timer_{loop_};  // while it is pending, the connection is muted
+  Timer rest_timer_{loop_};    // while it is pending, the connection is muted
+  bool brokers_only_ = false;  // as Link::is_brokers_only()
   bool paused_ = false;
   bool output_full_ = false;
   bool muted_ = false;

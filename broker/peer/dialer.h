@@ -26,6 +26,8 @@ struct Dialer {
   // Whether to send ApiVersions first, as a login always does. Within a cluster metadata.version
   // decides the versions, and a failover saves that round trip.
   bool negotiates = false;
+  // Within a cluster: each connection soon shows that it is a broker's (client_ids.h).
+  bool greets = false;
   std::shared_ptr<Conditions> conditions = nullptr;  // gets replication_impossible; may be null
 };
 

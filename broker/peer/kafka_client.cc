@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "broker/peer/client_ids.h"
 #include "common/buffer_scope.h"
 #include "common/escape.h"
 #include "common/metrics/conditions.h"
@@ -41,6 +42,8 @@ void KafkaClient::connect(const Endpoint& to) {
 
 void KafkaClient::disconnect() {
   timer_.cancel();
+  greeting_timer_.cancel();
+  must_greet_ = false;
   link_.reset();
   phase_ = Phase::kDown;
   connected_ = false;
@@ -97,6 +100,20 @@ void KafkaClient::submit(Call call) {
 void KafkaClient::send(Call call) {
   link_->send(std::exchange(call.frame, {}));
   sent_.push_back(std::move(call));
+}
+
+void KafkaClient::greet_before(int16_t api_key, std::string_view client_id) {
+  greeting_timer_.cancel();
+  must_greet_ = false;
+  if (!introduces_broker(api_key, client_id)) greet();
+}
+
+// No call waits for the response.
+void KafkaClient::greet() {
+  must_greet_ = false;
+  submit(prepare<kafka::ApiVersionsResponse>(
+      kafka::ApiVersionsRequest(), {.client_id = kGreetingClientId},
+      [](const absl::Status&, const kafka::ApiVersionsResponse&) {}));
 }
 
 void KafkaClient::frame(Buffer bytes) {
@@ -210,7 +227,10 @@ void KafkaClient::finish_set_up() {
   phase_ = Phase::kReady;
   clear_refusal();
   for (; !held_.empty(); held_.pop_front()) send(std::move(held_.front()));
-  if (!std::exchange(connected_, true)) events_.connected();
+  if (std::exchange(connected_, true)) return;
+  must_greet_ = dialer_.greets;
+  if (must_greet_) greeting_timer_.after(kGreetAfter, [this] { greet(); });
+  events_.connected();
 }
 
 void KafkaClient::fail_set_up(absl::string_view why) {

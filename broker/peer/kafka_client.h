@@ -38,6 +38,8 @@ class KafkaClient final : private LinkSink {
  public:
   // Named limit: the time for version negotiation and login together.
   static constexpr Duration kSetUpTimeout = std::chrono::seconds(10);
+  // A broker at its connection limit closes a connection that stays silent much longer.
+  static constexpr Duration kGreetAfter = std::chrono::milliseconds(500);
 
   // The client may be disconnected or destroyed from inside an event or a call's `done`.
   class Events {
@@ -65,6 +67,7 @@ class KafkaClient final : private LinkSink {
   template <class Response, class Request, class Done>
   void call(const Request& request, const CallOptions& options, Done done) {
     CHECK(connected_) << "a call without a connection";
+    if (must_greet_) greet_before(Request::kApiKey, options.client_id);
     submit(prepare<Response>(request, options, std::move(done)));
   }
 
@@ -102,6 +105,8 @@ class KafkaClient final : private LinkSink {
   Call begin_call(int16_t api_key, const CallOptions& options, kafka::MessageWriter& out);
   void submit(Call call);
   void send(Call call);
+  void greet_before(int16_t api_key, std::string_view client_id);
+  void greet();
 
   void opened() override;
   void frame(Buffer bytes) override;
@@ -123,6 +128,7 @@ class KafkaClient final : private LinkSink {
   LinkPtr link_;
   Phase phase_ = Phase::kDown;
   bool connected_ = false;
+  bool must_greet_ = false;  // the connection has sent no call yet
   bool refused_ = false;
   std::string refusal_;
   int32_t correlation_ = 0;
@@ -131,6 +137,7 @@ class KafkaClient final : private LinkSink {
   std::unique_ptr<SetUp> set_up_;  // null without negotiation
   Instant renew_at_ = Instant::max();
   Timer timer_{loop_};
+  Timer greeting_timer_{loop_};
 };
 
 }  // namespace barnabas::peer

@@ -485,6 +485,7 @@ void add_server(BrokerParts& broker) {
 absl::Status make_parts(BrokerParts& broker) {
   broker.options = api_options(broker.config);
   broker.dialer.conditions = broker.seams.conditions;
+  broker.dialer.greets = true;
   if (broker.config.broker_login.has_value()) {
     broker.dialer.login = std::make_shared<sasl::Login>(*broker.config.broker_login);
   }

@@ -1,5 +1,6 @@
 // Enforces the connection limits, in total and for each address. A Ticket represents one
-// connection, and frees its slot when it is destroyed. Thread-safe.
+// connection, and frees its slot when it is destroyed. A connection beyond a limit becomes a
+// candidate of the reserve for brokers, and counts as refused if it ends as one. Thread-safe.
 
 #pragma once
 
@@ -12,9 +13,11 @@
 #include <utility>
 
 #include "common/mutex.h"
+#include "common/net/connection_reserve.h"
 #include "common/net/frame_memory.h"
 #include "common/net/login_queue.h"
 #include "common/net/tcp.h"
+#include "common/refusals.h"
 
 namespace barnabas {
 
@@ -23,7 +26,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
   explicit Admission(const TcpOptions& options)
       : reserved_(options.reserved_connections),
         frames_(options.max_unfinished_bytes, options.max_unfinished_bytes_per_ip),
-        logins_(options.max_unauthenticated, options.max_waiting_logins) {
+        logins_(options.max_unauthenticated, options.max_waiting_logins),
+        reserve_(options.reserved_connections) {
     set_limits(options);
   }
 
@@ -42,9 +46,15 @@ class Admission : public std::enable_shared_from_this<Admission> {
         : from_(std::move(from)), ip_(std::move(ip)) {}
     Ticket(Ticket&&) noexcept = default;
     Ticket& operator=(Ticket&&) = delete;
-    ~Ticket() {
-      if (from_ != nullptr) from_->leave(ip_);
-    }
+    ~Ticket() { release(); }
+    // Frees the slot. A candidate's socket must stay open until then.
+    void release();
+
+    bool is_candidate() const { return place_ == Place::kCandidate; }
+    // Both return false, and change nothing, if the reserve has no room.
+    bool move_to_reserve(int socket, SharedLimit exceeded);
+    bool confirm();
+
     // The state that all tickets share; nullptr without an admission.
     FrameMemory* frames() const { return from_ == nullptr ? nullptr : &from_->frames_; }
     void count(uint64_t TcpStats::* event) const {
@@ -66,30 +76,24 @@ class Admission : public std::enable_shared_from_this<Admission> {
     }
 
    private:
+    friend class Admission;
+    enum class Place : uint8_t { kOrdinary, kCandidate, kBroker, kNone };
+
+    void become_candidate(uint64_t id, SharedLimit exceeded);
+
     std::shared_ptr<Admission> from_;
     std::string ip_;
+    Place place_ = Place::kOrdinary;
+    SharedLimit exceeded_ = SharedLimit::kConnections;  // for a candidate
+    uint64_t in_reserve_ = 0;
   };
 
-  // nullopt if a limit is reached. `limit` then names it.
-  std::optional<Ticket> admit(const std::string& ip, Channel channel, const char*& limit) {
+  // nullopt if a limit is reached, and the reserve does not take the connection.
+  std::optional<Ticket> admit(const std::string& ip, Channel channel, int socket);
+  // As ConnectionReserve::is_crowded().
+  bool is_crowded() {
     MutexLock lock(mutex_);
-    if (count_ >= max_ + (channel == Channel::kKafka ? 0 : reserved_)) {
-      ++stats_.over_max_connections;
-      limit = "max.connections, or that of open files,";
-      return std::nullopt;
-    }
-    size_t& of_ip = by_ip_[ip];
-    const auto own = max_by_ip_.find(ip);
-    if (of_ip >= (own == max_by_ip_.end() ? max_per_ip_ : own->second)) {
-      ++stats_.over_max_connections_per_ip;
-      if (of_ip == 0) by_ip_.erase(ip);
-      limit =
-          own == max_by_ip_.end() ? "max.connections.per.ip" : "max.connections.per.ip.overrides";
-      return std::nullopt;
-    }
-    ++of_ip;
-    ++count_;
-    return Ticket(shared_from_this(), ip);
+    return reserve_.is_crowded();
   }
 
   size_t count() {
@@ -120,12 +124,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
     return logins_.add(now, std::move(notify));
   }
 
-  void leave(const std::string& ip) {
-    MutexLock lock(mutex_);
-    --count_;
-    const auto found = by_ip_.find(ip);
-    if (--found->second == 0) by_ip_.erase(found);
-  }
+  void leave(const std::string& ip) REQUIRES(mutex_);
+  void refused(SharedLimit limit, const std::string& ip) EXCLUDES(mutex_);
 
   const size_t reserved_;
   FrameMemory frames_;
@@ -137,6 +137,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   size_t count_ GUARDED_BY(mutex_) = 0;
   absl::flat_hash_map<std::string, size_t> by_ip_ GUARDED_BY(mutex_);
   LoginQueue logins_ GUARDED_BY(mutex_);
+  ConnectionReserve reserve_ GUARDED_BY(mutex_);
 };
 
 }  // namespace barnabas

@@ -131,8 +131,7 @@ TEST(Admission, StalledLoginsDoNotTakeTheLastConnections) {
   const auto admission = std::make_shared<Admission>(options);
   std::map<int, Admission::Ticket> open;
   for (int i = 0; i < 5000; ++i) {
-    const char* limit = nullptr;
-    auto ticket = admission->admit("192.0.2.1", Channel::kKafka, limit);
+    auto ticket = admission->admit("192.0.2.1", Channel::kKafka, /*socket=*/-1);
     ASSERT_TRUE(ticket.has_value()) << i;
     const uint64_t closed = admission->stats().over_max_unauthenticated;
     ticket->begin_login(Instant{}, [](LoginQueue::Event) {});

@@ -44,13 +44,14 @@ struct TcpOptions {
   Duration close_timeout = std::chrono::seconds(5);
   // For accepted links: closed(kTimeout) after this long without a byte either way; 0: never.
   Duration idle_timeout = std::chrono::minutes(10);
-  // Accepted links beyond these are closed at once. Counted over all of this transport's
-  // listeners.
+  // Accepted links beyond these go to the reserve, or are closed at once. Counted over all of this
+  // transport's listeners.
   size_t max_connections = 100000;
   size_t max_connections_per_ip = 100000;
   std::map<std::string, size_t> max_connections_by_ip;  // overrides, by numeric address
-  // Extra connections beyond max_connections for the inter-broker listeners, whose first channel is
-  // not kKafka.
+  // The size of the reserve for brokers (connection_reserve.h). An inter-broker listener, whose
+  // first channel is not kKafka, also takes this many connections of any kind beyond
+  // max_connections.
   size_t reserved_connections = 0;
   // For accepted links: SO_SNDBUF and SO_RCVBUF. 0 or less: the kernel adapts them.
   int send_buffer_bytes = -1;
@@ -101,7 +102,7 @@ class TcpTransport final : public Transport {
 
   // Takes the three max_connections* fields, for links that are accepted from now on.
   void set_connection_limits(const TcpOptions& options);
-  // Accepted links that are open now.
+  // Accepted links that are open now, without those in the reserve.
   size_t connections() const;
   TcpStats stats() const;
 

@@ -83,6 +83,7 @@ TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, AcceptedSocket acce
   set_socket_options(socket_.get());
   watch_ = loop_.watch(socket_.get(), *this);
   if (options_.idle_timeout > Duration(0)) watch_idleness(options_.idle_timeout);
+  if (ticket_.is_candidate()) watch_candidate();
 }
 
 TcpLink::TcpLink(EventLoop& loop, const TcpOptions& options, Endpoint to, LinkSink& sink)
@@ -179,6 +180,9 @@ void TcpLink::ready(uint32_t events) {
     // A reset while nothing is read: what it has sent before is not worth a place among the
     // connections.
     if (state_ == State::kOpen && muted_ && (events & EPOLLERR) != 0) finish(Close::kPeer);
+    if (destroyed) return;
+    // The reserve has shut the socket down for a newer candidate, and this link may not be reading.
+    if (ticket_.is_candidate() && (events & EPOLLHUP) != 0) finish(Close::kLocal);
     if (destroyed) return;
     if (state_ == State::kOpen) read_some();
     if (destroyed) return;
@@ -337,6 +341,7 @@ void TcpLink::check_progress() {
                                "a request was incomplete after socket.request.receive.timeout.ms");
       }
       if (blocks_others && progress < kLeastProgressBytes) {
+        note_refusal(SharedLimit::kRequestMemory, peer_.host);
         return close_slow_peer(&TcpStats::stalled_with_memory,
                                "its request stalled while others waited for its part of "
                                "queued.max.request.bytes");
@@ -433,6 +438,8 @@ void TcpLink::finish(Close why) {
   progress_timer_.cancel();
   if (watch_ != nullptr) loop_.unwatch(std::exchange(watch_, nullptr));
   end_security();
+  candidate_timer_.cancel();
+  if (ticket_.is_candidate()) ticket_.release();
   socket_.reset();
   reader_.abandon();
   queue_.clear();

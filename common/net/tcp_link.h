@@ -45,6 +45,9 @@ class TcpLink final : public Link, public QueuedLogin, private EventLoop::Watche
   void mute(bool muted) override;
   size_t queued_bytes() const override { return queue_.memory(); }
   void limit_frames(size_t bytes) override;
+  bool is_brokers_only() const override { return ticket_.is_candidate(); }
+  bool require_broker(SharedLimit exceeded) override;
+  bool admit_broker() override;
   Instant read_since() const override { return login_waits_ ? loop_.now() : read_since_; }
   void close() override;
   Endpoint local() const override { return local_; }
@@ -66,6 +69,7 @@ class TcpLink final : public Link, public QueuedLogin, private EventLoop::Watche
   void read_some();
   // Reads once through TLS, and adds to `taken`. Returns what deliver() does.
   bool read_encrypted(size_t& taken);
+  void watch_candidate();
   void login_changed(LoginQueue::Event event);
   void watch_login(Duration delay);
   void end_login(bool logged_in);
@@ -95,7 +99,8 @@ class TcpLink final : public Link, public QueuedLogin, private EventLoop::Watche
   State state_;
   Fd socket_;
   EventLoop::Watch* watch_ = nullptr;
-  Admission::Ticket ticket_;
+  Admission::Ticket ticket_;  // after `socket_`, so that it is released first
+  Timer candidate_timer_{loop_};
   std::unique_ptr<tls::Session> tls_;  // nullptr: plaintext, or closed
   Principal principal_;
   uint64_t login_ = 0;  // from Ticket::begin_login(); 0: none is pending

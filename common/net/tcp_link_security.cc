@@ -78,6 +78,7 @@ void TcpLink::login_changed(LoginQueue::Event event) {
     watch_login(LoginQueue::kGrace);
     return read_later();
   }
+  note_refusal(SharedLimit::kPendingLogins, peer_.host);
   static LogLimit limit(std::chrono::seconds(1));
   if (const auto held_back = limit.admit(loop_.woke_at())) {
     LOG(WARNING) << "closing the connection from " << peer_ << ": it is the oldest of "

@@ -19,6 +19,7 @@ namespace barnabas {
 namespace {
 
 constexpr Duration kPauseWithoutDescriptors = std::chrono::milliseconds(100);
+constexpr Duration kPauseWhileCrowded = std::chrono::milliseconds(1);
 
 // Shared by the Listening, which ends it, and by the tasks under way to other loops.
 class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop::Watcher {
@@ -77,6 +78,8 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
       Fd socket(::accept4(socket_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
       if (socket.ok()) {
         admit(std::move(socket));
+        // The backlog keeps its order, so a broker's connection in a flood gets its turn.
+        if (admission_->is_crowded()) return pause(kPauseWhileCrowded);
       } else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
         return out_of_descriptors(errno);
       } else if (errno != EINTR && errno != ECONNABORTED) {
@@ -87,17 +90,8 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
 
   void admit(Fd socket) {
     const Endpoint peer = peer_address(socket.get()).endpoint();
-    const char* limit = nullptr;
-    auto ticket = admission_->admit(peer.host, channel_, limit);
-    if (!ticket.has_value()) {
-      static LogLimit lines(std::chrono::seconds(1));
-      if (const auto held_back = lines.admit(loops_[0]->woke_at())) {
-        LOG(WARNING) << "refusing a connection from " << peer << ": the limit " << limit
-                     << " is reached. Usual cause: clients that open connections without closing "
-                     << "them. (" << *held_back << " more since the last such line)";
-      }
-      return;
-    }
+    auto ticket = admission_->admit(peer.host, channel_, socket.get());
+    if (!ticket.has_value()) return;
     EventLoop* const loop = loops_[next_loop_++ % loops_.size()];
     AcceptedSocket accepted{std::move(socket), *std::move(ticket)};
     if (security_.context != nullptr) {
@@ -137,7 +131,12 @@ class Acceptor final : public std::enable_shared_from_this<Acceptor>, EventLoop:
     reserve_.reset();
     Fd(::accept4(socket_.get(), nullptr, nullptr, SOCK_CLOEXEC)).reset();
     reserve_ = Fd(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    pause_.after(kPauseWithoutDescriptors, [self = shared_from_this()] { self->accept_all(); });
+    note_refusal(SharedLimit::kOpenFiles);
+    pause(kPauseWithoutDescriptors);
+  }
+
+  void pause(Duration time) {
+    pause_.after(time, [self = shared_from_this()] { self->accept_all(); });
   }
 
   Fd socket_;

@@ -236,6 +236,83 @@ TEST_F(Tcp, ConnectionsBeyondTheLimitAreClosedAtOnceAndPlacesAreGivenBack) {
   for (const int fd : {second, third, fourth}) ::close(fd);
 }
 
+// One ordinary place, which a client holds, and a reserve for 8 brokers and 4 candidates.
+class TcpWhenFull : public Tcp {
+ protected:
+  void fill(size_t TcpOptions::* limit = &TcpOptions::max_connections) {
+    TcpOptions options;
+    options.*limit = 1;
+    options.reserved_connections = 8;
+    listen(options);
+    EXPECT_FALSE(connect().link->is_brokers_only());
+  }
+  Accepted& connect(bool speaks = false) {
+    const int socket = clients_.emplace_back(raw_connection()).get();
+    if (speaks) write_all(socket, std::string_view("\0\0\0\1x", 5));
+    const size_t count = accepted_.size() + 1;
+    EXPECT_TRUE(run([&] {
+      return accepted_.size() == count && (!speaks || !accepted_.back()->sink.frames.empty());
+    }));
+    return *accepted_.back();
+  }
+  size_t open_links() const {
+    return static_cast<size_t>(
+        std::ranges::count_if(accepted_, [](const auto& one) { return !one->sink.why; }));
+  }
+
+  std::vector<Fd> clients_;
+};
+
+TEST_F(TcpWhenFull, S109_SilentClientsDoNotDisplaceABrokerThatIsLoggingIn) {
+  fill(&TcpOptions::max_connections_per_ip);
+  for (int i = 0; i < 10; ++i) connect();
+  Accepted& broker = connect(/*speaks=*/true);
+  for (int i = 0; i < 100; ++i) clients_.emplace_back(raw_connection());
+  ASSERT_TRUE(run([&] { return accepted_.size() == 112 && open_links() <= 5; }));
+  EXPECT_TRUE(broker.link->is_brokers_only());
+  ASSERT_TRUE(broker.link->admit_broker());
+  EXPECT_FALSE(broker.link->is_brokers_only());
+  ASSERT_TRUE(run([&] { return open_links() == 2; })) << "the last silent ones time out";
+  EXPECT_FALSE(broker.sink.why.has_value());
+  EXPECT_EQ(transport_->stats().over_max_connections_per_ip, 110U);
+}
+
+TEST_F(TcpWhenFull, ClientsThatStallAfterTheirFirstBytesMakeRoomToo) {
+  fill();
+  for (int i = 0; i < 10; ++i) connect(/*speaks=*/true).link->mute(true);
+  Accepted& broker = connect();
+  connect(/*speaks=*/true);
+  ASSERT_TRUE(run([&] { return open_links() <= 5; }));
+  EXPECT_TRUE(broker.link->admit_broker());
+}
+
+TEST_F(TcpWhenFull, TheReserveIsBoundedAndItsPlacesAreGivenBack) {
+  fill();
+  for (int i = 0; i < 8; ++i) EXPECT_TRUE(connect(/*speaks=*/true).link->admit_broker());
+  Accepted& ninth = connect(/*speaks=*/true);
+  EXPECT_FALSE(ninth.link->admit_broker());
+  accepted_[1]->link.reset();
+  EXPECT_TRUE(ninth.link->admit_broker());
+  EXPECT_EQ(transport_->stats().over_max_connections, 0U);
+}
+
+TEST_F(TcpWhenFull, ALinkThatMovesToTheReserveFreesItsPlace) {
+  fill();
+  ASSERT_TRUE(accepted_[0]->link->require_broker(SharedLimit::kConnectionRate));
+  EXPECT_TRUE(accepted_[0]->link->is_brokers_only());
+  EXPECT_FALSE(connect().link->is_brokers_only());
+}
+
+TEST_F(Tcp, ABannedAddressDoesNotGetIntoTheReserve) {
+  TcpOptions options;
+  options.max_connections_per_ip = 0;
+  options.reserved_connections = 8;
+  listen(options);
+  const Fd banned(raw_connection());
+  EXPECT_TRUE(run([&] { return transport_->stats().over_max_connections_per_ip == 1; }));
+  EXPECT_TRUE(accepted_.empty());
+}
+
 class TcpWithLittleMemory : public Tcp {
  protected:
   static constexpr int32_t kLarge = 200'000;

@@ -74,7 +74,9 @@ void TlsAcceptor::accept(AcceptedSocket accepted, std::shared_ptr<const tls::Con
     const int on = 1;
     ::setsockopt(pending.socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     pending.watch = loop_.watch(pending.socket(), pending);
-    pending.timer.after(timeout_, [this, &pending] { time_out(pending); });
+    const bool is_candidate = pending.accepted.ticket.is_candidate();
+    pending.timer.after(is_candidate ? ConnectionReserve::kMaxSilence : timeout_,
+                        [this, &pending] { time_out(pending); });
     pending_.emplace(pending.id, std::move(made));
   });
 }
@@ -123,7 +125,7 @@ void TlsAcceptor::read_hello(Pending& pending, bool hung_up) {
 void TlsAcceptor::watch_queued(Pending& pending, int timeouts_left) {
   pending.timer.after(timeout_, [this, &pending, timeouts_left] {
     if (timeouts_left > 1 && !is_flooded()) return watch_queued(pending, timeouts_left - 1);
-    pending.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+    count_displaced(pending);
     time_out(pending);
   });
 }
@@ -173,12 +175,17 @@ void TlsAcceptor::expire(Pending& pending, bool makes_room) {
     stalls_ = std::min(stalls_ + 1, 2 * max_active_);
     last_stall_ = loop_.now();
   }
-  if (makes_room) pending.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+  if (makes_room) count_displaced(pending);
   time_out(pending);
 }
 
 bool TlsAcceptor::is_flooded() const {
   return stalls_ >= max_active_ && loop_.now() < last_stall_ + timeout_;
+}
+
+void TlsAcceptor::count_displaced(const Pending& pending) {
+  pending.accepted.ticket.count(&TcpStats::over_max_unauthenticated);
+  note_refusal(SharedLimit::kPendingLogins, pending.peer.host);
 }
 
 void TlsAcceptor::time_out(Pending& pending) {

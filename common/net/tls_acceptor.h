@@ -32,7 +32,7 @@ namespace barnabas {
 
 struct AcceptedSocket {
   Fd socket;
-  Admission::Ticket ticket;
+  Admission::Ticket ticket;                     // after `socket`, so that it is released first
   std::unique_ptr<tls::Session> tls = nullptr;  // after its handshake
 };
 
@@ -61,6 +61,7 @@ class TlsAcceptor {
   // Closes an active connection, unless the bytes that have arrived end its handshake.
   void expire(Pending& pending, bool makes_room);
   bool is_flooded() const;
+  static void count_displaced(const Pending& pending);
   void time_out(Pending& pending);
   // Destroys `pending`.
   void remove(Pending& pending);

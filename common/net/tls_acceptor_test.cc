@@ -31,12 +31,12 @@ class TlsAcceptorTest : public testing::Test {
     if (sends_hello) {
       EXPECT_EQ(peer.tls->handshake(), tls::Session::Step::kWantRead);
     }
-    const char* limit = nullptr;
-    acceptor_->accept({Fd(ends[1]), admission_->admit("127.0.0.1", Channel::kKafka, limit).value()},
-                      server_, [this](AcceptedSocket accepted) {
-                        ::shutdown(accepted.socket.get(), SHUT_WR);
-                        ++completed_;
-                      });
+    acceptor_->accept(
+        {Fd(ends[1]), admission_->admit("127.0.0.1", Channel::kKafka, ends[1]).value()}, server_,
+        [this](AcceptedSocket accepted) {
+          ::shutdown(accepted.socket.get(), SHUT_WR);
+          ++completed_;
+        });
     return peer;
   }
   static bool await(const Peer& peer, int16_t events) {
