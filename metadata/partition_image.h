@@ -54,6 +54,10 @@ struct PartitionImage {
   bool is_moving() const { return !adding.empty() || !removing.empty(); }
   // Replicas that a move has added count only once it completes.
   size_t replication_factor() const { return replicas.size() - adding.size(); }
+  // Whether no other broker could serve the partition in place of this one's replica.
+  bool is_only_copy(BrokerId broker) const {
+    return replication_factor() == 1 && !is_adding(broker) && in_sync.size() + eligible.size() <= 1;
+  }
   std::vector<BrokerId> original_replicas() const {
     return {replicas.begin(), replicas.end() - static_cast<std::ptrdiff_t>(adding.size())};
   }

@@ -1,7 +1,8 @@
 // Handles offline replicas of a running broker: damaged, or fenced by a broken invariant (S13).
 // They leave the ISR and ELR and stop leading. An unclean election follows only if the topic allows
 // it or the replica was itself just elected uncleanly. The only replica of a partition keeps its
-// place: no other broker could serve it, and its broker's next start may repair it.
+// place: no other broker could serve it, and its broker may bring it back. A broker that is about
+// to do that gets a new leader epoch (S108).
 
 #pragma once
 

@@ -16,11 +16,13 @@ class OfflineReplicasTest : public ::testing::Test {
   }
   ~OfflineReplicasTest() override { EXPECT_EQ(cluster_.broken(), ""); }
 
-  proto::Decision decide(int32_t broker, std::vector<metadata::TopicPartition> ids) {
+  proto::Decision decide(int32_t broker, std::vector<metadata::TopicPartition> ids,
+                         std::optional<LeaderEpoch> closed_in = std::nullopt) {
     google::protobuf::RepeatedPtrField<proto::OfflineReplica> replicas;
     for (const metadata::TopicPartition& id : ids) {
       replicas.Add()->set_topic_id(id.topic.bytes());
       replicas.rbegin()->set_index(id.index.value());
+      if (closed_in.has_value()) replicas.rbegin()->set_closed_in_epoch(closed_in->value());
     }
     return decide_offline_replicas(cluster_.image(), {BrokerId{broker}, cluster_.epoch(broker)},
                                    replicas, cluster_.limits);
@@ -76,6 +78,22 @@ TEST_F(OfflineReplicasTest, AnEligibleReplicaThatIsDamagedIsEligibleNoMore) {
 
 TEST_F(OfflineReplicasTest, TheOnlyReplicaKeepsItsPlace) {
   EXPECT_TRUE(decide(1, {cluster_.id("alone")}).records().empty());
+}
+
+TEST_F(OfflineReplicasTest, S108_AReplicaThatIsAboutToReturnGetsOneNewLeaderEpoch) {
+  // A follower in the ISR, then the same outside of it, and an only replica.
+  for (const auto& [broker, topic] : {std::pair(3, "board"), {3, "board"}, {1, "alone"}}) {
+    const metadata::PartitionImage before = cluster_.partition(topic, 0);
+    cluster_.commit(decide(broker, {cluster_.id(topic, 0)}, before.leader_epoch));
+    const metadata::PartitionImage after = cluster_.partition(topic, 0);
+    EXPECT_EQ(after.leader_epoch, before.leader_epoch.next());
+    EXPECT_EQ(after.leader, before.leader);
+    EXPECT_EQ(after.directories, before.directories);
+    EXPECT_EQ(after.is_in_sync(BrokerId{broker}), broker == 1);
+    EXPECT_TRUE(decide(broker, {cluster_.id(topic, 0)}, before.leader_epoch).records().empty());
+  }
+  const LeaderEpoch epoch = cluster_.partition("alone", 0).leader_epoch;
+  EXPECT_TRUE(decide(2, {cluster_.id("alone")}, epoch).records().empty()) << "it is no replica";
 }
 
 TEST_F(OfflineReplicasTest, WhatDoesNotExistOrIsNoReplicaIsNoNews) {
