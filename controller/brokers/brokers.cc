@@ -294,7 +294,7 @@ bool Brokers::handle_offline_replicas(Incarnation who, const proto::Heartbeat& h
       decide_offline_replicas(ledger_.working(), who, heartbeat.offline_replicas(), limits_);
   if (decision.records().empty()) return true;
   LOG(WARNING) << "broker " << who.broker << " cannot serve " << decision.records_size()
-               << " replica(s) that were in sync or eligible; one reports: "
+               << " replica(s), whose ISR, ELR or leader epoch changes; one reports: "
                << heartbeat.offline_replicas(0).reason();
   return ledger_.try_append(decision);
 }
