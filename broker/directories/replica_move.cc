@@ -81,7 +81,7 @@ void ReplicaMove::after(Duration delay, void (ReplicaMove::*next)()) {
 // ---- Copying ----
 
 void ReplicaMove::start() {
-  from_.replicas().skip_compaction_of(id_);
+  from_.replicas().set_moving(id_);
   // A queued retirement of an earlier copy would remove this one.
   to_.replicas().when_replicas_applied([weak = weak_from_this()] {
     if (const auto self = weak.lock(); self != nullptr && self->phase_ == Phase::kCopying)
@@ -293,7 +293,7 @@ void ReplicaMove::drop_copy() {
 void ReplicaMove::finish(const absl::Status& status) {
   CHECK(phase_ != Phase::kDone);
   phase_ = Phase::kDone;
-  if (from_.is_online()) from_.replicas().skip_compaction_of(std::nullopt);
+  if (from_.is_online()) from_.replicas().set_moving(std::nullopt);
   const std::shared_ptr<ReplicaMove> alive = shared_from_this();
   events_.done(status);
 }

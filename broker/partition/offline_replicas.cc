@@ -13,7 +13,7 @@ namespace barnabas::partition {
 
 void OfflineReplicas::check_recovered(const metadata::Image& image) {
   verify_topic_ids(image);
-  check_last_epochs(image);
+  for (const Shells all = table_.all(); const Shell& here : *all) check_last_epoch(image, here);
   for (const ReplicaDirectory& directory : std::exchange(unopened_.without_topic_id, {})) {
     LOG(WARNING) << directory.name << " has no topic id: it is set aside";
     lifecycle_.retire({.directory = directory, .stray = true});
@@ -21,6 +21,10 @@ void OfflineReplicas::check_recovered(const metadata::Image& image) {
   find_lost(image);
   find_lost_in_trash(image);
   keep_unassigned(image);
+  for (const TopicPartition& id : std::exchange(unopened_.may_pass, {})) {
+    const auto unopened = unopened_.damaged.find(id);
+    if (unopened != unopened_.damaged.end()) begin_retries({.log = {unopened->second}});
+  }
 }
 
 // Without a topic checkpoint, only the metadata shows that a directory's id is damaged.
@@ -55,17 +59,13 @@ void OfflineReplicas::verify_topic_ids(const metadata::Image& image) {
   }
 }
 
-void OfflineReplicas::check_last_epochs(const metadata::Image& image) {
-  if (metadata::may_hold_unknown_replicas(image, self_)) return;
-  for (const Shells all = table_.all(); const Shell& here : *all) {
-    const metadata::PartitionImage* state = directory_.assigned(image, here->id());
-    if (state == nullptr) continue;
-    // S9: this incarnation leads only in epochs that have no records yet.
-    const LeaderEpoch unused =
-        state->leader == self_ ? state->leader_epoch : state->leader_epoch.next();
-    if (here->view().last_epoch < unused) continue;
-    here->reject_epochs_from(unused);
-  }
+void OfflineReplicas::check_last_epoch(const metadata::Image& image, const Shell& here) {
+  const metadata::PartitionImage* state = directory_.assigned(image, here->id());
+  if (state == nullptr || metadata::may_hold_unknown_replicas(image, self_)) return;
+  // S9: this incarnation leads only in epochs that have no records yet.
+  const LeaderEpoch unused =
+      state->leader == self_ ? state->leader_epoch : state->leader_epoch.next();
+  if (here->view().last_epoch >= unused) here->reject_epochs_from(unused);
 }
 
 // Finds the replicas that had records in the previous run, and whose directory is now missing or
@@ -161,8 +161,10 @@ void OfflineReplicas::keep_unassigned(const metadata::Image& image) {
 }
 
 void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metadata::Delta& delta) {
+  image_ = &image;
   const auto is_lost_in_trash = [&](const TopicPartition& id, const std::string& topic) {
     if (!directory_.belongs_in_trash(image, id, topic)) return false;
+    end_retries(id);
     lifecycle_.move_to_trash(image, directory_of(id, topic), std::make_shared<Shell>());
     return true;
   };
@@ -181,6 +183,7 @@ void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metada
     const bool stray = !delta.removed_topics.contains(id.topic) && state == nullptr;
     LOG(INFO) << directory.name << ", which is damaged, is no longer this broker's: it is "
               << (stray ? "set aside and kept for a time" : "deleted");
+    end_retries(id);
     lifecycle_.retire({.directory = directory, .stray = stray});
     entry = unopened_.damaged.erase(entry);
   }
@@ -192,9 +195,9 @@ void OfflineReplicas::drop_unassigned(const metadata::Image& image, const metada
 // replica in neither the ISR nor the ELR: the leader then has every record that matters.
 //
 // A replica that could not be opened is copied again at once: its leader has no progress from this
-// incarnation that could prove it in sync. A replica found damaged later waits for the next start,
-// because the leader may be about to propose it for the ISR based on its earlier reports, and an
-// empty log would then count as in sync.
+// incarnation that could prove it in sync. A replica found damaged later waits for a new leader
+// epoch or the next start, because the leader may be about to propose it for the ISR based on its
+// earlier reports, and an empty log would then count as in sync (S108).
 void OfflineReplicas::handle_damaged(const TopicPartition& id,
                                      const metadata::PartitionImage& state) {
   const auto damaged = unopened_.damaged.find(id);
@@ -207,6 +210,10 @@ void OfflineReplicas::handle_damaged(const TopicPartition& id,
       return [] {};
     });
     return;
+  }
+  if (const auto retry = retries_.find(id); retry != retries_.end()) {
+    if (!retry->second.prefers_copy || !is_ready(id, retry->second, state)) return;
+    end_retries(id);
   }
   reached("broker: a damaged replica is copied again");
   LOG(INFO) << damaged->second.name << " is damaged: it is set aside and copied again from "
@@ -233,18 +240,21 @@ bool OfflineReplicas::may_create(const TopicPartition& id, const metadata::Parti
     lost_.erase(id);
     lifecycle_.await(id);  // so that it is reported back in service
   }
-  return !unopened_.damaged.contains(id);
+  return !unopened_.damaged.contains(id) &&
+         (!blocked_.contains(id) || schedule_.wait(id, now()) == Duration::zero());
 }
 
-void OfflineReplicas::cannot_open(const ReplicaDirectory& replica, const std::string& why) {
+void OfflineReplicas::cannot_open(const ReplicaDirectory& replica, const absl::Status& why) {
   unopened_.damaged[partition_of(replica)] = replica;
-  proposer_.out_of_service(partition_of(replica), why);
+  proposer_.out_of_service(partition_of(replica), std::string(why.message()));
+  if (!absl::IsDataLoss(why)) begin_retries({.log = {replica}});
 }
 
 void OfflineReplicas::cannot_restore(const metadata::Image& image, const NewReplica& replica) {
   const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
-  const std::string why(replica.opened.status().message());
-  LOG(ERROR) << directory_.path_of(directory) << " cannot be opened after an undelete: " << why;
+  const absl::Status& why = replica.opened.status();
+  LOG(ERROR) << directory_.path_of(directory)
+             << " cannot be opened after an undelete: " << why.message();
   cannot_open(directory, why);
   handle_damaged(replica.id, *image.partition(replica.id));
 }

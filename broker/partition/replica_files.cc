@@ -6,7 +6,9 @@
 #include <algorithm>
 
 #include "common/status.h"
+#include "storage/directory/checkpoint_text.h"
 #include "storage/log/resources.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {
 namespace {
@@ -45,7 +47,7 @@ absl::StatusOr<Shell> ReplicaFiles::open(const TopicPartition& id, const std::st
   hints.just_created = origin == Origin::kJustCreated;
   const storage::TopicCheckpoint& topics = directory_.data().topics();
   const auto stored = topics.find(topic);
-  hints.sole_replica = !hints.just_created && stored != topics.end() &&
+  hints.sole_replica = !hints.just_created && origin != Origin::kFenced && stored != topics.end() &&
                        stored->second.id == id.topic &&
                        stored->second.sole_replicas.contains(id.index.value());
   const auto journaled = tails.find({id.topic, id.index});
@@ -128,6 +130,7 @@ absl::StatusOr<UnopenedReplicas> ReplicaFiles::recover(bool clean, RecoveryProgr
                     "If one of them"
                  << " leads, this one is set aside and copied again from there.";
       unopened.damaged[id] = directory;
+      if (!absl::IsDataLoss(opened.status())) unopened.may_pass.insert(id);
       environment_.proposer.out_of_service(id, std::string(opened.status().message()));
       continue;
     }
@@ -157,7 +160,13 @@ absl::Status ReplicaFiles::remove_replayed_journals(const storage::JournaledTail
     }
     whole.add(tail->second);
     const absl::Status kept = storage::keep_tail(disk_, path, tail->first, whole);
-    if (absl::IsResourceExhausted(kept)) return absl::OkStatus();  // the next start tries again
+    if (absl::IsResourceExhausted(kept)) {  // the next start tries again
+      unsaved_ = journaled;
+      std::erase_if(unsaved_, [&](const auto& entry) {
+        return !unopened.damaged.contains({entry.first.topic, entry.first.partition});
+      });
+      return absl::OkStatus();
+    }
     RETURN_IF_ERROR(kept);
   }
   return storage::remove_journals(disk_, directory_.path());
@@ -241,6 +250,38 @@ absl::StatusOr<Shell> ReplicaFiles::reopen(const ReplicaDirectory& replica,
                    open(partition_of(replica), replica.topic, directory_.path_of(replica),
                         clean ? Origin::kCleanStop : Origin::kCrash, known, {}, {}));
   RETURN_IF_ERROR(directory_.check_present());
+  shell->void_journal();
+  return shell;
+}
+
+absl::StatusOr<Shell> ReplicaFiles::open_again(OfflineLog& log) {
+  const ReplicaDirectory& replica = log.directory;
+  const TopicPartition id = partition_of(replica);
+  const std::string path = directory_.path_of(replica);
+  // Recovery would create a missing directory, and take an empty one for an empty log.
+  RETURN_IF_ERROR(directory_.check_present());
+  const std::string identity = storage::identity_path(path);
+  if (!disk_.exists(identity)) return absl::NotFoundError(identity + " is missing");
+  ASSIGN_OR_RETURN(const std::string text, storage::read_file(disk_, identity));
+  if (storage::parse_partition_metadata(text).value_or(Uuid()) != id.topic ||
+      disk_.exists(path + kDamageMark)) {
+    return absl::DataLossError("it was found to be damaged");
+  }
+  if (log.fenced != nullptr) {
+    ASSIGN_OR_RETURN(log.closed, log.fenced->close_files());
+    std::exchange(log.fenced, nullptr)->abandon();
+  }
+  Checkpoints::Known known = directory_.checkpoints().known({replica.topic, replica.partition});
+  if (log.closed.valid) {
+    known = {log.closed.high_watermark, log.closed.lineage,
+             std::max(known.recovery_point, log.closed.recovery_point),
+             std::max(known.local_start.value_or(Offset{0}), log.closed.local_start)};
+  }
+  ASSIGN_OR_RETURN(Shell shell, open(id, replica.topic, path,
+                                     log.closed.valid ? Origin::kFenced : Origin::kCrash, known, {},
+                                     log.closed.valid ? storage::JournaledTails() : unsaved_));
+  RETURN_IF_ERROR(directory_.check_present());
+  unsaved_.erase({id.topic, id.index});
   shell->void_journal();
   return shell;
 }

@@ -14,8 +14,16 @@ namespace barnabas::partition {
 // The replicas that recovery could not open.
 struct UnopenedReplicas {
   std::map<TopicPartition, ReplicaDirectory> damaged;
+  std::set<TopicPartition> may_pass;    // of those, the ones whose error was no damage
   std::set<Checkpoints::Name> missing;  // had records in the previous run, and no directory now
   std::vector<ReplicaDirectory> without_topic_id;
+};
+
+// An offline replica's files.
+struct OfflineLog {
+  ReplicaDirectory directory;
+  Shell fenced = nullptr;      // while it still has them open
+  CheckpointView closed = {};  // valid once it has closed them
 };
 
 struct NewReplica {
@@ -57,11 +65,14 @@ class ReplicaFiles {
   // worked.
   absl::StatusOr<Shell> reopen(const ReplicaDirectory& replica, const Checkpoints::Known& known,
                                bool clean);
+  // Recovers an offline replica's log. One that this process has served is opened only with all its
+  // committed records, also if it is the only replica. Updates `log` for the next attempt.
+  absl::StatusOr<Shell> open_again(OfflineLog& log);
   // Prevents the next start from opening the replica.
   void mark_damaged(const ReplicaDirectory& replica);
 
  private:
-  enum class Origin { kCleanStop, kCrash, kJustCreated };
+  enum class Origin { kCleanStop, kCrash, kJustCreated, kFenced };
 
   absl::StatusOr<Shell> open(const TopicPartition& id, const std::string& topic,
                              const std::string& path, Origin origin, Checkpoints::Known known,
@@ -81,6 +92,7 @@ class ReplicaFiles {
   LogDirStorage& directory_;
   storage::Disk& disk_ = directory_.disk();
   const std::unique_ptr<Random> random_;
+  storage::JournaledTails unsaved_;  // of unopened logs, if the disk had no room for them
 };
 
 }  // namespace barnabas::partition

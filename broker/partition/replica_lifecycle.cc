@@ -262,10 +262,11 @@ void ReplicaLifecycle::created(const std::vector<NewReplica>& step) {
                                                options_.topic_defaults);
     }
     here->update_settings(known->second);
-    events_.starting(image, here);
+    // First, because the replica may be fenced as it starts.
     if (awaited_.erase(replica.id) > 0 || replica.trash == NewReplica::Trash::kLost) {
       options_.environment.proposer.back_in_service(replica.id);
     }
+    events_.starting(image, here);
     if (replica.trash == NewReplica::Trash::kLost &&
         image.partition(replica.id)->replicas.size() == 1) {
       report_emptied(replica.id.topic, directory_of(replica.id, replica.topic).name);
@@ -300,8 +301,8 @@ bool ReplicaLifecycle::discard_if_outdated(const NewReplica& replica, Assignment
   return true;
 }
 
-// Retries the creation after a full disk, and while a lost copy is still in the ISR or ELR. Other
-// errors do not go away by themselves.
+// The creation is retried each second on a full disk, and while a lost copy is still in the ISR or
+// ELR. After other errors it is retried with a growing delay.
 void ReplicaLifecycle::creation_failed(const NewReplica& replica) {
   const ReplicaDirectory directory = directory_of(replica.id, replica.topic);
   const absl::Status& why = replica.opened.status();
@@ -313,17 +314,19 @@ void ReplicaLifecycle::creation_failed(const NewReplica& replica) {
     return options_.environment.proposer.out_of_service(replica.id, std::string(why.message()));
   }
   const bool no_space = absl::IsResourceExhausted(why);
-  if (no_space && replica.has_directory) retire({.directory = directory});
   if (is_disk_failure(why)) {
     directory_.fail(why);
   } else {
+    if (replica.has_directory) retire({.directory = directory});
     options_.environment.proposer.out_of_service(replica.id, std::string(why.message()));
+    if (!no_space) events_.blocked(replica);
+    if (!awaited_.insert(replica.id).second) return;  // already logged
   }
-  if (no_space && !awaited_.insert(replica.id).second) return;  // already logged
   LOG(ERROR) << "cannot create the replica " << directory.name << " in " << directory_.path()
              << ": " << why.message()
-             << (no_space ? "; it is created once there is space"
-                          : "; it stays offline on this broker until the next start");
+             << (no_space               ? "; it is created once there is space"
+                 : is_disk_failure(why) ? ""
+                                        : "; it is tried again");
 }
 
 }  // namespace barnabas::partition

@@ -26,6 +26,8 @@ class ReplicaLifecycle {
     std::function<void(const metadata::Image& image, const metadata::Delta& added)> published;
     // A replica is back from the trash, and cannot be opened.
     std::function<void(const metadata::Image& image, const NewReplica& replica)> damaged;
+    // A replica cannot be created, for another cause than space. It is among awaited().
+    std::function<void(const NewReplica& replica)> blocked;
   };
 
   ReplicaLifecycle(const PartitionsOptions& options, LogDirStorage& directory, ReplicaTable& table,

@@ -40,14 +40,17 @@ ReplicaManager::ReplicaManager(PartitionsOptions options, LogDirStorage& directo
           options_.inter_broker_listener, dialer,
           {std::move(fetch_loops), options_.fetcher_spread, options_.fetchers}, *random_,
           throttles_.incoming()),
-      lifecycle_(options_, directory, table_, files_, worker_,
-                 {.starting = std::bind_front(&ReplicaManager::update, this),
-                  .published = std::bind_front(&ReplicaManager::published, this),
-                  .damaged =
-                      [this](const metadata::Image& image, const NewReplica& replica) {
-                        offline_.cannot_restore(image, replica);
-                      }}),
-      offline_(options_.environment, directory, table_, files_, worker_, lifecycle_, old_copies_),
+      lifecycle_(
+          options_, directory, table_, files_, worker_,
+          {.starting = std::bind_front(&ReplicaManager::update, this),
+           .published = std::bind_front(&ReplicaManager::published, this),
+           .damaged = [this](
+                          const metadata::Image& image,
+                          const NewReplica& replica) { offline_.cannot_restore(image, replica); },
+           .blocked = [this](const NewReplica& replica) { offline_.cannot_create(replica); }}),
+      offline_(options_, directory, table_, files_, worker_, lifecycle_, old_copies_,
+               {.withdraw = std::bind_front(&ReplicaManager::remove, this),
+                .serve = std::bind_front(&ReplicaManager::serve, this)}),
       compaction_(options_, directory.disk(), directory.state().compaction),
       upkeep_(options_, directory, table_, lifecycle_, offline_, worker_, *options_.sizes, loop) {}
 
@@ -64,6 +67,7 @@ absl::Status ReplicaManager::recover(bool clean) {
 }
 
 void ReplicaManager::tick() {
+  offline_.tick();
   const Shells here = table_.all();
   const Instant now = options_.environment.clock.now();
   upkeep_.tick(here, now);
@@ -79,6 +83,7 @@ void ReplicaManager::update(const metadata::Image& image, const Shell& here) {
 }
 
 void ReplicaManager::published(const metadata::Image& image, const metadata::Delta& added) {
+  for (const TopicPartition& id : added.partitions) offline_.serving(id);
   leaders_.commit(image, own_epoch_);
   if (options_.opened != nullptr) options_.opened(added);
 }
@@ -228,8 +233,12 @@ void ReplicaManager::serve_held(const metadata::Image& image) {
   const ReplicaDirectory replica = offline_.release();
   const Shell here = *std::exchange(held_, nullptr);
   CHECK(directory_.assigned(image, partition_of(replica)) != nullptr) << "S48";
-  if (here == nullptr) return offline_.cannot_open(replica, "it could not be opened after a move");
-  here->update_settings(metadata::topic_settings(image, replica.topic, options_.environment.self,
+  if (here != nullptr) return serve(image, here);
+  offline_.cannot_open(replica, absl::UnknownError("it could not be opened after a move"));
+}
+
+void ReplicaManager::serve(const metadata::Image& image, const Shell& here) {
+  here->update_settings(metadata::topic_settings(image, here->topic(), options_.environment.self,
                                                  options_.topic_defaults));
   update(image, here);
   table_.insert(here);
@@ -263,6 +272,7 @@ void ReplicaManager::take_offline() {
   }
   leaders_.stop();
   lifecycle_.abandon();
+  offline_.abandon();
   old_copies_.abandon();
   trash_.abandon();
 }

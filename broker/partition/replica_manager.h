@@ -8,7 +8,7 @@
 //   ReplicaLifecycle     the queues of creations and retirements  metadata loop
 //   OldCopies            copies that wait for their replacement   metadata loop
 //   TrashKeeper          the copies of deleted topics             metadata loop
-//   OfflineReplicas      damaged and lost replicas                metadata loop
+//   OfflineReplicas      offline replicas and retries             metadata loop
 //   CompactionScheduler  rounds of compaction                     metadata loop, background thread
 //   Upkeep               ticks, retention and checkpoints         metadata loop, upkeep thread
 
@@ -43,10 +43,13 @@ class ReplicaManager final : public Partitions {
   // Runs `then` once the replicas of all images so far are created or retired, at once if they are.
   // Calls complete in order.
   void when_replicas_applied(Task then) { lifecycle_.when_replicas_applied(std::move(then)); }
-  // True if some replicas could not be created for lack of space. apply() retries them.
+  // True if some replicas could not be created yet. apply() retries them.
   bool lacks_replicas() const { return !lifecycle_.awaited().empty(); }
   SizeReporter* size_reporter() { return options_.sizes.get(); }
-  void add_to(proto::Heartbeat& heartbeat) const { trash_.add_to(heartbeat); }
+  void add_to(proto::Heartbeat& heartbeat) const {
+    trash_.add_to(heartbeat);
+    offline_.add_to(heartbeat);
+  }
   // Writes high watermark, recovery point and log start checkpoints; background deletion.
   void tick();
 
@@ -74,7 +77,11 @@ class ReplicaManager final : public Partitions {
   ReplicaFiles& files() { return files_; }
 
   // ---- Moves between directories, one at a time ----
-  void skip_compaction_of(std::optional<TopicPartition> id) { compaction_.skip(id); }
+  // That replica is not compacted, and not replaced if it goes offline.
+  void set_moving(std::optional<TopicPartition> id) {
+    compaction_.skip(id);
+    offline_.set_moving(id);
+  }
   // Keeps the replica out of service here, whatever the metadata says, until one of the next two
   // calls. The slot holds the replica if it was open. Only jobs of worker() may use the slot.
   std::shared_ptr<Shell> hold(const ReplicaDirectory& replica);
@@ -95,6 +102,8 @@ class ReplicaManager final : public Partitions {
   void remove(const TopicPartition& id);
   void update_settings(const metadata::Image& image, const metadata::Delta& delta, bool all);
   void update(const metadata::Image& image, const Shell& here);
+  // Adds a replica whose log was opened again to the table.
+  void serve(const metadata::Image& image, const Shell& here);
   void published(const metadata::Image& image, const metadata::Delta& added);
 
   const PartitionsOptions options_;

@@ -24,7 +24,7 @@ class Upkeep::Ticker {
  public:
   struct Result {
     absl::Status disk_failure;
-    std::vector<Shell> damaged;
+    std::vector<Shell> fenced;
     std::vector<std::pair<TopicPartition, int64_t>> sizes;
     bool measured_all = false;  // every replica has been measured since startup
     bool leftovers = false;     // some directories still await removal
@@ -44,8 +44,9 @@ class Upkeep::Ticker {
     for (const Shell& shell : active) {
       if (shell->tick_active()) table_.add_active(shell);
       result.disk_failure.Update(shell->disk_failure());
-      if (shell->damaged()) result.damaged.push_back(shell);
-      result.sizes.emplace_back(shell->id(), static_cast<int64_t>(shell->view().size_bytes));
+      const PartitionView view = shell->view();
+      if (!view.trouble.empty()) result.fenced.push_back(shell);
+      result.sizes.emplace_back(shell->id(), static_cast<int64_t>(view.size_bytes));
     }
     ticked_ += active.size();
     result.measured_all = ticked_ >= here.size();
@@ -149,9 +150,7 @@ void Upkeep::tick(const Shells& here, Instant now) {
         checkpoints_stale_ |= result.any_active;
         leftovers_ |= result.leftovers;
         directory_.fail(result.disk_failure);
-        // If the replica was already dispensable, no further metadata change triggers this check.
-        for (const Shell& shell : result.damaged)
-          offline_.handle_damaged(shell->id(), shell->committed());
+        for (const Shell& shell : result.fenced) offline_.fenced(shell);
         for (const auto& [id, bytes] : result.sizes) {
           if (sizes_.size(id) != bytes && table_.find(id) != nullptr) sizes_.set_size(id, bytes);
         }

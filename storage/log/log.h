@@ -293,6 +293,9 @@ class Log {
   void void_journal() { flush_.void_journal_from(local_start_); }
   // For a clean shutdown: syncs everything, indexes and epochs included. Waits for the disk.
   absl::Status close();
+  // For a log that has failed: syncs what was written and writes nothing, so that recovery can open
+  // it and the journal is not needed. Changes nothing if a segment's file is missing.
+  absl::Status close_files();
 
   // The first invariant of this log that did not hold, or nullptr. The log must not be used then.
   const char* broken_invariant() const { return invariants_.broken(); }

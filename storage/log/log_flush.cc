@@ -3,6 +3,7 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "storage/log/log.h"
+#include "storage/log/segment/file_names.h"
 
 namespace barnabas::storage {
 
@@ -81,6 +82,16 @@ absl::Status Log::close() {
   tail_.clear();
   flush_.set_synced_end(end_);
   return absl::OkStatus();
+}
+
+absl::Status Log::close_files() {
+  for (size_t i = 0; i < segments_.size(); ++i) {
+    const std::string path = segments_[i].path(kLogSuffix);
+    if (segments_[i].size() > 0 && !segments_[i].staged() && !home_.disk.exists(path)) {
+      return absl::NotFoundError(path + " is missing");
+    }
+  }
+  return files_.close();
 }
 
 }  // namespace barnabas::storage

@@ -122,7 +122,7 @@ void Replica::begin_epoch(Outcome& outcome) {
   const absl::Status status = log_->begin_epoch(*epoch);
   if (status.ok()) return;
   if (storage::action_of(status) == storage::DiskAction::kGiveUp) disk_failure_ = status;
-  fence(absl::StrCat("beginning an epoch: ", status.message()), outcome);
+  fence_for_error(absl::StrCat("beginning an epoch: ", status.message()), outcome);
 }
 
 // ---- Role ----
@@ -169,14 +169,19 @@ const char* Replica::check_invariants() {
 }
 
 void Replica::fence(const std::string& trouble, Outcome& outcome) {
-  LOG(ERROR) << context_ << " is taken out of service on this broker: " << trouble
-             << ". Its other replicas are not affected; see the lines above for the cause, then "
-                "restart the"
-             << " broker. If another replica leads by then, the damaged replica is copied again";
+  LOG(ERROR)
+      << context_ << " is taken out of service on this broker: " << trouble
+      << ". Its other replicas are not affected; see the lines above for the cause. barnabas "
+         "status shows whether it is tried again, or needs a restart of the broker";
   core_.fence(trouble, outcome.effects);
   // A disk failure ends the whole directory but does not affect data that was already synced, so
   // the next incarnation is trusted as after any crash.
   if (disk_failure_.ok()) context_.environment.proposer.out_of_service(context_.id, trouble);
+}
+
+void Replica::fence_for_error(const std::string& trouble, Outcome& outcome) {
+  if (core_.role() != Role::kFenced) fenced_for_error_ = true;
+  fence(trouble, outcome);
 }
 
 void Replica::log_failed(const absl::Status& status, const char* doing, Outcome& outcome) {
@@ -195,7 +200,7 @@ void Replica::log_failed(const absl::Status& status, const char* doing, Outcome&
     reached("partition: a read found damage");
     damaged_ = true;
   }
-  fence(absl::StrCat(doing, ": ", status.message()), outcome);
+  fence_for_error(absl::StrCat(doing, ": ", status.message()), outcome);
 }
 
 ErrorCode Replica::read_failed(const absl::Status& status, const char* doing, Outcome& outcome) {

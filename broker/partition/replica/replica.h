@@ -116,7 +116,10 @@ class Replica {
   }
   // Checks the core, and returns the first broken invariant of the core, the log or require().
   const char* check_invariants();
+  // Until the broker restarts.
   void fence(const std::string& trouble, Outcome& outcome);
+  // For an error of the log's files, which may pass.
+  void fence_for_error(const std::string& trouble, Outcome& outcome);
   // Handles a failed log operation. A full disk is transient; any other error fences the replica.
   void log_failed(const absl::Status& status, const char* doing, Outcome& outcome);
   // As log_failed(), but damage is left to the scrubber. Returns the error for the client.
@@ -126,6 +129,7 @@ class Replica {
   void append_succeeded() { full_disk_logged_ = false; }
   const absl::Status& disk_failure() const { return disk_failure_; }
   bool damaged() const { return damaged_; }
+  bool is_fenced_for_error() const { return fenced_for_error_; }
 
  private:
   // Applies the topic's segment settings to the log.
@@ -142,6 +146,7 @@ class Replica {
   uint32_t settings_version_ = 0;
   bool full_disk_logged_ = false;  // a full disk is logged once until it has space
   bool damaged_ = false;
+  bool fenced_for_error_ = false;
 };
 
 }  // namespace barnabas::partition

@@ -58,7 +58,9 @@ bool LockedReplica::prepare_to_lead(const metadata::PartitionImage& state, Outco
     const bool restarts = plan.action == LeaderPlan::Action::kRestart;
     const absl::Status status = restarts ? follower.restart_log_at(plan.offset, outcome)
                                          : follower.cut(plan.offset, outcome);
-    if (!status.ok()) replica.fence(absl::StrCat(plan.reason, ": ", status.message()), outcome);
+    if (!status.ok()) {
+      replica.fence_for_error(absl::StrCat(plan.reason, ": ", status.message()), outcome);
+    }
     restarted |= restarts && status.ok();
   }
   return restarted;

@@ -373,6 +373,24 @@ absl::Status PartitionShell::close(absl::FunctionRef<void(const storage::Log&)> 
   return status;
 }
 
+bool PartitionShell::may_open_again() const {
+  MutexLock lock(parts_.mutex);
+  const Replica& replica = parts_.replica;
+  return replica.has_log() && replica.is_fenced_for_error() && replica.disk_failure().ok() &&
+         !parts_.has_broken_invariant();
+}
+
+absl::StatusOr<CheckpointView> PartitionShell::close_files() {
+  ReplicaStep step(parts_);
+  if (!parts_.replica.has_log()) return absl::FailedPreconditionError("the replica is deleted");
+  RETURN_IF_ERROR(parts_.replica.log().close_files());
+  const bool restart_pending = parts_.flush.restart_pending();
+  CheckpointView out = parts_.recovery_point.checkpoint(restart_pending);
+  if (!restart_pending)
+    out.recovery_point = std::min(out.high_watermark, parts_.replica.log().end());
+  return out;
+}
+
 void PartitionShell::abandon() {
   ReplicaStep step(parts_);
   if (!parts_.replica.has_log()) return;

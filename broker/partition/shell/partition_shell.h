@@ -120,6 +120,11 @@ class PartitionShell final : public Partition, public Follower {
   absl::Status disk_failure() const;
   // True if the replica is out of service because its data on disk is corrupt.
   bool damaged() const;
+  // True if an error of its files has fenced the replica. Not after a broken invariant, or a
+  // refused truncation of committed records (S13): that evidence must stay.
+  bool may_open_again() const;
+  // Then: as Log::close_files(). The result's recovery point covers every committed record.
+  absl::StatusOr<CheckpointView> close_files();
   // The last committed partition state that this replica has applied.
   metadata::PartitionImage committed() const;
   BrokerId leader() const;

@@ -16,6 +16,7 @@
 #include "broker/partition/partitions.h"
 #include "broker/partition/replica_manager.h"
 #include "broker/partition/testing/broker_ids.h"
+#include "common/metrics/conditions.h"
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
 #include "kafka/records/builder.h"
@@ -72,6 +73,7 @@ class OneBroker : public ::testing::Test {
                                               .proposer = proposer},
                               .inter_broker_listener = "INTERNAL"};
     options.retention_check = std::chrono::seconds(10);
+    options.conditions = conditions;
     options.background = loop;
     options.cleaner_loop = [this](size_t number) -> Executor& {
       further_cleaners.insert(number);
@@ -196,6 +198,7 @@ class OneBroker : public ::testing::Test {
   std::unique_ptr<Random> random = seeded_random(9);
   storage::MemoryDisk disk;
   NoProposer proposer;
+  const std::shared_ptr<Conditions> conditions = std::make_shared<Conditions>();
   SimExecutor* loop = nullptr;
   std::unique_ptr<SimTransport> transport;
   std::unique_ptr<LogDirStorage> log_directory;

@@ -191,18 +191,18 @@ class OutOfService(Damage):
         wait_until("status names the replica", lambda: f"replica_offline: {topic}-0: " in self.shown())
         self.assertNotIn("only_replica_offline", self.shown())
 
-    def test_status_names_a_replica_that_needs_a_restart(self):
+    def test_a_replica_returns_without_a_restart_once_its_fault_has_passed(self):
         obstacle = self.block("blocked", 2)
         self.cluster.barnabas("topic", "create", "blocked", "--assign", "0=1,2,3")
         self.wait_offline("blocked")
-        doctor = self.cluster.barnabas("doctor", self.cluster.bootstrap, check=False)
-        self.assertIn("restart this broker", doctor.stdout)
+        wait_until("doctor names the next step", lambda: "blocked-0: it is tried again" in self.cluster.barnabas(
+            "doctor", self.cluster.bootstrap, check=False).stdout, every=0.2)
         self.write("blocked", range(RECORDS))
 
         obstacle.unlink()
-        self.restart(2)
+        self.cluster.wait_in_sync("blocked")
         self.assert_healed("blocked")
-        self.assertNotIn("replica_offline", self.shown())
+        wait_until("status names no replica", lambda: "replica_" not in self.shown())
 
     def test_the_target_of_a_move_is_not_the_only_replica(self):
         self.cluster.barnabas("topic", "create", "moved", "--assign", "0=1")
