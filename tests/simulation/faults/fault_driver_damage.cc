@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/feature_levels.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/file_damage.h"
 
@@ -95,7 +96,7 @@ void FaultDriver::start_damaged_broker() {
 }
 
 // A leader takes its replica out of service if followers wait for uncommitted records that it
-// cannot read. The replica is copied again at the next start (docs/guide/damage.md). The operator
+// cannot read. Below the level of retries, it is copied again only at the next start. The operator
 // acts only on what `status` shows.
 void FaultDriver::restart_for_damage() {
   if (damaged_files_.empty()) return;
@@ -105,6 +106,7 @@ void FaultDriver::restart_for_damage() {
   if (!cluster_.conditions(name).list().contains(Condition::kReplicaOffline)) return;
   const BrokerId self = Cluster::broker_id(name);
   const metadata::Image& image = broker->session().image();
+  if (metadata::is_finalized(image, metadata::Level::kReplicaRetries)) return;
   for (const metadata::TopicPartition& id : image.partitions_of(self)) {
     const BrokerId leader = image.partition(id)->leader;
     const auto replica = broker->partitions().find(id);
