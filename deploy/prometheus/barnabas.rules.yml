@@ -284,6 +284,17 @@ groups:
           description: >-
             The broker's log names the addresses. Fix those clients, or raise the setting.
 
+      - alert: ClientsRefused
+        # The other limits have alerts of their own.
+        expr: >
+          rate(barnabas_limit_refusals_total{limit!~"connections|connections_per_ip|pending_logins|request_memory|share_sessions|share_partitions|transactional_ids"}[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
+          summary: "{{ $labels.instance }} keeps refusing clients at the limit {{ $labels.limit }}"
+          description: barnabas status names the last refused client and the fix.
+
       - alert: ClientTableFull
         expr: rate(barnabas_clients_overflow_total[5m]) > 0
         for: 15m

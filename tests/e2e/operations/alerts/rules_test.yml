@@ -403,6 +403,26 @@ tests:
               description: >-
                 The broker's log names the addresses. Fix those clients, or raise the setting.
 
+  - name: one broker keeps refusing producers, another refused a few once
+    interval: 1m
+    input_series:
+      - series: barnabas_limit_refusals_total{instance="busy", limit="user_producers"}
+        values: 0+5x30
+      - series: barnabas_limit_refusals_total{instance="busy", limit="connections"}
+        values: 0+5x30
+      - series: barnabas_limit_refusals_total{instance="calm", limit="user_producers"}
+        values: 0 0 3x28
+    alert_rule_test:
+      - { eval_time: 5m, alertname: ClientsRefused, exp_alerts: [] }
+      - eval_time: 20m
+        alertname: ClientsRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: busy, limit: user_producers }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#clients-are-throttled-or-refused
+              summary: "busy keeps refusing clients at the limit user_producers"
+              description: barnabas status names the last refused client and the fix.
+
   - name: a producer stays over its quota
     interval: 1m
     input_series:
