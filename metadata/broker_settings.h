@@ -98,8 +98,8 @@ struct BrokerSettings {
           "-1: no limit. If unset, it is at most an eighth of client.memory.max.bytes.",
           .min = -1, .kafka_min = kAnyNumber);
   SETTING(size_t, max_connections, "max.connections", kInt, "2147483647",
-          "Maximum number of connections; ulimit -Hn also applies. A separate inter-broker "
-          "listener has a reserve beyond this limit.",
+          "Maximum number of connections; ulimit -Hn also applies. Other brokers "
+          "have a reserve beyond this limit.",
           .min = 1, .max = INT32_MAX, .change = KeyChange::kRuntime, .kafka_min = 0);
   SETTING(size_t, max_connections_per_ip, "max.connections.per.ip", kInt, "2147483647",
           "Maximum number of connections from one address.", .min = 0, .max = INT32_MAX,
