@@ -105,6 +105,7 @@ def demo(example: Example) -> None:
     board.read(barnabas, "archive").stop()
     board.post(barnabas)
     barnabas.show("group", "lag", *GROUPS)
+    print(*migrate("status", barnabas, kafka).lines(), sep="\n")
 
     step("5. Roll back: stop the application, finish the copy, and run it on Apache Kafka again")
     refused = migrate("finish", barnabas, kafka, "--groups", *GROUPS, code=1)
