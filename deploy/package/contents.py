@@ -19,7 +19,8 @@ DOCUMENTS = ["README.md", "CONTRIBUTING.md", "LICENSE", "docs/**/*.md", "docs/**
 # Patterns in deploy/.
 OPERATIONS = ["config/**/*", "grafana/*", "prometheus/*", "rolling_restart.py"]
 # Patterns in examples/.
-MIGRATION = ["migration/migrate.py", "migration/cluster.py", "migration/worker.properties"]
+MIGRATION = [f"migration/{name}"
+             for name in ("migrate.py", "cluster.py", "connector.py", "positions.py", "worker.properties")]
 
 
 @dataclasses.dataclass(frozen=True)
