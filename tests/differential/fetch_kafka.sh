@@ -1,8 +1,9 @@
 #!/bin/bash
 # Fetches Apache Kafka's jars from Maven Central and checks their hashes: the server, the tools and
-# Streams into DIR, and Connect and MirrorMaker into DIR/connect.
+# Streams into DIR, and Connect and MirrorMaker into DIR/connect. With 2 or 3, it fetches only the
+# server of that major version.
 #
-#   tests/differential/fetch_kafka.sh DIR
+#   tests/differential/fetch_kafka.sh DIR [2|3]
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
@@ -19,5 +20,14 @@ fetch() (
   sha256sum --quiet -c "$1/jars.sha256"
 )
 
-fetch "$here" "$1"
-fetch "$here/connect" "$1/connect"
+case ${2:-} in
+  '')
+    fetch "$here" "$1"
+    fetch "$here/connect" "$1/connect"
+    ;;
+  2 | 3) fetch "$here/kafka$2" "$1" ;;
+  *)
+    echo "usage: fetch_kafka.sh DIR [2|3]" >&2
+    exit 2
+    ;;
+esac
