@@ -81,6 +81,9 @@ run_asan() { run --config=asan --test_lang_filters=cc,shared --test_tag_filters=
 run_long() {
   local kafka=$cache/barnabas-kafka plugin=$cache/barnabas-kafka-plugin avro=$cache/barnabas-avro release second third
   tests/differential/fetch_kafka.sh "$kafka" || { kafka=''; counts+=("Apache Kafka" 1); }
+  local kafka2=$cache/barnabas-kafka-2 kafka3=$cache/barnabas-kafka-3
+  tests/differential/fetch_kafka.sh "$kafka2" 2 || { kafka2=''; counts+=("Apache Kafka 2" 1); }
+  tests/differential/fetch_kafka.sh "$kafka3" 3 || { kafka3=''; counts+=("Apache Kafka 3" 1); }
   tests/e2e/tiered/fetch_plugin.sh "$plugin" || { plugin=''; counts+=("Apache Kafka's tiering plugin" 1); }
   tests/schema/avro/fetch_avro.sh "$avro" || { avro=''; counts+=("Apache Avro" 1); }
   need_packages kerberos
@@ -90,6 +93,7 @@ run_long() {
   run --test_env="BARNABAS_KAFKA=$kafka" --test_env="BARNABAS_RELEASE_BIN=$release" \
     --test_env="BARNABAS_SECOND_RELEASE_BIN=$second" --test_env="BARNABAS_KAFKA_PLUGIN=$plugin" \
     --test_env="BARNABAS_THIRD_RELEASE_BIN=$third" --test_env="BARNABAS_AVRO=$avro" \
+    --test_env="BARNABAS_KAFKA_2=$kafka2" --test_env="BARNABAS_KAFKA_3=$kafka3" \
     --test_timeout=120,360,900,3600 --test_tag_filters=full,-secure,-s3,-kubernetes //...
 }
 

@@ -35,6 +35,7 @@ NOT_SECURED = [
     "e2e/cli/dev_test.py",
     "e2e/cli/docs_test.py",
     "e2e/cli/reference_test.py",
+    "e2e/mirror/way_back_positions_test.py",
     "e2e/operations/archive_test.py",
     "e2e/operations/benchmarks_test.py",
     "e2e/operations/deploy_test.py",
