@@ -81,8 +81,14 @@ class Move:
         self.transact(self.source.producer(transactional_id="during"), 300)
         self.wait_copied(*EXACT, "state")
         self.assertEqual(causes(self.cluster, "old"), {})
-        # Offsets are copied every few seconds.
-        wait("`mirror verify` finds no difference", lambda: self.cluster.barnabas("mirror", "verify", "old"))
+
+        def is_equal():
+            """Groups' offsets follow within seconds. Until then the verdict is `behind`, which exits with 0 too."""
+            report = self.cluster.asked("mirror", "verify", "old")
+            assert report["verdict"] == "equal", report
+            return True
+
+        wait("`mirror verify` finds no difference", is_equal)
         self.promote("old")
 
         for topic in EXACT:
