@@ -65,6 +65,9 @@ enum class Level : int32_t {
   // A manifest marks unreadable objects, and may use only a part of an object. A follower may
   // commit a repair, and the metadata names the folder of imported objects.
   kTierRepairs = 10,
+  // A mirror records its first copy and its promotion, reports by topic, watches the source of
+  // promoted topics, and follows the ACLs after a reversal.
+  kGradualMigration = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

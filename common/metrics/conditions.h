@@ -64,6 +64,9 @@ enum class Condition : uint8_t {
   kMirrorFailing,
   kMirrorStopped,
   kMirrorUnverified,
+  kMirrorLateWrite,
+  kMirrorAclsDiffer,
+  kSchemaIdsCollide,
   kRuntimeSettingFailed,
   kKerberosFailing,
   kTokenKeyDiffers,
@@ -221,6 +224,18 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"mirror_unverified", Severity::kNotice,
      "the mirror can miss that the source has truncated or recreated a topic",
      "upgrade the source, or make sure that neither happens until the mirror is promoted"},
+    {"mirror_late_write", Severity::kWarning,
+     "the source has records or schemas that were not copied before the promotion",
+     "move the client that writes there, and save what it wrote. See \"The source took writes "
+     "after a promotion\" in docs/guide/runbooks.md"},
+    {"mirror_acls_differ", Severity::kWarning,
+     "access that may have been revoked on the other cluster is still allowed here",
+     "remove the ACL with barnabas acl remove, or add it on the other cluster"},
+    {"schema_ids_collide", Severity::kDegraded,
+     "a mirror's source and this registry have different schemas under one id, so the source's "
+     "records with that id decode wrongly here",
+     "stop the producers that use the id in the source. See \"The source took writes after a "
+     "promotion\" in docs/guide/runbooks.md"},
     {"runtime_setting_failed", Severity::kDegraded,
      "the broker does not use a value that was set at runtime",
      "fix the reported error, or remove the value with barnabas config set --unset; the "
