@@ -1,6 +1,4 @@
 // The part of Copier that asks the source for its leaders, offsets and settings.
-#include <absl/strings/match.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -10,21 +8,10 @@
 #include "common/probe.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/list_offsets.h"
+#include "metadata/source_settings.h"
 
 namespace barnabas::mirror {
 namespace {
-
-template <class Configs>
-int64_t tombstone_ms(const Configs& configs) {
-  bool is_compacted = false;
-  int64_t ms = INT64_MAX;
-  for (const auto& config : configs) {
-    const std::string value(config.value.value_or(""));
-    if (config.name == "cleanup.policy") is_compacted = absl::StrContains(value, "compact");
-    if (config.name == "delete.retention.ms" && !absl::SimpleAtoi(value, &ms)) ms = INT64_MAX;
-  }
-  return is_compacted ? ms : INT64_MAX;
-}
 
 // S52. A source without topic ids shows only that a topic is missing, or has fewer partitions.
 bool is_other_topic(const SourceView::Topic& topic, const Uuid& copied_id, size_t index) {
@@ -214,11 +201,11 @@ void Copier::describe_compaction(const std::set<TopicPartition>& ids) {
     for (const auto& result : response.results) {
       const auto asked = topics->find(std::string(result.resource_name));
       if (asked == topics->end() || result.error_code != 0) continue;
+      const int64_t kept_ms = metadata::source_tombstone_ms(described_settings(result.configs));
       for (const TopicPartition& id : asked->second) {
         std::optional<Led> at = led(id);
         if (!at.has_value()) continue;
-        at->copied.copy.source_keeps_tombstones(at->position, tombstone_ms(result.configs),
-                                                context_.loop.now());
+        at->copied.copy.source_keeps_tombstones(at->position, kept_ms, context_.loop.now());
         if (at->copied.broker != -1) fetchers_.at(at->copied.broker)->touch(at->copied.target);
       }
     }

@@ -8,11 +8,13 @@
 #include <set>
 
 #include "common/crc32c.h"
+#include "common/escape.h"
 #include "common/utf8.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/source_settings.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -110,7 +112,7 @@ void Discovery::select(const SourceView& view) {
   if (found_.empty()) return describe_acls();
   const auto make = [this](int16_t) {
     kafka::DescribeConfigsRequest request;
-    const auto keys = metadata::mirrored_keys();
+    const auto keys = metadata::source_keys();
     for (const auto& [name, found] : found_) {
       auto& resource = request.resources.emplace_back();
       resource.resource_type = kTopicResource;
@@ -139,17 +141,20 @@ void Discovery::read_settings(const kafka::DescribeConfigsResponse& response) {
       continue;
     }
     if (result.error_code != 0) continue;
+    const auto translated = metadata::translate_source_settings(described_settings(result.configs));
+    if (!translated.ok()) {
+      skip(found->first, absl::StrCat("a setting has no equivalent here. ",
+                                      escape_text(std::string(translated.status().message()))));
+      continue;
+    }
     auto& settings = found->second.settings.emplace();
+    for (const auto& [key, value] : translated->values) {
+      // A new default of this cluster must not start to compact the copy.
+      settings[key] = {value, key == "cleanup.policy"};
+    }
     for (const auto& config : result.configs) {
-      const ConfigKey* key = metadata::find_topic_key(config.name);
-      if (key == nullptr || !config.value.has_value() || !metadata::is_mirrored_key(key->name)) {
-        continue;
-      }
-      constexpr size_t kMaxValueBytes = 100;
-      settings[std::string(key->name)] = {
-          readable_utf8(metadata::normalized_value(*key, config.value->substr(0, kMaxValueBytes))),
-          // A new default of this cluster must not start to compact the copy.
-          config.config_source == kSetOnTopic || key->name == "cleanup.policy"};
+      const auto setting = settings.find(std::string(config.name));
+      if (setting != settings.end()) setting->second.is_own |= config.config_source == kSetOnTopic;
     }
   }
 }

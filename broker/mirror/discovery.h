@@ -34,7 +34,7 @@ class Discovery {
  private:
   struct Setting {
     std::string value;
-    bool is_own = false;  // the topic sets it
+    bool is_own = false;  // it is stored even if this cluster has the same default
   };
   struct Found {
     Uuid id;

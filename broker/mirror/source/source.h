@@ -47,6 +47,16 @@ struct SourceView {
   std::map<std::string, Topic> topics;
 };
 
+// The entries of one resource in a DescribeConfigs response.
+template <class Configs>
+metadata::ConfigMap described_settings(const Configs& configs) {
+  metadata::ConfigMap described;
+  for (const auto& config : configs) {
+    if (config.value.has_value()) described.emplace(config.name, *config.value);
+  }
+  return described;
+}
+
 class Source {
  public:
   // The file is read again at this interval, for new passwords, certificates and tokens.
