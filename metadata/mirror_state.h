@@ -40,6 +40,10 @@ struct MirrorState {
   // The source's log start when the copy began; -1: it has not begun. Only offsets below it may
   // be missing in the source.
   Offset origin = kNoOffset;
+  // Until the copy has reached the source's end once, `origin` follows the source's log start, and
+  // `skipped` counts the offsets that it passes (S111).
+  bool is_first_copy = false;
+  int64_t skipped = 0;
   std::vector<Epoch> epochs{};  // ascending by `local`
   int64_t synced_ms = 0;        // the copy holds all that the source had at this time (S57)
   std::string stop_cause{};     // empty: not stopped
@@ -56,6 +60,9 @@ struct MirrorState {
   // then records where the others end.
   LeaderEpoch promoted_epoch = kNoLeaderEpoch;
   Offset copied_end = kNoOffset;
+  // It records the log start and the time too, for the copied group offsets (S110). 0: not known.
+  Offset copied_start{0};
+  int64_t promoted_ms = 0;
 
   bool is_promoted() const { return promoted_epoch != kNoLeaderEpoch; }
   bool is_stopped() const { return !stop_cause.empty(); }

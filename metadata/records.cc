@@ -136,6 +136,10 @@ proto::Mirror mirror_record(const MirrorState& mirror) {
   record.set_confirmed_end(mirror.confirmed_end.value());
   record.set_promoted_epoch(mirror.promoted_epoch.value());
   record.set_copied_end(mirror.copied_end.value());
+  record.set_is_first_copy(mirror.is_first_copy);
+  record.set_skipped(mirror.skipped);
+  record.set_copied_start(mirror.copied_start.value());
+  record.set_promoted_ms(mirror.promoted_ms);
   return record;
 }
 
@@ -145,6 +149,8 @@ MirrorState mirror_of(const proto::Mirror& record) {
                      .source_topic = uuid_of(record.source_topic()),
                      .version = record.version(),
                      .origin = Offset{record.origin()},
+                     .is_first_copy = record.is_first_copy(),
+                     .skipped = record.skipped(),
                      .synced_ms = record.synced_ms(),
                      .stop_cause = record.stop_cause(),
                      .stop_detail = record.stop_detail(),
@@ -153,7 +159,9 @@ MirrorState mirror_of(const proto::Mirror& record) {
                      .kept_epoch = LeaderEpoch{record.kept_epoch()},
                      .confirmed_end = Offset{record.confirmed_end()},
                      .promoted_epoch = LeaderEpoch{record.promoted_epoch()},
-                     .copied_end = Offset{record.copied_end()}};
+                     .copied_end = Offset{record.copied_end()},
+                     .copied_start = Offset{record.copied_start()},
+                     .promoted_ms = record.promoted_ms()};
   for (const proto::Mirror::Epoch& epoch : record.epochs()) {
     mirror.epochs.push_back({LeaderEpoch{epoch.local()}, LeaderEpoch{epoch.source()}});
   }

@@ -9,6 +9,7 @@
 #include "controller/decide/topics/configs.h"
 #include "controller/decide/topics/create_partitions.h"
 #include "controller/decide/topics/create_topics.h"
+#include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -111,8 +112,11 @@ class MirrorChanger {
   }
 
  private:
-  static metadata::MirrorState changed_by_leader(metadata::MirrorState state,
-                                                 const proto::Mirror& asked) {
+  metadata::MirrorState changed_by_leader(metadata::MirrorState state,
+                                          const proto::Mirror& asked) const {
+    if (metadata::is_finalized(image_, metadata::Level::kGradualMigration)) {
+      state.is_promoted() ? record_promotion(asked, state) : follow_first_copy(asked, state);
+    }
     // A failover came before the leader reported a conflict: the log was neither cut nor continued.
     if (state.is_promoted() && state.copied_end == kNoOffset && state.epochs.empty() &&
         state.kept_end != kNoOffset && Offset{asked.copied_end()} > state.kept_end) {
@@ -133,6 +137,23 @@ class MirrorChanger {
     state.stop_cause = cut_utf8(asked.stop_cause(), metadata::kMaxMirrorNameBytes);
     state.stop_detail = cut_utf8(asked.stop_detail(), metadata::MirrorState::kMaxDetailBytes);
     return state;
+  }
+
+  // S110. An unclean election can move the end of the copy later.
+  static void record_promotion(const proto::Mirror& asked, metadata::MirrorState& state) {
+    if (state.copied_end == kNoOffset) {
+      state.copied_start = Offset{asked.copied_start()};
+      state.promoted_ms = asked.promoted_ms();
+    }
+    state.copied_start = std::min(state.copied_start, Offset{asked.copied_end()});
+  }
+
+  // S111: a first copy begins with its origin, and never begins again by itself.
+  static void follow_first_copy(const proto::Mirror& asked, metadata::MirrorState& state) {
+    if (state.origin != kNoOffset && !state.is_first_copy) return;
+    state.origin = std::max(state.origin, Offset{asked.origin()});
+    state.skipped = std::max(state.skipped, asked.skipped());
+    state.is_first_copy = asked.is_first_copy();
   }
 
   proto::Config& ownership_of(const acl::Acl& acl) {

@@ -62,9 +62,30 @@ const MirrorState* PartitionCopy::proposal(const CopyPosition& local) {
 }
 
 MirrorState& PartitionCopy::propose(const CopyPosition& local) {
-  if (proposal(local) == nullptr) proposal_ = *local.mirror;
+  MirrorState& next = propose_aside(local);
   waits_for_commit_ = true;
+  return next;
+}
+
+MirrorState& PartitionCopy::propose_aside(const CopyPosition& local) {
+  if (proposal(local) == nullptr) proposal_ = *local.mirror;
   return *proposal_;
+}
+
+void PartitionCopy::note_caught_up(const CopyPosition& local) {
+  INJECTED_BUG("mirror: the first copy never ends", return);
+  has_caught_up_ = true;
+  if (local.mirror->is_first_copy) propose_aside(local).is_first_copy = false;
+}
+
+// S111. The source may not know the epochs of the records that it has deleted.
+void PartitionCopy::skip_to(const CopyPosition& local, Offset start) {
+  const int64_t skipped = distance(position(local).offset, start);
+  MirrorState& next = propose(local);
+  next.skipped = local.mirror->skipped + skipped;
+  next.origin = start;
+  next.epochs.clear();
+  trouble_.clear();
 }
 
 void PartitionCopy::stop(const CopyPosition& local, const char* cause, std::string detail) {
@@ -152,11 +173,15 @@ PartitionCopy::Step PartitionCopy::fetched(const CopyPosition& local, const Ask&
   if (begins) {
     MirrorState& first = propose(local);
     first.origin = origin;
+    first.is_first_copy = data.high_watermark > origin;
+    has_caught_up_ = false;
     first.synced_ms = milliseconds_of(data.asked_at);
     has_epoch(local, next.source_epoch);
     return {};
   }
-  return accept_batches(local, next, now);
+  Step step = accept_batches(local, next, now);
+  if (is_verified_ && next.end >= data.high_watermark) note_caught_up(local);
+  return step;
 }
 
 PartitionCopy::Step PartitionCopy::diverged(const CopyPosition& local, Offset at) {
@@ -309,6 +334,8 @@ void PartitionCopy::source_starts_at(const CopyPosition& local, Offset start) {
   } else if (may_begin_at_source_start(local)) {
     source_start_ = start;
     trouble_.clear();
+  } else if (is_first_copy(local)) {
+    skip_to(local, start);
   } else {
     stop(local, metadata::kSourceOvertook,
          absl::StrCat("the source deleted the offsets ", wanted.value(), " to ", start.value() - 1,
@@ -332,6 +359,8 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
     const LeaderEpoch source = source_epoch_of(local);
     MirrorState& next = propose(local);
     next.copied_end = local.end;
+    next.copied_start = local.log_start;
+    next.promoted_ms = milliseconds_of(now.wall);
     next.epochs = {{LeaderEpoch{0}, source}};
     return;
   }
@@ -339,6 +368,7 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
   if (is_verified_ && unchanged_at.has_value()) {
     progress_.saw(progress_.source_end(), *unchanged_at, copied(local));
   }
+  if (has_caught_up_) note_caught_up(local);  // another commit may have replaced the proposal
   progress_.committed(copied(local));
   progress_.measure_gain(copied(local), now.time);
   // The next leader needs to know how far behind it starts.
@@ -346,15 +376,15 @@ void PartitionCopy::tick(const CopyPosition& local, std::optional<WallTime> unch
   if (local.compacted && state.origin != kNoOffset && proposal(local) == nullptr &&
       synced_ms - state.synced_ms >
           std::max(local.delete_retention_ms / 4, kLeastBetweenSyncCommits.count())) {
-    propose(local).synced_ms = synced_ms;
-    waits_for_commit_ = false;
+    propose_aside(local).synced_ms = synced_ms;
   }
 }
 
 Offset PartitionCopy::start_to_follow(const CopyPosition& local) const {
   if (local.mirror->origin == kNoOffset || local.mirror->is_stopped()) return kNoOffset;
   INJECTED_BUG("mirror: keeps what the source has deleted", return kNoOffset);
-  return source_start_ > local.log_start ? source_start_ : kNoOffset;
+  const Offset start = std::max(source_start_, local.mirror->origin);
+  return start > local.log_start ? start : kNoOffset;
 }
 
 // ---- Promotion ----

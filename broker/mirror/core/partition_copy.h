@@ -124,11 +124,19 @@ class PartitionCopy {
   bool has_epoch(const CopyPosition& local, LeaderEpoch source);
   WallTime synced(const CopyPosition& local) const;
   metadata::MirrorState& propose(const CopyPosition& local);
+  // As propose(), but the copy goes on meanwhile.
+  metadata::MirrorState& propose_aside(const CopyPosition& local);
+  bool is_first_copy(const CopyPosition& local) const {
+    return local.mirror->is_first_copy && !has_caught_up_;
+  }
+  void note_caught_up(const CopyPosition& local);
+  void skip_to(const CopyPosition& local, Offset start);
   void stop(const CopyPosition& local, const char* cause, std::string detail);
   void back_off(Instant now);
 
   std::optional<metadata::MirrorState> proposal_;
   bool waits_for_commit_ = false;
+  bool has_caught_up_ = false;  // since the origin was proposed, by this leader
   CopyProgress progress_;
   Offset source_start_ = kNoOffset;
   WallTime began_{};  // when the first records were asked for

@@ -171,6 +171,59 @@ TEST_F(PartitionCopyTest, S56_AStopNamesTheOffsetsThatTheSourceDeleted) {
   EXPECT_THAT(local.mirror->stop_detail, HasSubstr("1 to 9"));
 }
 
+class FirstCopyTest : public PartitionCopyTest {
+ protected:
+  // It has the first of 100 records.
+  FirstCopyTest() {
+    local.mirror = metadata::Mirror({.name = "m"});
+    for (int commits = 0; commits < 3 && local.end == Offset{0}; ++commits) {
+      kafka::BatchBuilder builder({.base_offset = Offset{0}, .leader_epoch = LeaderEpoch{3}});
+      builder.append(1000, "key", "value");
+      const std::string records = builder.finish();
+      if (!respond({.high_watermark = Offset{100}, .records = records}).append.empty()) {
+        local.end = local.high_watermark = Offset{1};
+        local.last_epoch = local.leader_epoch;
+      }
+      commit();
+    }
+    EXPECT_EQ(local.end, Offset{1});
+  }
+};
+
+TEST_F(FirstCopyTest, S111_SkipsAndCountsWhatTheSourceDeletesAlsoUnderANewLeader) {
+  for (const Offset start : {Offset{10}, Offset{30}}) {
+    copy = {};
+    copy.source_starts_at(local, start);
+    copy.source_starts_at(local, start);
+    EXPECT_EQ(copy.ask(local, now.time), std::nullopt) << "the skip is committed first";
+    EXPECT_TRUE(commit());
+    EXPECT_EQ(copy.ask(local, now.time), (Ask{start, kNoLeaderEpoch}));
+    EXPECT_EQ(copy.start_to_follow(local), start);
+    EXPECT_EQ(local.mirror->skipped, start.value() - 1);
+  }
+  EXPECT_FALSE(local.mirror->is_stopped());
+}
+
+TEST_F(FirstCopyTest, S111_EndsWithTheBatchThatReachesTheSourcesEnd) {
+  EXPECT_TRUE(respond_with_record(1, 3));
+  EXPECT_NE(copy.ask(local, now.time), std::nullopt) << "the copy does not wait for that commit";
+  EXPECT_FALSE(copy.proposal(local)->is_first_copy);
+  copy.source_starts_at(local, Offset{10});
+  EXPECT_TRUE(commit());
+  EXPECT_EQ(local.mirror->stop_cause, metadata::kSourceOvertook);
+}
+
+TEST_F(PartitionCopyTest, S110_APromotedLeaderRecordsItsLogStartAndTheTime) {
+  local.mirror = metadata::Mirror({.name = "m", .promoted_epoch = LeaderEpoch{1}});
+  local.log_start = Offset{40};
+  local.end = local.high_watermark = Offset{100};
+  pass(seconds(7));
+  copy.tick(local, std::nullopt, now);
+  EXPECT_TRUE(commit());
+  EXPECT_EQ(local.mirror->copied_start, Offset{40});
+  EXPECT_EQ(local.mirror->promoted_ms, 7000);
+}
+
 TEST_F(PartitionCopyTest, S57_AGapStopsACompactedCopyOnlyAfterALongLag) {
   local.compacted = true;
   local.delete_retention_ms = 8000;
