@@ -32,6 +32,8 @@ class Coordinator : public coordinator::Runtime<Shard> {
 
   coordinator::InternalTopic& offsets_topic() { return internal_topic(); }
   const Catalog& catalog() const { return *catalog_; }
+  // As ImageCatalog::offsets_renewed().
+  void offsets_renewed(const Uuid& mirror, WallTime at) { catalog_->offsets_renewed(mirror, at); }
 
   // As ask(), but `done` gets the command's own type of response.
   template <class OneCommand, class Callback>

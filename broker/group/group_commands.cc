@@ -47,7 +47,7 @@ void GroupCommands::handle(Token token, const DescribeGroupCommand& command, Now
   answer.generation = group->generation;
   answer.leader = group->leader();
   if (group->last_rebalance != nullptr) answer.last_rebalance = *group->last_rebalance;
-  answer.offsets_expire_ms = group->first_expiry(table_.options.offsets_retention);
+  answer.offsets_expire_ms = group->first_expiry(table_.options);
   answer.members.reserve(group->size());
   for (const auto& [id, member] : group->members()) {
     answer.members.push_back(

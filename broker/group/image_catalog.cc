@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "common/probe.h"
 #include "common/topic_names.h"
 #include "metadata/feature_levels.h"
 
@@ -80,6 +81,33 @@ bool ImageCatalog::offsets_have_topic_ids() const {
     finalized = metadata::is_finalized(image, metadata::Level::kVerifiedData);
   });
   return finalized;
+}
+
+void ImageCatalog::offsets_renewed(const Uuid& mirror, WallTime at) {
+  const MutexLock lock(mutex_);
+  renewed_[mirror] = at;
+}
+
+CopiedOffsetBounds ImageCatalog::copied_offset_bounds(std::string_view topic,
+                                                      int32_t partition) const {
+  metadata::Mirror mirror;
+  session_.with_image([&](const metadata::Image& image) {
+    const metadata::TopicImage* found = image.topic_by_name(topic);
+    const metadata::PartitionImage* state =
+        found == nullptr ? nullptr : image.partition({found->id, PartitionIndex{partition}});
+    if (state != nullptr) mirror = state->mirror;
+  });
+  INJECTED_BUG("mirror: copied offsets are like any others", return {});
+  if (!mirror) return {};
+  // An undeleted topic may have lost its mirror.
+  if (mirror->copied_end != kNoOffset || mirror->id.is_none()) {
+    return {mirror->copied_start.value(), mirror->promoted_ms};
+  }
+  const MutexLock lock(mutex_);
+  const auto renewed = renewed_.find(mirror->id);
+  const bool is_renewed =
+      renewed != renewed_.end() && !mirror->is_stopped() && !mirror->is_promoted();
+  return {.renewed_ms = is_renewed ? renewed->second.time_since_epoch().count() : 0};
 }
 
 metadata::ConsumerGroupSettings ImageCatalog::consumer_settings(std::string_view group) const {

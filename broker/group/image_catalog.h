@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <deque>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -25,6 +26,8 @@ class ImageCatalog final : public Catalog {
 
   // On the metadata loop, after the image has changed.
   void image_changed(const metadata::Image& image, const metadata::Delta& delta);
+  // The mirror has renewed each offset of this broker's groups that its source had at that time.
+  void offsets_renewed(const Uuid& mirror, WallTime at);
 
   uint64_t version() const override { return version_.load(std::memory_order_acquire); }
   std::optional<TopicInfo> topic_by_name(std::string_view name) const override;
@@ -33,6 +36,7 @@ class ImageCatalog final : public Catalog {
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override;
   std::optional<std::vector<std::string>> created_since(uint64_t version) const override;
   bool offsets_have_topic_ids() const override;
+  CopiedOffsetBounds copied_offset_bounds(std::string_view topic, int32_t partition) const override;
   metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const override;
   metadata::ShareGroupSettings share_settings(std::string_view group) const override;
   metadata::StreamsGroupSettings streams_settings(std::string_view group) const override;
@@ -50,6 +54,7 @@ class ImageCatalog final : public Catalog {
   // Each topic that was created after version `recent_since_`, with its version, oldest first.
   std::deque<std::pair<uint64_t, std::string>> recent_ GUARDED_BY(mutex_);
   uint64_t recent_since_ GUARDED_BY(mutex_) = 1;
+  std::map<Uuid, WallTime> renewed_ GUARDED_BY(mutex_);  // by mirror
 };
 
 }  // namespace barnabas::group

@@ -26,6 +26,14 @@ struct TopicInfo {
   friend bool operator==(const TopicInfo&, const TopicInfo&) = default;
 };
 
+// The bounds of the offsets that a mirror has copied for one partition (S110).
+struct CopiedOffsetBounds {
+  int64_t lowest_offset = 0;  // the log start at the promotion
+  int64_t promoted_ms = 0;    // retention begins no earlier
+  // No offset expires after this time, at which the mirror last renewed all that the source had.
+  int64_t renewed_ms = INT64_MAX;
+};
+
 class Catalog {
  public:
   virtual ~Catalog() = default;
@@ -44,6 +52,8 @@ class Catalog {
   virtual std::optional<std::vector<std::string>> created_since(uint64_t version) const = 0;
   // Whether the finalized level lets committed offsets be stored with their topic's id.
   virtual bool offsets_have_topic_ids() const = 0;
+  virtual CopiedOffsetBounds copied_offset_bounds(std::string_view topic,
+                                                  int32_t partition) const = 0;
   // The group's own settings, with this broker's defaults for the rest. The group need not exist.
   virtual metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const = 0;
   virtual metadata::ShareGroupSettings share_settings(std::string_view group) const = 0;

@@ -109,7 +109,7 @@ void ConsumerProtocol::handle(Token token, const DescribeConsumersCommand& comma
   answer.assignment_epoch = group->assignment_epoch;
   answer.assignor = group->assignor();
   if (base->last_rebalance != nullptr) answer.last_rebalance = *base->last_rebalance;
-  answer.offsets_expire_ms = base->first_expiry(table_.options.offsets_retention);
+  answer.offsets_expire_ms = base->first_expiry(table_.options);
   answer.members.reserve(group->size());
   for (const auto& [id, member] : group->members()) {
     answer.members.emplace_back(member->describe()).classic = member->classic != nullptr;

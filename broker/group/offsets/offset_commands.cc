@@ -36,6 +36,10 @@ class CurrentTopics {
     INJECTED_BUG("group: offsets belong to a topic's name", return false);
     return id != id_of(topic);
   }
+  // S110: the log start follows the source's at once, and a failover may come before the offsets.
+  int64_t lowest_copied(const std::string& topic, int32_t partition) const {
+    return catalog_ == nullptr ? 0 : catalog_->copied_offset_bounds(topic, partition).lowest_offset;
+  }
   // As Catalog::stored_name(). Only with a catalog.
   const std::string& stored_name(const Uuid& id) {
     const auto [entry, added] = names_.try_emplace(id);
@@ -121,7 +125,9 @@ FetchedOffset fetched(const Group* group, const std::string& topic, int32_t part
   if (stored == nullptr) return out;
   out.offset = stored->offset;
   out.is_copied = stored->leader_epoch == kCopiedOffsetEpoch;
+  if (out.is_copied) out.offset = std::max(out.offset, current.lowest_copied(topic, partition));
   out.leader_epoch = out.is_copied ? -1 : stored->leader_epoch;
+  out.commit_timestamp_ms = stored->commit_timestamp_ms;
   out.metadata = stored->metadata;
   return out;
 }
@@ -530,7 +536,7 @@ void OffsetCommands::expire_group(Group& group, Now now, Effects& effects) {
       [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
         // The grace period bounds the life of an offset in the trash.
         const bool used = is_trash_name(topic) || (!simple && !empty && topics->contains(topic));
-        const bool due = wall >= group.expiry_of(offset, table_.options.offsets_retention);
+        const bool due = wall >= group.expiry_of(topic, partition, offset, table_.options);
         if (due && !used) {
           expired.push_back({topic, partition, std::nullopt});
         } else {

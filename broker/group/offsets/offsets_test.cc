@@ -3,6 +3,7 @@
 
 #include <limits>
 
+#include "broker/group/testing/fake_catalog.h"
 #include "broker/group/testing/group_world.h"
 
 namespace barnabas::group {
@@ -338,6 +339,48 @@ TEST_F(Offsets, OfNoGroupExpireAWeekAfterTheirOwnCommit) {
   world.advance(kWeek - hours(24) + minutes(10));
   EXPECT_EQ(world.committed_offset("g", "t"), -1);
   EXPECT_EQ(world.committed_offset("g", "u"), 20);
+}
+
+class CopiedOffsets : public testing::Test {
+ protected:
+  // Partition 0 has a copied offset, and partition 1 one of this cluster.
+  CopiedOffsets() {
+    catalog->copied.renewed_ms = 0;
+    CommitOffsetsCommand command;
+    command.group = "g";
+    command.topics = {
+        {"t", {{0, 20, kCopiedOffsetEpoch, ""}, {1, 20, -1, ""}}, catalog->set_topic("t", 2)}};
+    world.commit_offsets(command);
+  }
+  int64_t now_ms() const { return world.now().wall.time_since_epoch().count(); }
+
+  std::shared_ptr<FakeCatalog> catalog = std::make_shared<FakeCatalog>();
+  GroupWorld world{Options{.catalog = catalog}};
+};
+
+TEST_F(CopiedOffsets, S110_LastWhileTheSourceIsAwayAndForAWeekFromThePromotion) {
+  world.advance(kWeek + hours(1));
+  EXPECT_EQ(world.committed_offset("g", "t", 0), 20);
+  EXPECT_EQ(world.committed_offset("g", "t", 1), -1);
+  EXPECT_EQ(world.describe().offsets_expire_ms, -1);
+  catalog->copied = {.promoted_ms = now_ms()};
+  world.advance(kWeek - hours(1));
+  EXPECT_EQ(world.committed_offset(), 20);
+  world.advance(hours(2));
+  EXPECT_EQ(world.committed_offset(), -1);
+}
+
+TEST_F(CopiedOffsets, ExpireIfTheMirrorNoLongerRenewsThem) {
+  world.advance(kWeek + hours(1));
+  catalog->copied.renewed_ms = now_ms();
+  world.advance(hours(1));
+  EXPECT_EQ(world.committed_offset(), -1);
+}
+
+TEST_F(CopiedOffsets, S110_AreReadAsAtLeastTheLogStartOfThePromotion) {
+  catalog->copied = {.lowest_offset = 40};
+  EXPECT_EQ(world.committed_offset("g", "t", 0), 40);
+  EXPECT_EQ(world.committed_offset("g", "t", 1), 20);
 }
 
 TEST_F(Offsets, WithATimeOfTheirOwnExpireAtThatTime) {

@@ -216,6 +216,7 @@ struct FetchedOffset {
   std::string metadata;
   kafka::ErrorCode error = kafka::ErrorCode::kNone;
   bool is_copied = false;  // by a mirror
+  int64_t commit_timestamp_ms = -1;
 };
 
 struct FetchedTopic {

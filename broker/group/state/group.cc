@@ -74,24 +74,30 @@ void Group::set_must_sync(Member& member, bool must) {
   must_sync_ = must ? must_sync_ + 1 : must_sync_ - 1;
 }
 
-int64_t Group::expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const {
+int64_t Group::expiry_of(const std::string& topic, int32_t partition, const StoredOffset& offset,
+                         const Options& options) const {
   if (offset.expire_timestamp_ms >= 0) return offset.expire_timestamp_ms;
   int64_t since = offset.commit_timestamp_ms;
   // Take the later time, so that a commit to a long-empty group also gets the full retention.
   if (protocol_type.has_value() && state == GroupState::kEmpty) {
     since = std::max(since, state_timestamp_ms);
   }
-  return since + retention.count();
+  const bool is_copied = offset.leader_epoch == kCopiedOffsetEpoch && options.catalog != nullptr;
+  const CopiedOffsetBounds bounds =
+      is_copied ? options.catalog->copied_offset_bounds(topic, partition) : CopiedOffsetBounds();
+  const int64_t expiry = std::max(since, bounds.promoted_ms) + options.offsets_retention.count();
+  return expiry <= bounds.renewed_ms ? expiry : INT64_MAX;
 }
 
-int64_t Group::first_expiry(std::chrono::milliseconds retention) const {
+int64_t Group::first_expiry(const Options& options) const {
   // Offsets of subscribed topics do not expire while the group has members.
   if (state != GroupState::kEmpty && protocol_type.has_value()) return -1;
   int64_t first = -1;
-  offsets.each_working([&](const std::string&, int32_t, const StoredOffset& offset) {
-    const int64_t expiry = expiry_of(offset, retention);
-    if (first < 0 || expiry < first) first = expiry;
-  });
+  offsets.each_working(
+      [&](const std::string& topic, int32_t partition, const StoredOffset& offset) {
+        const int64_t expiry = expiry_of(topic, partition, offset, options);
+        if (expiry != INT64_MAX && (first < 0 || expiry < first)) first = expiry;
+      });
   return first;
 }
 

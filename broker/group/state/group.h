@@ -26,6 +26,7 @@
 #include "broker/group/state/group_records.h"
 #include "broker/group/state/members.h"
 #include "broker/group/state/modern_group.h"
+#include "broker/group/state/options.h"
 #include "broker/group/state/subscription.h"
 
 namespace barnabas::group {
@@ -158,10 +159,12 @@ class Group {
   static bool may_subscribe(const Group& group, const std::optional<Topics>& topics,
                             const std::string& topic);
 
-  // When the offset expires if the group does not change, in ms since 1970 (KIP-211).
-  int64_t expiry_of(const StoredOffset& offset, std::chrono::milliseconds retention) const;
+  // When the offset expires if the group does not change, in ms since 1970 (KIP-211). INT64_MAX: a
+  // mirror keeps it.
+  int64_t expiry_of(const std::string& topic, int32_t partition, const StoredOffset& offset,
+                    const Options& options) const;
   // The earliest expiry of any offset; -1: no offset expires unless the group changes.
-  int64_t first_expiry(std::chrono::milliseconds retention) const;
+  int64_t first_expiry(const Options& options) const;
 
   // ---- The log ----
   StoredGroup to_store(const std::map<std::string, std::string>* assignments) const;

@@ -162,7 +162,7 @@ void StreamsProtocol::handle(Token token, const DescribeStreamsCommand& command,
                               member->end_offsets});
   }
   if (base->last_rebalance != nullptr) answer.last_rebalance = *base->last_rebalance;
-  answer.offsets_expire_ms = base->first_expiry(table_.options.offsets_retention);
+  answer.offsets_expire_ms = base->first_expiry(table_.options);
   if (group->configured.problem.has_value()) answer.not_ready_reason = problem_of(*group).detail;
   table_.reply(base, token, std::move(answer), effects);
 }

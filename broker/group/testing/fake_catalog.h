@@ -90,6 +90,9 @@ class FakeCatalog final : public Catalog {
     return names;
   }
   bool offsets_have_topic_ids() const override { return topic_ids; }
+  CopiedOffsetBounds copied_offset_bounds(std::string_view, int32_t) const override {
+    return copied;
+  }
   metadata::ConsumerGroupSettings consumer_settings(std::string_view) const override {
     return consumer_;
   }
@@ -99,6 +102,7 @@ class FakeCatalog final : public Catalog {
   }
 
   bool topic_ids = true;
+  CopiedOffsetBounds copied;
   mutable size_t names_listed = 0;
   mutable size_t lookups = 0;  // calls of topic_by_name() and stored_name()
 
