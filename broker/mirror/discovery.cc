@@ -76,9 +76,13 @@ void Discovery::skip(const std::string& topic, const std::string& why) {
   }
 }
 
-void Discovery::add_pending(const std::string& name) {
-  next_.pending_size() < kMaxReportedTopics ? next_.add_pending(name)
-                                            : next_.set_more_pending(true);
+// S112: topics that cannot be created must not delay the promotion of others.
+void Discovery::add_pending(const std::string& name, bool is_copy) {
+  if (next_.pending_size() < (is_copy ? kMaxReportedCopies : kMaxReportedTopics)) {
+    next_.add_pending(name);
+  } else if (is_copy) {
+    next_.set_more_pending(true);
+  }
 }
 
 void Discovery::select(const SourceView& view) {
@@ -102,7 +106,7 @@ void Discovery::select(const SourceView& view) {
       } else if (local == nullptr && has_looped(name, context_.link.prefix)) {
         skip(name, "it has this mirror's prefix twice, so two mirrors seem to copy each other");
       } else if (topic.error_code != 0 || topic.partitions.empty()) {
-        add_pending(context_.link.prefix + name);
+        add_pending(context_.link.prefix + name, is_own);
       } else if (!is_own || mirror->source_topic == topic.id || mirror->source_topic.is_none()) {
         found_[name] = {is_own ? mirror->source_topic : topic.id,
                         static_cast<int32_t>(topic.partitions.size())};
@@ -175,7 +179,8 @@ void Discovery::compare_topics() {
 void Discovery::compare(const metadata::Image& image, const metadata::ConfigMap& defaults,
                         const std::string& name, const Found& found) {
   const std::string local_name = context_.link.prefix + name;
-  if (!found.settings.has_value()) return add_pending(local_name);
+  const metadata::TopicImage* local = image.topic_by_name(local_name);
+  if (!found.settings.has_value()) return add_pending(local_name, local != nullptr);
   const metadata::ConfigMap& own =
       metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, local_name);
   proto::ChangeMirror::Topic topic;
@@ -191,11 +196,10 @@ void Discovery::compare(const metadata::Image& image, const metadata::ConfigMap&
     entry.set_key(key);
     entry.set_value(setting.value);
   }
-  const metadata::TopicImage* local = image.topic_by_name(local_name);
   const int32_t missing =
       found.partitions - (local == nullptr ? 0 : static_cast<int32_t>(local->partitions.size()));
   if (missing <= 0 && topic.configs().empty()) return;
-  add_pending(local_name);
+  add_pending(local_name, local != nullptr);
   if (change_.topics_size() >= kMaxTopicsPerChange ||
       partitions_in_change_ >= kMaxPartitionsPerChange) {
     return;
@@ -278,7 +282,7 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   }
   if (!std::ranges::includes(wanted, owned) ||
       !std::ranges::all_of(wanted, [&](const acl::Acl& acl) { return existing->contains(acl); })) {
-    add_pending("(the ACLs)");
+    add_pending("(the ACLs)", /*is_copy=*/false);
     auto& entries = *change_.mutable_acls()->mutable_wanted();
     for (const acl::Acl& acl : wanted) acl::write_fields(acl, *entries.Add());
   }

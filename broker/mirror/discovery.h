@@ -23,6 +23,7 @@ class Discovery {
   static constexpr int kMaxTopicsPerChange = 500;
   static constexpr int kMaxPartitionsPerChange = 10'000;
   static constexpr int kMaxReportedTopics = 50;
+  static constexpr int kMaxReportedCopies = 1000;  // mirrored topics that differ from the source's
 
   explicit Discovery(Context& context) : context_(context) {}
 
@@ -51,7 +52,8 @@ class Discovery {
   void describe_acls();
   void compare_acls(const kafka::DescribeAclsResponse& response);
   void skip(const std::string& topic, const std::string& why);
-  void add_pending(const std::string& name);
+  // `is_copy`: a promotion may name it.
+  void add_pending(const std::string& name, bool is_copy);
   void finish(const std::string& problem);
 
   Context& context_;

@@ -6,6 +6,8 @@
 
 #include "broker/group/coordinator.h"
 #include "common/escape.h"
+#include "common/probe.h"
+#include "common/topic_names.h"
 #include "common/utf8.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/list_groups.h"
@@ -44,6 +46,11 @@ void GroupSync::tick() {
   context_.with_image([&](const metadata::Image& image) {
     next_.set_coordinator_epochs(metadata::coordinator_epochs(image));
   });
+  reports_by_topic_ = context_.is_finalized(metadata::Level::kGradualMigration);
+  began_ = context_.loop.clock().wall();
+  const Duration retention = context_.broker.services.options.settings->offsets_retention;
+  renew_before_ms_ =
+      began_.time_since_epoch().count() - retention / 2 / std::chrono::milliseconds(1);
   selection_.emplace(context_.link);
   stage_ = 0;
   next_stage();
@@ -67,12 +74,28 @@ void GroupSync::fail(const std::string& problem) {
   if (next_.problem().empty()) next_.set_problem("group offsets: " + readable_utf8(problem));
 }
 
+// S112
+void GroupSync::fail(const Uuid& topic, const std::string& problem) {
+  INJECTED_BUG("mirror: a promotion waits for the offsets of all topics", return fail(problem));
+  if (!reports_by_topic_) return fail(problem);
+  capped_.insert(topic);
+  if (!failed_.insert(topic).second || next_.problems_size() >= kMaxTopicNotes) return;
+  proto::MirrorReport::TopicNote& note = *next_.add_problems();
+  note.set_topic_id(topic.bytes());
+  note.set_text("group offsets: " + readable_utf8(problem));
+}
+
 void GroupSync::finish() {
+  if (next_.problem().empty() && capped_.empty()) {
+    context_.broker.services.groups.offsets_renewed(context_.link.id, began_);
+  }
   for (const Uuid& topic : std::exchange(capped_, {})) next_.add_capped(topic.bytes());
+  failed_.clear();
+  topic_ids_.clear();
   groups_.clear();
   copies_.clear();
   report_ = next_;
-  rounds_.end(next_.problem().empty(), context_.loop.now());
+  rounds_.end(next_.problem().empty() && next_.problems().empty(), context_.loop.now());
 }
 
 // ---- The source ----
@@ -176,46 +199,67 @@ void GroupSync::fetch_share_offsets(const Endpoint& broker, const std::string& g
 
 void GroupSync::add_offset(const std::string& group, std::string_view topic,
                            group::FetchedOffset offset, int16_t error_code) {
-  bool is_mirrored = false;
+  Uuid id;
   context_.with_image([&](const metadata::Image& image) {
     const metadata::TopicImage* local =
         image.topic_by_name(context_.link.prefix + std::string(topic));
-    is_mirrored = local != nullptr && local->is_mirrored() &&
-                  local->partitions[0].mirror->id == context_.link.id;
+    if (local != nullptr && local->is_mirrored() &&
+        local->partitions[0].mirror->id == context_.link.id) {
+      id = local->id;
+    }
   });
-  if (!is_mirrored) return;
-  if (error_code != 0) return fail(about_group(group, responds(error_code)));
+  if (id.is_none()) return;
+  if (error_code != 0) return fail(id, about_group(group, responds(error_code)));
   if (offset.offset < 0 || offset.partition < 0) return;
   const Place place{std::string(topic), offset.partition};
+  topic_ids_[place.first] = id;
   groups_.at(group).offsets.emplace(place, std::move(offset));
 }
 
 // The offsets are by name, so they may belong to a topic that has replaced the mirrored one.
 void GroupSync::check_topics() {
   std::erase_if(groups_, [](const auto& group) { return group.second.offsets.empty(); });
-  std::set<std::string> topics;
+  std::set<Uuid> noted;
   for (const auto& [name, group] : groups_) {
-    for (const auto& [place, offset] : group.offsets) topics.insert(place.first);
-    if (group.has_members && next_.active_groups_size() < kMaxReportedGroups) {
+    if (!group.has_members) continue;
+    if (next_.active_groups_size() < kMaxReportedGroups) {
       next_.add_active_groups(readable_utf8(cut_utf8(name, metadata::kMaxMirrorTextBytes)));
     }
+    if (!reports_by_topic_ || next_.promotion() == 0) continue;
+    for (const Uuid& topic : topics_of(group)) {
+      if (next_.active_size() >= kMaxTopicNotes || !noted.insert(topic).second) continue;
+      proto::MirrorReport::TopicNote& note = *next_.add_active();
+      note.set_topic_id(topic.bytes());
+      note.set_text(readable_utf8(cut_utf8(name, kMaxTopicNameLength)));
+    }
   }
+  std::vector<std::string> topics;
+  topics.reserve(topic_ids_.size());
+  for (const auto& [name, id] : topic_ids_) topics.push_back(name);
   if (topics.empty()) return;
-  context_.source->describe(std::vector(topics.begin(), topics.end()),
-                            awaited([this](const absl::StatusOr<SourceView>& view) {
-                              view.ok() ? find_ends(*view)
-                                        : fail(std::string(view.status().message()));
-                            }));
+  context_.source->describe(
+      std::move(topics), awaited([this](const absl::StatusOr<SourceView>& view) {
+        view.ok() ? find_ends(*view) : fail(std::string(view.status().message()));
+      }));
 }
 
-void GroupSync::count(const std::string& name, kafka::ErrorCode error) {
+std::set<Uuid> GroupSync::topics_of(const Group& group) const {
+  std::set<Uuid> topics;
+  for (const auto& [place, offset] : group.offsets) topics.insert(topic_ids_.at(place.first));
+  return topics;
+}
+
+void GroupSync::count(const std::string& name, kafka::ErrorCode error,
+                      const std::set<Uuid>& topics) {
   using enum kafka::ErrorCode;
   if (error == kNone) {
     next_.set_copied_groups(next_.copied_groups() + 1);
   } else if (error == kUnknownMemberId || error == kNonEmptyGroup) {
     next_.set_local_groups(next_.local_groups() + 1);
   } else {
-    fail(about_group(name, "this cluster responds " + std::string(kafka::error_name(error))));
+    const std::string problem =
+        about_group(name, "this cluster responds " + std::string(kafka::error_name(error)));
+    for (const Uuid& topic : topics) fail(topic, problem);
   }
 }
 

@@ -1,7 +1,7 @@
 // Copies the offsets of the source's groups that this broker coordinates (S60). One round:
 //
 //   the source's brokers --> their groups --> the groups' offsets --> the source's topic ids again
-//     --> the high watermarks of the copies, and of the source if an offset lies beyond them
+//     --> the ranges of the copies, and the source's end if an offset lies beyond them
 //     --> compare and commit, group by group
 #pragma once
 
@@ -12,6 +12,7 @@
 
 #include "broker/group/state/commands.h"
 #include "broker/mirror/context.h"
+#include "broker/mirror/core/group_offsets.h"
 #include "broker/mirror/rounds.h"
 #include "common/task_scope.h"
 
@@ -22,6 +23,7 @@ class GroupSync {
   // Named limits, for each broker.
   static constexpr size_t kMaxGroups = 20'000;
   static constexpr int kMaxReportedGroups = 10;
+  static constexpr int kMaxTopicNotes = 1000;  // of each kind
 
   explicit GroupSync(Context& context);
 
@@ -37,14 +39,19 @@ class GroupSync {
     bool has_members = false;  // in the source
     std::map<Place, group::FetchedOffset> offsets = {};
   };
+  enum class Bound { kStart, kEnd, kSourceEnd };
   // A mirrored partition that some group has an offset in.
   struct Copy {
     metadata::TopicPartition id;
-    LeaderEpoch first_epoch;
+    CopiedRange range;
     std::optional<Endpoint> source_leader = {};
     LeaderEpoch source_epoch = kNoLeaderEpoch;
-    Offset end = kNoOffset;         // its high watermark
-    Offset source_end = kNoOffset;  // known only if an offset lies beyond `end`
+    Offset source_end = kNoOffset;  // known only if an offset lies beyond the range
+
+    Offset& at(Bound bound) {
+      if (bound == Bound::kSourceEnd) return source_end;
+      return bound == Bound::kStart ? range.start : range.end;
+    }
   };
 
   // Each stage begins its calls, and the next one begins when all have ended.
@@ -59,7 +66,10 @@ class GroupSync {
       call_ended();
     });
   }
+  // For a problem that may concern any topic.
   void fail(const std::string& problem);
+  // For one that keeps only this topic from being promoted.
+  void fail(const Uuid& topic, const std::string& problem);
 
   // group_sync.cc: the source.
   void find_groups();
@@ -75,12 +85,14 @@ class GroupSync {
   void find_ends(const SourceView& view);
   void find_source_ends();
   void ask_leader(const Endpoint& leader, const std::map<Place, LeaderEpoch>& partitions,
-                  bool in_source);
+                  Bound bound);
   void commit_groups();
   void commit(const std::string& name, const Group& group);
   void commit_changes(const std::string& name, const group::FetchOffsetsAnswer& local);
   void commit_share(const std::string& name, const Group& group);
-  void count(const std::string& name, kafka::ErrorCode error);
+  // `topics`: those that the error concerns.
+  void count(const std::string& name, kafka::ErrorCode error, const std::set<Uuid>& topics);
+  std::set<Uuid> topics_of(const Group& group) const;
   void finish();
 
   Context& context_;
@@ -91,9 +103,13 @@ class GroupSync {
   // Of the round under way.
   proto::MirrorReport::Offsets next_;
   std::optional<metadata::MirrorSelection> selection_;
+  WallTime began_{};
+  int64_t renew_before_ms_ = 0;
+  bool reports_by_topic_ = false;
   std::map<std::string, Group> groups_;
+  std::map<std::string, Uuid> topic_ids_;  // of the copies, by the source's name
   std::map<Place, Copy> copies_;
-  std::set<Uuid> capped_;
+  std::set<Uuid> capped_, failed_;
   size_t open_calls_ = 0;
   size_t stage_ = 0;
   TaskScope tasks_{context_.loop};

@@ -5,7 +5,6 @@
 
 #include "broker/api/share_groups/state_operations.h"
 #include "broker/group/coordinator.h"
-#include "broker/mirror/core/group_offsets.h"
 #include "broker/mirror/group_sync.h"
 #include "broker/share/state_admin.h"
 #include "kafka/messages/list_offsets.h"
@@ -72,7 +71,7 @@ void GroupSync::find_ends(const SourceView& view) {
           capped_.insert(topic->id);
           continue;
         }
-        Copy& copy = copies_[place] = {id, state->mirror->first_epoch};
+        Copy& copy = copies_[place] = {id, {.first_epoch = state->mirror->first_epoch}};
         if (place.second < std::ssize(source->second.partitions)) {
           const SourceView::Leader& there =
               source->second.partitions[static_cast<size_t>(place.second)];
@@ -84,7 +83,10 @@ void GroupSync::find_ends(const SourceView& view) {
       }
     }
   });
-  for (const auto& [leader, partitions] : by_leader) ask_leader(leader, partitions, false);
+  for (const auto& [leader, partitions] : by_leader) {
+    ask_leader(leader, partitions, Bound::kStart);
+    ask_leader(leader, partitions, Bound::kEnd);
+  }
 }
 
 // Any number can be committed as an offset. A promotion must not wait for records that do not
@@ -94,24 +96,29 @@ void GroupSync::find_source_ends() {
   for (const auto& [name, group] : groups_) {
     for (const auto& [place, offset] : group.offsets) {
       const auto copy = copies_.find(place);
-      if (copy == copies_.end() || offset.offset <= copy->second.end.value()) continue;
+      if (copy == copies_.end() || offset.offset <= copy->second.range.end.value()) continue;
       if (const auto& leader = copy->second.source_leader) {
         by_leader[*leader][place] = copy->second.source_epoch;
       }
     }
   }
-  for (const auto& [leader, partitions] : by_leader) ask_leader(leader, partitions, true);
+  for (const auto& [leader, partitions] : by_leader)
+    ask_leader(leader, partitions, Bound::kSourceEnd);
 }
 
 // With the leader epochs, so that a partition that has been promoted meanwhile gives no offset.
 void GroupSync::ask_leader(const Endpoint& leader, const std::map<Place, LeaderEpoch>& partitions,
-                           bool in_source) {
+                           Bound bound) {
+  constexpr int64_t kLatest = -1, kEarliest = -2;
+  const bool in_source = bound == Bound::kSourceEnd;
   const std::string prefix = in_source ? "" : context_.link.prefix;
   std::map<std::string, std::map<int32_t, LeaderEpoch>> by_name;
+  std::set<Uuid> topics;
   for (const auto& [place, epoch] : partitions) {
+    topics.insert(copies_.at(place).id.topic);
     by_name[prefix + place.first][place.second] = epoch;
   }
-  auto make = [by_name = std::move(by_name)](int16_t) {
+  auto make = [by_name = std::move(by_name), bound](int16_t) {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
     for (const auto& [name, epochs] : by_name) {
@@ -120,24 +127,28 @@ void GroupSync::ask_leader(const Endpoint& leader, const std::map<Place, LeaderE
         auto& partition = request.topics.back().partitions.emplace_back();
         partition.partition_index = index;
         partition.current_leader_epoch = epoch.value();
-        partition.timestamp = -1;
+        partition.timestamp = bound == Bound::kStart ? kEarliest : kLatest;
       }
     }
     return request;
   };
-  const auto listed = [this, prefix, in_source](const absl::Status& status,
-                                                const kafka::ListOffsetsResponse& response) {
-    if (!status.ok()) return fail(std::string(status.message()));
+  const auto listed = [this, prefix, bound, topics = std::move(topics)](
+                          const absl::Status& status, const kafka::ListOffsetsResponse& response) {
+    if (!status.ok()) {
+      for (const Uuid& topic : topics) fail(topic, std::string(status.message()));
+    }
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
         const auto copy = copies_.find(
             {std::string(topic.name.substr(prefix.size())), partition.partition_index});
-        if (partition.error_code == 0 && copy != copies_.end()) {
-          (in_source ? copy->second.source_end : copy->second.end) = Offset{partition.offset};
-        }
-        if (!in_source &&
-            partition.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
-          fail(absl::StrCat("the brokers of this cluster need the permission Describe on ",
+        if (copy == copies_.end()) continue;
+        if (partition.error_code == 0) {
+          copy->second.at(bound) = Offset{partition.offset};
+        } else if (bound == Bound::kEnd &&
+                   partition.error_code ==
+                       static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
+          fail(copy->second.id.topic,
+               absl::StrCat("the brokers of this cluster need the permission Describe on ",
                             std::string(topic.name)));
         }
       }
@@ -153,9 +164,10 @@ void GroupSync::commit_groups() {
       const auto copy = copies_.find(entry.first);
       if (copy == copies_.end()) return true;
       const Copy& here = copy->second;
-      const bool is_whole = here.source_end != kNoOffset && here.source_end <= here.end;
-      if (entry.second.offset > here.end.value() && !is_whole) capped_.insert(here.id.topic);
-      return here.end == kNoOffset;
+      const Offset end = here.range.end;
+      const bool is_whole = here.source_end != kNoOffset && here.source_end <= end;
+      if (entry.second.offset > end.value() && !is_whole) capped_.insert(here.id.topic);
+      return end == kNoOffset;
     });
     if (group.offsets.empty()) continue;
     group.is_share ? commit_share(name, group) : commit(name, group);
@@ -174,34 +186,39 @@ void GroupSync::commit(const std::string& name, const Group& group) {
 }
 
 void GroupSync::commit_changes(const std::string& name, const group::FetchOffsetsAnswer& local) {
-  if (local.error != ErrorCode::kNone) return count(name, local.error);
+  if (local.error != ErrorCode::kNone) return count(name, local.error, topics_of(groups_.at(name)));
   group::CommitOffsetsCommand command;
   command.group = name;
   command.user = "mirror " + context_.link.name;
+  std::vector<Uuid> ids;  // in the order of the command
   bool is_ahead = false;
   auto known = local.topics.begin();  // in the order of the request
   for (const auto& [place, source] : groups_.at(name).offsets) {
     const Copy& copy = copies_.at(place);
     const group::FetchedTopic& topic = *known++;
     const group::FetchedOffset& here = topic.partitions.front();
-    if (auto offset = offset_to_commit(source, here, copy.end, copy.first_epoch)) {
+    if (auto offset = offset_to_commit(source, here, copy.range, renew_before_ms_)) {
+      ids.push_back(copy.id.topic);
       command.topics.push_back({topic.topic, {*std::move(offset)}, copy.id.topic});
     } else {
-      is_ahead |= is_local_progress(here, copy.first_epoch);
+      is_ahead |= is_local_progress(here, copy.range.first_epoch);
     }
   }
   if (command.topics.empty()) {
-    return count(name, is_ahead ? ErrorCode::kNonEmptyGroup : ErrorCode::kNone);
+    return count(name, is_ahead ? ErrorCode::kNonEmptyGroup : ErrorCode::kNone, {});
   }
   // The coordinator refuses this while the group has members.
   context_.broker.services.groups.call(
       std::move(command), context_.loop,
-      awaited([this, name](const group::CommitOffsetsAnswer& answer) {
+      awaited([this, name, ids = std::move(ids)](const group::CommitOffsetsAnswer& answer) {
         ErrorCode error = ErrorCode::kNone;
-        for (const group::TopicErrors& topic : answer.topics) {
-          if (error == ErrorCode::kNone) error = topic.partitions.front().error;
+        std::set<Uuid> refused;
+        for (size_t i = 0; i < answer.topics.size(); ++i) {
+          if (answer.topics[i].partitions.front().error == ErrorCode::kNone) continue;
+          error = answer.topics[i].partitions.front().error;
+          refused.insert(ids.at(i));
         }
-        count(name, error);
+        count(name, error, refused);
       }));
 }
 
@@ -209,9 +226,10 @@ void GroupSync::commit_share(const std::string& name, const Group& group) {
   std::vector<share::NewStart> starts;
   for (const auto& [place, source] : group.offsets) {
     const Copy& copy = copies_.at(place);
-    starts.push_back({copy.id, std::min(Offset{source.offset}, copy.end)});
+    starts.push_back({copy.id, std::min(Offset{source.offset}, copy.range.end)});
   }
-  auto counted = awaited([this, name](ErrorCode error) { count(name, error); });
+  auto counted =
+      awaited([this, name](ErrorCode error) { count(name, error, topics_of(groups_.at(name))); });
   Executor& io = context_.broker.io_loop;
   io.post([&services = context_.broker.services, &io, &loop = context_.loop, name,
            starts = std::move(starts), counted = std::move(counted)]() mutable {

@@ -88,6 +88,7 @@ void Runner::raise_conditions(const proto::MirrorReport& report, const CopyTotal
   std::string problem;
   for (const std::string& one :
        {report.problem(), totals.first_problem, discovery.problem(), report.offsets().problem(),
+        report.offsets().problems().empty() ? "" : report.offsets().problems(0).text(),
         discovery.skipped().empty() ? "" : discovery.skipped(0),
         discovery.pending().empty() ? "" : discovery.pending(0) + " differs from the source's"}) {
     if (problem.empty() && context_.source != nullptr) problem = one;

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <set>
 
+#include "metadata/schema_settings.h"
+
 namespace barnabas::controller {
 namespace {
 
@@ -12,12 +14,14 @@ constexpr int kMaxMirrorProblems = 100;
 
 class ProgressSum {
  public:
-  void add(const proto::MirroredPartition& partition, double gain) {
+  // `is_paused`: the source's end is as it was last seen.
+  void add(const proto::MirroredPartition& partition, double gain, bool is_paused) {
     sum_.set_partitions(sum_.partitions() + 1);
     if (!partition.cause().empty()) sum_.set_stopped(sum_.stopped() + 1);
     sum_.set_lag_ms(std::max(sum_.lag_ms(), partition.lag_ms()));
     lacks_time_ |= partition.lag_ms() < 0;
-    if (partition.source_end() < 0) return sum_.set_unknown(sum_.unknown() + 1);
+    if (partition.source_end() < 0 || is_paused) sum_.set_unknown(sum_.unknown() + 1);
+    if (partition.source_end() < 0) return;
     sum_.set_lag_records(sum_.lag_records() +
                          std::max<int64_t>(partition.source_end() - partition.end(), 0));
     gain_ += gain;
@@ -59,12 +63,29 @@ class MirrorDescriber {
       if (request.topics() || request.partitions()) *view_.add_topics() = std::move(described);
     }
     *view_.mutable_progress() = all_.result();
+    if (skipped_ > 0) {
+      view_.add_warnings(absl::StrCat("the source deleted ", skipped_,
+                                      " records before the first copy reached them, such as in ",
+                                      first_skipped_));
+    }
+    const metadata::TopicImage* schemas = image.topic_by_name(metadata::kSchemasTopic);
+    if (schemas != nullptr && view_.mirrored_topics() > 0) {
+      const metadata::Mirror& mirror = schemas->partitions[0].mirror;
+      if (mirror && mirror->id == link_.id && mirror->is_promoted()) {
+        view_.add_warnings(kEarlySchemasWarning);
+      }
+    }
   }
 
  private:
   void add_problem(const std::string& subject, const std::string& problem) {
     if (problem.empty() || view_.problems_size() >= kMaxMirrorProblems) return;
     view_.add_problems(subject.empty() ? problem : absl::StrCat(subject, ": ", problem));
+  }
+
+  void note_skipped(const metadata::TopicImage& topic, int32_t index, int64_t records) {
+    if (skipped_ == 0 && records > 0) first_skipped_ = absl::StrCat(topic.name, "-", index);
+    skipped_ += records;
   }
 
   void describe_settings() {
@@ -92,6 +113,9 @@ class MirrorDescriber {
       add_problem(who, report->problem());
       if (report->problem().empty()) {
         add_problem(who, report->offsets().problem());
+        std::set<std::string> of_topics;
+        for (const auto& note : report->offsets().problems()) of_topics.insert(note.text());
+        for (const std::string& problem : of_topics) add_problem(who, problem);
         add_problem(who, report->discovery().problem());
       }
       for (const std::string& skipped : report->discovery().skipped()) add_problem("", skipped);
@@ -125,8 +149,10 @@ class MirrorDescriber {
       partition.set_index(index);
       if (state.is_mirrored()) {
         const double gain = reports_.is_current(row, state) ? row->reported.gain() : 0;
-        sum.add(partition, gain);
-        all_.add(partition, gain);
+        const bool is_paused = link_.state == metadata::MirrorLink::State::kPaused;
+        sum.add(partition, gain, is_paused);
+        all_.add(partition, gain, is_paused);
+        note_skipped(topic, index, partition.skipped_records());
         const std::string& cause = partition.cause();
         add_problem(absl::StrCat(topic.name, "-", index, cause.empty() ? "" : " stopped, ", cause),
                     partition.problem());
@@ -144,6 +170,7 @@ class MirrorDescriber {
     out.set_end(row == nullptr ? -1 : row->reported.end());
     out.set_source_end(row == nullptr ? -1 : row->reported.source_end());
     out.set_lag_ms(row == nullptr ? -1 : row->reported.lag_ms());
+    out.set_skipped_records(mirror.skipped);
     if (mirror.is_promoted()) {
       out.set_state("promoted");
       out.set_end(mirror.copied_end.value());
@@ -173,6 +200,8 @@ class MirrorDescriber {
   const MirrorReports& reports_;
   proto::MirrorView& view_;
   ProgressSum all_;
+  int64_t skipped_ = 0;
+  std::string first_skipped_;
 };
 
 }  // namespace

@@ -6,6 +6,10 @@
 
 namespace barnabas::controller {
 
+inline constexpr char kEarlySchemasWarning[] =
+    "_schemas is promoted before other topics, so schemas that are registered in the source from "
+    "now on do not arrive. Import them before you promote the topics that use them";
+
 proto::DescribeMirrorsAnswer describe_mirrors(const metadata::Image& image,
                                               const proto::DescribeMirrorsRequest& request,
                                               const MirrorReports& reports);

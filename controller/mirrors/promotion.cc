@@ -3,10 +3,14 @@
 #include <absl/algorithm/container.h>
 #include <absl/strings/str_cat.h>
 
+#include <map>
 #include <set>
 
 #include "common/probe.h"
 #include "common/topic_names.h"
+#include "controller/mirrors/describe.h"
+#include "metadata/feature_levels.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::controller {
 namespace {
@@ -70,12 +74,24 @@ bool promote_topics(const metadata::Image& image, Chosen& chosen, const Limits& 
   return true;
 }
 
+// Call it before the decision is applied.
+template <class Answer>
+void warn_of_early_schemas(const metadata::Image& image, const Chosen& chosen, Answer& answer) {
+  const TopicImage* schemas = image.topic_by_name(metadata::kSchemasTopic);
+  if (chosen.is_whole || absl::c_count(chosen.topics, schemas) == 0) return;
+  const auto mirrored = absl::c_count_if(metadata::topics_of(image, chosen.link),
+                                         [](const TopicImage* one) { return one->is_mirrored(); });
+  if (mirrored > std::ssize(chosen.topics)) answer.add_warnings(kEarlySchemasWarning);
+}
+
 // Finds what a promotion waits for, or why it cannot happen.
 class Readiness {
  public:
   Readiness(const metadata::Image& image, const Chosen& chosen, const MirrorReports& reports,
             proto::PromoteMirrorAnswer& answer)
-      : image_(image), chosen_(chosen), reports_(reports), answer_(answer) {}
+      : image_(image), chosen_(chosen), reports_(reports), answer_(answer) {
+    for (const TopicImage* topic : chosen.topics) names_[topic->id.bytes()] = topic->name;
+  }
 
   Failure check() {
     bool is_discovered = false;
@@ -109,19 +125,27 @@ class Readiness {
     waits_ = true;
     note(std::move(why));
   }
-  template <class Matches>
-  bool is_chosen(Matches matches) const {
-    return absl::c_any_of(chosen_.topics, [&](const TopicImage* topic) { return matches(*topic); });
+  bool is_chosen(const std::string& name) const {
+    const TopicImage* topic = image_.topic_by_name(name);
+    return topic != nullptr && names_.contains(topic->id.bytes());
+  }
+  void add_active_group(const std::string& group) {
+    if (answer_.active_groups_size() < kMaxListed &&
+        absl::c_count(answer_.active_groups(), group) == 0) {
+      answer_.add_active_groups(group);
+    }
   }
 
   void check_partition(const TopicImage& topic, size_t index) {
     const metadata::PartitionImage& state = topic.partitions[index];
     const auto place = [&] { return absl::StrCat(topic.name, "-", index); };
     if (state.mirror->is_stopped()) {
+      const char* const advice = state.mirror->stop_cause == metadata::kSourceOvertook
+                                     ? "To accept that loss: barnabas mirror resume --skip-deleted"
+                                     : "Only a failover accepts an incomplete copy.";
       failure_ = {ErrorCode::kPolicyViolation,
                   absl::StrCat(place(), " has stopped (", state.mirror->stop_cause,
-                               "): ", state.mirror->stop_detail,
-                               ". Only a failover accepts an incomplete copy.")};
+                               "): ", state.mirror->stop_detail, ". ", advice)};
       return;
     }
     const MirrorReports::Row* row =
@@ -138,8 +162,8 @@ class Readiness {
     if (!discovery.problem().empty()) wait(discovery.problem());
     if (discovery.more_pending()) wait("many topics differ from the source's");
     for (const std::string& name : discovery.pending()) {
-      if (chosen_.is_whole || is_chosen([&](const TopicImage& one) { return one.name == name; })) {
-        wait(absl::StrCat(name, ": it lacks partitions or settings of the source"));
+      if (chosen_.is_whole || is_chosen(name)) {
+        wait(absl::StrCat(name, ": its partitions, settings or ACLs differ from the source's"));
       }
     }
     if (!chosen_.is_whole || discovery.skipped().empty()) return;
@@ -155,13 +179,19 @@ class Readiness {
       return wait(who + " copies the group offsets");
     }
     if (!offsets.problem().empty()) wait(absl::StrCat(who, ": ", offsets.problem()));
+    // S112: only the chosen topics count.
+    std::map<std::string, std::string> problems;
+    for (const auto& note : offsets.problems()) problems[note.topic_id()] = note.text();
     for (const std::string& id : offsets.capped()) {
-      if (!is_chosen([&](const TopicImage& one) { return one.id.view() == id; })) continue;
-      wait(absl::StrCat(image_.topic(metadata::uuid_of(id))->name,
-                        ": a group's offset in the source is beyond the end of the copy"));
+      if (!names_.contains(id)) continue;
+      problems.try_emplace(id, "a group's offset in the source is beyond the end of the copy");
+      wait(absl::StrCat(names_.at(id), ": ", problems.at(id)));
     }
-    for (const std::string& group : offsets.active_groups()) {
-      if (answer_.active_groups_size() < kMaxListed) answer_.add_active_groups(group);
+    if (chosen_.is_whole || !metadata::is_finalized(image_, metadata::Level::kGradualMigration)) {
+      for (const std::string& group : offsets.active_groups()) add_active_group(group);
+    }
+    for (const auto& note : offsets.active()) {
+      if (names_.contains(note.topic_id())) add_active_group(note.text());
     }
   }
 
@@ -169,6 +199,7 @@ class Readiness {
   const Chosen& chosen_;
   const MirrorReports& reports_;
   proto::PromoteMirrorAnswer& answer_;
+  std::map<std::string, std::string> names_;  // of the chosen topics, by id
   Failure failure_;
   bool waits_ = false;
 };
@@ -188,12 +219,13 @@ DecidedOrRefused<proto::PromoteMirrorAnswer> decide_promotion(
   } else if (link.state == MirrorLink::State::kPaused) {
     out.failure = {ErrorCode::kPolicyViolation,
                    absl::StrCat("Mirror '", link.name, "' is paused. Resume it first.")};
-  } else if (request.promotion() == 0) {
+  } else if (request.promotion() == 0 ||
+             (!chosen.is_whole && link.promotion < request.promotion())) {
     link.promotion = next.value();
     store_mirror(image, link, out.decision);
     out.answer.set_promotion(link.promotion);
     out.answer.add_waiting_for("the brokers check the source");
-  } else if (request.promotion() != link.promotion) {
+  } else if (chosen.is_whole && request.promotion() != link.promotion) {
     out.failure = {ErrorCode::kInvalidUpdateVersion,
                    "Another change of the mirror has ended this promotion. Begin it again."};
   } else {
@@ -203,6 +235,7 @@ DecidedOrRefused<proto::PromoteMirrorAnswer> decide_promotion(
     if (out.failure.failed() || readiness.waits()) return out;
     out.answer.set_done(promote_topics(image, chosen, limits, out.decision));
     out.answer.set_topics(static_cast<int32_t>(chosen.topics.size()));
+    warn_of_early_schemas(image, chosen, out.answer);
   }
   return out;
 }
@@ -217,6 +250,7 @@ DecidedOrRefused<proto::FailoverMirrorAnswer> decide_failover(
   proto::FailoverMirrorAnswer& answer = out.answer;
   answer.set_done(promote_topics(image, chosen, limits, out.decision));
   answer.set_topics(static_cast<int32_t>(chosen.topics.size()));
+  warn_of_early_schemas(image, chosen, answer);
   for (const TopicImage* topic : chosen.topics) {
     for (int32_t i = 0; i < std::ssize(topic->partitions); ++i) {
       const MirrorReports::Row* row = reports.row(chosen.link, {topic->id, PartitionIndex{i}});

@@ -9,6 +9,7 @@ namespace barnabas::controller {
 
 // The first request commits `next`, its own index, as the mirror's promotion. Brokers then check
 // the source, and a later request promotes once all their reports name that promotion (S62).
+// Requests for named topics share the latest promotion, and begin another if it has ended.
 DecidedOrRefused<proto::PromoteMirrorAnswer> decide_promotion(
     const metadata::Image& image, const proto::PromoteMirrorRequest& request,
     const MirrorReports& reports, LogIndex next, const Limits& limits);

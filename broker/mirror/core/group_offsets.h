@@ -23,16 +23,26 @@ inline bool has_passed_locally(const group::FetchedOffset& local, int64_t offset
   return is_local_progress(local, first_epoch) && local.offset >= offset;
 }
 
-// `end` is the high watermark of the copy. nullopt: the local offset stays.
+struct CopiedRange {
+  Offset start{0};
+  Offset end = kNoOffset;  // the high watermark
+  LeaderEpoch first_epoch{0};
+};
+
+// nullopt: the local offset stays. An equal one is committed again if it dates from before
+// `renew_before_ms`, so that it does not expire (S110).
 inline std::optional<group::OffsetToCommit> offset_to_commit(const group::FetchedOffset& source,
                                                              const group::FetchedOffset& local,
-                                                             Offset end, LeaderEpoch first_epoch) {
-  int64_t offset = std::min(source.offset, end.value());
+                                                             const CopiedRange& range,
+                                                             int64_t renew_before_ms) {
+  int64_t offset = std::min(std::max(source.offset, range.start.value()), range.end.value());
   INJECTED_BUG("mirror: copies an offset beyond the copy", offset = source.offset);
-  if (local.is_copied && local.offset == offset && local.metadata == source.metadata) {
+  if (local.is_copied && local.offset == offset && local.metadata == source.metadata &&
+      local.commit_timestamp_ms >= renew_before_ms) {
     return std::nullopt;
   }
-  if (has_passed_locally(local, offset, first_epoch)) return std::nullopt;
+  if (has_passed_locally(local, std::min(source.offset, offset), range.first_epoch))
+    return std::nullopt;
   group::OffsetToCommit copy{source.partition, offset, group::kCopiedOffsetEpoch, source.metadata};
   INJECTED_BUG("mirror: copies the leader epoch of an offset",
                copy.leader_epoch = source.leader_epoch);
