@@ -28,7 +28,11 @@ struct MirrorLink {
   int64_t throttle = 0;
   std::string cluster_id{};  // of the source; empty: no broker has reached it yet
   State state = State::kRunning;
-  int64_t promotion = 0;  // the index at which the promotion under way began; 0: none is
+  int64_t promotion = 0;     // the index at which the promotion under way began; 0: none is
+  bool awaits_acls = false;  // it is reversed, and has not followed the source's ACLs yet
+
+  // S113: a revoked Allow would expose the new records.
+  bool holds_records() const { return acls && awaits_acls; }
 
   friend bool operator==(const MirrorLink&, const MirrorLink&) = default;
 };

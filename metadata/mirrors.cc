@@ -71,6 +71,7 @@ ConfigMap values_of(const MirrorLink& link) {
                       {"state", name_of(link.state)},
                       {"promotion", absl::StrCat(link.promotion)}};
   for (const auto& [key, field] : kMirrorTexts) values[key] = link.*field;
+  if (link.awaits_acls) values["awaits_acls"] = "true";
   return values;
 }
 
@@ -85,6 +86,7 @@ MirrorLink parse_mirror(const std::string& name, const ConfigMap& values) {
   link.replication_factor = stored.number<int32_t>("replication_factor");
   link.throttle = stored.number<int64_t>("throttle");
   link.promotion = stored.number<int64_t>("promotion");
+  link.awaits_acls = values.contains("awaits_acls");
   link.state = static_cast<State>(stored.one_of("state", kMirrorStateNames));
   stored.log_unreadable("mirror " + name);
   if (!stored.is_readable() && link.state == State::kRunning) link.state = State::kPaused;
@@ -164,6 +166,15 @@ absl::Status check_mirror(const MirrorLink& link) {
   return absl::OkStatus();
 }
 
+bool covers_a_topic(const acl::Acl& acl, const std::set<std::string>& topics) {
+  if (acl.resource != acl::Resource::kTopic || topics.empty()) return false;
+  if (acl.pattern == acl::Pattern::kLiteral) {
+    return acl.name == acl::kWildcard || topics.contains(acl.name);
+  }
+  const auto next = topics.lower_bound(acl.name);
+  return next != topics.end() && next->starts_with(acl.name);
+}
+
 MirrorSelection::MirrorSelection(const MirrorLink& link)
     : prefix_(link.prefix),
       topics_(compile_pattern(link.topics)),
@@ -188,11 +199,8 @@ std::optional<acl::Acl> MirrorSelection::copy_of(acl::Acl acl,
     return !is_one_name || has_group(acl.name) ? std::optional(acl) : std::nullopt;
   }
   if (acl.resource != acl::Resource::kTopic) return std::nullopt;
-  const auto next = mirrored.lower_bound(is_wildcard ? "" : acl.name);
-  const bool covers_a_topic =
-      next != mirrored.end() &&
-      (is_one_name ? *next == acl.name : is_wildcard || next->starts_with(acl.name));
-  if (!covers_a_topic && (topics_ != nullptr || exclude_ != nullptr)) return std::nullopt;
+  if (!covers_a_topic(acl, mirrored) && (topics_ != nullptr || exclude_ != nullptr))
+    return std::nullopt;
   if (prefix_.empty()) return acl;
   if (is_wildcard) acl.pattern = acl::Pattern::kPrefixed;
   acl.name = is_wildcard ? prefix_ : prefix_ + acl.name;

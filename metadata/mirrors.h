@@ -42,6 +42,9 @@ int64_t coordinator_epochs(const Image& image);
 absl::Status check_mirror(const MirrorLink& link);
 absl::StatusOr<std::vector<Endpoint>> parse_bootstrap(std::string_view text);
 
+// Whether it is an ACL of topics that applies to one of these.
+bool covers_a_topic(const acl::Acl& acl, const std::set<std::string>& topics);
+
 // The parts of the source that a mirror copies. Names are the source's.
 class MirrorSelection {
  public:
@@ -61,7 +64,7 @@ class MirrorSelection {
 absl::Span<const std::string_view> mirrored_keys();
 bool is_mirrored_key(std::string_view key);
 
-// The keys of a mirror's kMirrorAcls resource are the ACLs that it has created.
+// The keys of a mirror's kMirrorAcls resource are the ACLs that it has created or adopted.
 std::string owned_acl_key(const acl::Acl& acl);
 // Skips unreadable keys, so the mirror never deletes those ACLs.
 std::set<acl::Acl> parse_owned_acls(const std::string& mirror, const ConfigMap& values);

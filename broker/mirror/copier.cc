@@ -96,7 +96,7 @@ void Copier::promotion_begins() {
 
 std::optional<Ask> Copier::ask(const TopicPartition& id) {
   std::optional<Led> at = led(id);
-  if (!at.has_value()) return std::nullopt;
+  if (!at.has_value() || context_.link.holds_records()) return std::nullopt;
   return at->copied.copy.ask(at->position, context_.loop.now());
 }
 

@@ -5,8 +5,10 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
+#include "broker/mirror/core/kept_acls.h"
 #include "common/crc32c.h"
 #include "common/escape.h"
 #include "common/utf8.h"
@@ -226,6 +228,13 @@ void Discovery::describe_acls() {
       {1, 3}, make,
       [this](const absl::Status& status, const kafka::DescribeAclsResponse& response) {
         if (!status.ok()) return finish(std::string(status.message()));
+        // A source that does not enforce ACLs has revoked none.
+        if (context_.link.awaits_acls &&
+            response.error_code == static_cast<int16_t>(kafka::ErrorCode::kSecurityDisabled)) {
+          context_.with_image([&](const metadata::Image& image) {
+            propose_acls(image.mirror_acls(context_.link.name));
+          });
+        }
         if (response.error_code != 0) return finish("ACLs: " + responds(response.error_code));
         compare_acls(response);
       });
@@ -236,11 +245,14 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   std::set<std::string> mirrored, own, promoted;
   std::set<acl::Acl> wanted, owned;
   std::shared_ptr<const acl::AclSet> existing;
+  std::set<std::string> copies;  // not promoted
+  bool is_reversed = false;
   context_.with_image([&](const metadata::Image& image) {
     for (const metadata::TopicImage* topic : metadata::topics_of(image, context_.link)) {
       mirrored.insert(topic->name.substr(context_.link.prefix.size()));
       own.insert(topic->name);
-      if (!topic->is_mirrored()) promoted.insert(topic->name);
+      (topic->is_mirrored() ? copies : promoted).insert(topic->name);
+      is_reversed |= topic->partitions[0].mirror->first_epoch > LeaderEpoch{0};
     }
     owned = image.mirror_acls(context_.link.name);
     existing = image.acls();
@@ -280,19 +292,37 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   if (wanted.size() > metadata::kMaxMirroredAcls) {
     return finish(absl::StrCat("ACLs: a mirror copies at most ", metadata::kMaxMirroredAcls));
   }
-  if (!std::ranges::includes(wanted, owned) ||
-      !std::ranges::all_of(wanted, [&](const acl::Acl& acl) { return existing->contains(acl); })) {
-    add_pending("(the ACLs)", /*is_copy=*/false);
-    auto& entries = *change_.mutable_acls()->mutable_wanted();
-    for (const acl::Acl& acl : wanted) acl::write_fields(acl, *entries.Add());
+  std::vector<acl::Acl> differing;
+  std::ranges::set_difference(owned, wanted, std::back_inserter(differing));
+  std::ranges::copy_if(wanted, std::back_inserter(differing),
+                       [&](const acl::Acl& acl) { return !existing->contains(acl); });
+  if (!differing.empty() || context_.link.awaits_acls) propose_acls(wanted);
+  if (is_reversed && context_.is_finalized(metadata::Level::kGradualMigration)) {
+    wanted.merge(owned);
+    next_.set_acl_warning(describe_kept_allows(*existing, wanted, selection, copies));
+  }
+  // A topic's own ACLs no longer follow once it is promoted.
+  for (const acl::Acl& acl : differing) {
+    if (acl.resource == acl::Resource::kTopic && acl.pattern == acl::Pattern::kLiteral &&
+        copies.erase(acl.name) > 0) {
+      add_pending(acl.name, /*is_copy=*/true);
+    }
   }
   finish("");
+}
+
+void Discovery::propose_acls(const std::set<acl::Acl>& wanted) {
+  add_pending("(the ACLs)", /*is_copy=*/false);
+  auto& entries = *change_.mutable_acls()->mutable_wanted();
+  for (const acl::Acl& acl : wanted) acl::write_fields(acl, *entries.Add());
 }
 
 void Discovery::finish(const std::string& problem) {
   if (!change_.topics().empty() || change_.has_acls()) context_.send(std::move(change_));
   found_.clear();
-  next_.set_problem(readable_utf8(problem));
+  const bool holds_records = !problem.empty() && context_.link.holds_records();
+  next_.set_problem(readable_utf8(problem) +
+                    (holds_records ? "; records are copied only after the ACLs" : ""));
   report_ = next_;
   rounds_.end(problem.empty() && next_.pending().empty(), context_.loop.now());
 }

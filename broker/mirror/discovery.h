@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "broker/mirror/context.h"
@@ -51,6 +52,7 @@ class Discovery {
                const std::string& name, const Found& found);
   void describe_acls();
   void compare_acls(const kafka::DescribeAclsResponse& response);
+  void propose_acls(const std::set<acl::Acl>& wanted);
   void skip(const std::string& topic, const std::string& why);
   // `is_copy`: a promotion may name it.
   void add_pending(const std::string& name, bool is_copy);

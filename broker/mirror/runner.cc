@@ -19,8 +19,8 @@ Runner::Runner(const BrokerParts& broker, Executor& loop, Conditions& conditions
 }
 
 Runner::~Runner() {
-  for (const Condition condition :
-       {Condition::kMirrorFailing, Condition::kMirrorStopped, Condition::kMirrorUnverified}) {
+  for (const Condition condition : {Condition::kMirrorFailing, Condition::kMirrorStopped,
+                                    Condition::kMirrorUnverified, Condition::kMirrorAclsDiffer}) {
     conditions_.set(condition, context_.link.name, "");
   }
 }
@@ -103,6 +103,7 @@ void Runner::raise_conditions(const proto::MirrorReport& report, const CopyTotal
         totals.stopped > 1 ? absl::StrCat(totals.first_stop, " and ", totals.stopped - 1, " more")
                            : totals.first_stop);
   raise(Condition::kMirrorUnverified, report.warning());
+  raise(Condition::kMirrorAclsDiffer, discovery.acl_warning());
 }
 
 }  // namespace barnabas::mirror

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "common/probe.h"
 #include "controller/decide/topics/configs.h"
@@ -75,7 +76,7 @@ class MirrorChanger {
     adopt(std::move(configured.decision), configured.answer.resources());
   }
 
-  // S61: only the ACLs that this mirror has created are deleted.
+  // S61: only the ACLs that this mirror has created or adopted are deleted.
   void follow_acls(const proto::ChangeMirror::Acls& asked) {
     if (!link_.acls) return;
     const std::shared_ptr<const acl::AclSet> existing = image_.acls();
@@ -109,6 +110,7 @@ class MirrorChanger {
       write_fields(acl, record);
       record.set_removed(true);
     }
+    if (std::exchange(link_.awaits_acls, false)) store_mirror(image_, link_, out_.decision);
   }
 
  private:

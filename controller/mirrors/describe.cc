@@ -119,7 +119,7 @@ class MirrorDescriber {
         add_problem(who, report->discovery().problem());
       }
       for (const std::string& skipped : report->discovery().skipped()) add_problem("", skipped);
-      if (!report->warning().empty()) warnings.insert(report->warning());
+      warnings.insert({report->warning(), report->discovery().acl_warning()});
       if (report->has_discovery() && report->discovery().pending().empty() &&
           report->discovery().problem().empty()) {
         view_.set_discovered(true);
@@ -129,6 +129,7 @@ class MirrorDescriber {
       view_.set_local_groups(view_.local_groups() + report->offsets().local_groups());
     }
     for (const std::string& refusal : reports_.refusals(link_)) add_problem("", refusal);
+    warnings.erase("");
     for (const std::string& warning : warnings) view_.add_warnings(warning);
   }
 

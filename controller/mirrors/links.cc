@@ -4,9 +4,11 @@
 
 #include <set>
 
+#include "common/probe.h"
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/default_layers.h"
 #include "metadata/feature_levels.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 namespace {
@@ -30,6 +32,36 @@ void disown_acls(const Image& image, const std::string& name, proto::Decision& d
   for (const auto& [key, unused] :
        metadata::configs_of(image.all_configs(), metadata::ResourceType::kMirrorAcls, name)) {
     add_config(decision, proto::RESOURCE_MIRROR_ACLS, name, key);
+  }
+}
+
+// S113: the source has copied these ACLs from here, so one that it lacks was revoked there. A Deny
+// is never adopted, nor is an Allow that may serve this cluster's other topics.
+void adopt_acls(const Image& image, const MirrorLink& link, const std::set<Uuid>& reversed_ids,
+                proto::Decision& decision) {
+  INJECTED_BUG("mirror: a reversal keeps revoked ACLs", return);
+  std::set<std::string> reversed, others;
+  for (const auto& [name, id] : image.topics_by_name()) {
+    if (!is_internal_topic(name)) (reversed_ids.contains(id) ? reversed : others).insert(name);
+  }
+  const metadata::MirrorSelection selection(link);
+  const auto is_for_the_mirror = [&](const acl::Acl& acl) {
+    const bool is_one_name = acl.pattern == acl::Pattern::kLiteral && acl.name != acl::kWildcard;
+    if (acl.resource == acl::Resource::kTopic) {
+      // A topic that was deleted here is copied again.
+      return !metadata::covers_a_topic(acl, others) &&
+             (selection.copy_of(acl, reversed).has_value() ||
+              (is_one_name && selection.has_topic(acl.name)));
+    }
+    return selection.copy_of(acl, reversed).has_value() &&
+           (others.empty() ||
+            (acl.resource == acl::Resource::kGroup && is_one_name && !link.groups.empty()));
+  };
+  const std::shared_ptr<const acl::AclSet> existing = image.acls();
+  for (const acl::Acl* acl : existing->select({.effect = acl::Effect::kAllow})) {
+    if (!is_for_the_mirror(*acl)) continue;
+    add_config(decision, proto::RESOURCE_MIRROR_ACLS, link.name, metadata::owned_acl_key(*acl))
+        .set_value("");
   }
 }
 
@@ -131,18 +163,18 @@ ChangedMirror decide_create_mirror(const Image& image, const proto::CreateMirror
                                    const std::string& cluster_id, Random& random,
                                    const Limits& limits) {
   const proto::MirrorSettings& settings = request.settings();
-  const MirrorLink link{.name = request.name(),
-                        .id = Uuid::make(random),
-                        .bootstrap = settings.bootstrap(),
-                        .source_config = settings.source_config(),
-                        .topics = settings.topics(),
-                        .exclude = settings.exclude(),
-                        .groups = settings.groups(),
-                        .prefix = settings.prefix(),
-                        .acls = settings.acls(),
-                        .replication_factor = settings.replication_factor(),
-                        .throttle = settings.throttle(),
-                        .cluster_id = settings.source_cluster_id()};
+  MirrorLink link{.name = request.name(),
+                  .id = Uuid::make(random),
+                  .bootstrap = settings.bootstrap(),
+                  .source_config = settings.source_config(),
+                  .topics = settings.topics(),
+                  .exclude = settings.exclude(),
+                  .groups = settings.groups(),
+                  .prefix = settings.prefix(),
+                  .acls = settings.acls(),
+                  .replication_factor = settings.replication_factor(),
+                  .throttle = settings.throttle(),
+                  .cluster_id = settings.source_cluster_id()};
   ChangedMirror out;
   out.failure = check_new_mirror(image, link, !request.reversed().empty(), cluster_id);
   if (out.failure.failed()) return out;
@@ -162,6 +194,9 @@ ChangedMirror decide_create_mirror(const Image& image, const proto::CreateMirror
     }
   }
   disown_acls(image, link.name, out.decision);
+  link.awaits_acls = link.acls && !seen.empty() &&
+                     metadata::is_finalized(image, metadata::Level::kGradualMigration);
+  if (link.awaits_acls) adopt_acls(image, link, seen, out.decision);
   store_mirror(image, link, out.decision);
   if (request.validate_only()) out.decision.Clear();
   return out;

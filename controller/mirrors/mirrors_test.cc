@@ -10,6 +10,7 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/configs.h"
 #include "controller/mirrors/changes.h"
+#include "controller/mirrors/describe.h"
 #include "controller/mirrors/links.h"
 #include "controller/mirrors/promotion.h"
 #include "metadata/feature_levels.h"
@@ -245,6 +246,161 @@ TEST_F(MirrorsTest, AFailoverChangesWholeTopicsAndEndsTheirLeaderEpochs) {
   EXPECT_TRUE(second.answer.done());
   discover("later");
   EXPECT_EQ(cluster.image().topic_by_name("later"), nullptr);
+}
+
+class GradualMirrorsTest : public MirrorsTest {
+ protected:
+  GradualMirrorsTest() { finalize(metadata::Level::kGradualMigration); }
+
+  metadata::MirrorLink link() const { return metadata::find_mirror(cluster.image(), "m").value(); }
+  proto::FailoverMirrorAnswer fail_over(const std::vector<std::string>& topics) {
+    proto::FailoverMirrorRequest request;
+    request.set_name("m");
+    request.mutable_topics()->Add(topics.begin(), topics.end());
+    const auto decided = decide_failover(cluster.image(), request, reports, cluster.limits);
+    EXPECT_EQ(commit(decided), "");
+    return decided.answer;
+  }
+  proto::PromoteMirrorAnswer promote(const std::string& topic, int64_t promotion, int64_t index) {
+    proto::PromoteMirrorRequest request;
+    request.set_name("m");
+    request.add_topics(topic);
+    request.set_promotion(promotion);
+    const auto decided =
+        decide_promotion(cluster.image(), request, reports, LogIndex{index}, cluster.limits);
+    EXPECT_EQ(commit(decided), "");
+    return decided.answer;
+  }
+  // Broker 1 has checked these topics, and found nothing to wait for.
+  proto::MirrorReport clean_report(const std::vector<std::string>& topics) const {
+    proto::MirrorReport report;
+    report.set_name("m");
+    report.set_id(link().id.bytes());
+    report.set_promotion(link().promotion);
+    report.mutable_discovery()->set_promotion(link().promotion);
+    report.mutable_offsets()->set_promotion(link().promotion);
+    report.mutable_offsets()->set_coordinator_epochs(metadata::coordinator_epochs(cluster.image()));
+    for (const std::string& topic : topics) {
+      for (const int32_t index : {0, 1}) {
+        proto::MirrorReport::Partition& row = *report.add_partitions();
+        row.set_topic_id(cluster.id(topic).topic.bytes());
+        row.set_index(index);
+        row.set_leader_epoch(cluster.partition(topic, index).leader_epoch.value());
+      }
+    }
+    return report;
+  }
+  void propose(const std::string& topic, metadata::MirrorState next) {
+    proto::ChangeMirror command = stop_of(topic);
+    next.version = cluster.partition(topic).mirror->version;
+    *command.mutable_partitions(0)->mutable_next() = metadata::mirror_record(next);
+    change(command);
+  }
+  proto::MirrorView view() const {
+    return describe_mirrors(cluster.image(), {}, reports).mirrors(0);
+  }
+  // The promoted mirror is replaced by one that copies this cluster's own topic t.
+  void reverse(const std::vector<acl::Acl>& acls) {
+    fail_over({});
+    cluster.create("t", {{1}});
+    proto::Decision own;
+    for (const acl::Acl& one : acls) acl::write_fields(one, *own.add_records()->mutable_acl());
+    cluster.commit(own);
+    proto::CreateMirrorRequest request = settings("m");
+    request.mutable_settings()->set_source_cluster_id("source");
+    proto::ReversedTopic& topic = *request.add_reversed();
+    topic.set_id(cluster.id("t").topic.bytes());
+    topic.set_source_id(Uuid::make(cluster.random()).bytes());
+    topic.add_partitions();
+    EXPECT_EQ(create(request), "");
+  }
+  static std::vector<acl::Acl> acls_of_each_kind() {
+    std::vector<acl::Acl> acls;
+    for (const char* user : {"kept", "revoked", "wildcard", "group", "denied"}) {
+      acls.push_back(reads(std::string("User:") + user));
+    }
+    acls[2].name = "*";
+    acls[3].resource = acl::Resource::kGroup;
+    acls[4].effect = acl::Effect::kDeny;
+    return acls;
+  }
+};
+
+TEST_F(GradualMirrorsTest, S111_TheOriginMovesOnlyDuringTheFirstCopy) {
+  discover("t");
+  propose("t", {.origin = Offset{5}, .is_first_copy = true});
+  propose("t", {.origin = Offset{9}, .is_first_copy = true, .skipped = 4});
+  EXPECT_THAT(view().warnings(), ElementsAre(HasSubstr("deleted 4 records")));
+  propose("t", {.origin = Offset{9}});
+  propose("t", {.origin = Offset{20}, .is_first_copy = true, .skipped = 15});
+  EXPECT_EQ(cluster.partition("t").mirror->origin, Offset{9});
+  EXPECT_FALSE(cluster.partition("t").mirror->is_first_copy);
+}
+
+TEST_F(MirrorsTest, AnOlderLevelStoresNoFirstCopy) {
+  discover("t");
+  proto::ChangeMirror command = stop_of("t");
+  command.mutable_partitions(0)->mutable_next()->set_is_first_copy(true);
+  change(command);
+  EXPECT_TRUE(cluster.partition("t").mirror->is_stopped());
+  EXPECT_FALSE(cluster.partition("t").mirror->is_first_copy);
+}
+
+TEST_F(GradualMirrorsTest, S110_OnlyTheFirstLeaderAfterAPromotionSetsItsStartAndTime) {
+  discover("t");
+  fail_over({});
+  propose("t", {.copied_end = Offset{100}, .copied_start = Offset{40}, .promoted_ms = 7});
+  propose("t", {.copied_end = Offset{90}, .copied_start = Offset{80}, .promoted_ms = 9});
+  EXPECT_EQ(cluster.partition("t").mirror->copied_start, Offset{40});
+  EXPECT_EQ(cluster.partition("t").mirror->promoted_ms, 7);
+}
+
+TEST_F(GradualMirrorsTest, S112_APromotionWaitsOnlyForItsTopicsAndEndsNoOther) {
+  for (const char* topic : {"ready", "busy"}) discover(topic);
+  promote("ready", 0, 7);
+  promote("busy", 0, 8);
+  proto::MirrorReport report = clean_report({"ready", "busy"});
+  const std::string busy = cluster.id("busy").topic.bytes();
+  report.mutable_offsets()->add_capped(busy);
+  report.mutable_offsets()->add_active_groups("other");
+  for (auto* notes :
+       {report.mutable_offsets()->mutable_problems(), report.mutable_offsets()->mutable_active()}) {
+    notes->Add()->set_topic_id(busy);
+    notes->Mutable(0)->set_text("other");
+  }
+  reports.add(cluster.image(), BrokerId{1}, report);
+  const proto::PromoteMirrorAnswer waiting = promote("busy", 8, 9);
+  EXPECT_THAT(waiting.waiting_for(), ElementsAre("busy: other"));
+  EXPECT_THAT(waiting.active_groups(), ElementsAre("other"));
+  const proto::PromoteMirrorAnswer done = promote("ready", 7, 9);
+  EXPECT_TRUE(done.done());
+  EXPECT_THAT(done.active_groups(), ElementsAre());
+  EXPECT_EQ(promote("busy", 8, 10).promotion(), 10);
+}
+
+TEST_F(GradualMirrorsTest, PromotingTheSchemasBeforeOtherTopicsWarns) {
+  for (const char* topic : {"_schemas", "t"}) discover(topic);
+  EXPECT_THAT(fail_over({"_schemas"}).warnings(), ElementsAre(kEarlySchemasWarning));
+  EXPECT_THAT(view().warnings(), ElementsAre(kEarlySchemasWarning));
+  EXPECT_THAT(fail_over({"t"}).warnings(), ElementsAre());
+  EXPECT_THAT(view().warnings(), ElementsAre());
+}
+
+TEST_F(GradualMirrorsTest, S113_AReversalFollowsRevocationsAndKeepsDenials) {
+  reverse(acls_of_each_kind());
+  EXPECT_TRUE(link().holds_records());
+  want({reads("User:kept")});
+  EXPECT_THAT(readers(), ElementsAre("User:denied", "User:kept"));
+  EXPECT_FALSE(link().holds_records());
+  want({});
+  EXPECT_THAT(readers(), ElementsAre("User:denied"));
+}
+
+TEST_F(GradualMirrorsTest, S113_AReversalKeepsTheAllowsThatMayServeOtherTopics) {
+  cluster.create("local", {{1}});
+  reverse(acls_of_each_kind());
+  want({});
+  EXPECT_THAT(readers(), ElementsAre("User:denied", "User:group", "User:wildcard"));
 }
 
 }  // namespace

@@ -17,7 +17,11 @@ inline void store_mirror(const metadata::Image& image, const metadata::MirrorLin
                          proto::Decision& decision) {
   const metadata::ConfigMap& stored =
       metadata::configs_of(image.all_configs(), metadata::ResourceType::kMirror, link.name);
-  for (const auto& [key, value] : metadata::values_of(link)) {
+  const metadata::ConfigMap values = metadata::values_of(link);
+  for (const auto& [key, value] : stored) {
+    if (!values.contains(key)) add_config(decision, proto::RESOURCE_MIRROR, link.name, key);
+  }
+  for (const auto& [key, value] : values) {
     if (stored.contains(key) && stored.at(key) == value) continue;
     add_config(decision, proto::RESOURCE_MIRROR, link.name, key).set_value(value);
   }
