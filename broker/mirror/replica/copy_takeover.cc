@@ -83,9 +83,12 @@ std::optional<partition::ProduceResult> CopyTakeover::complete(bool for_write,
     }
   }
   // The first batch after the copy is always such a marker, so any local batch proves one.
-  if (markers.empty() && log().end() > Offset{0} && is_copied(advance(log().end(), int64_t{-1}))) {
+  // The registry needs one even after an empty copy, for the gap in its ids (S114).
+  const bool is_schemas = replica_.context().topic == metadata::kSchemasTopic;
+  if (markers.empty() &&
+      (log().end() > Offset{0} ? is_copied(advance(log().end(), int64_t{-1})) : is_schemas)) {
     // The registry appends only at the offset that it expects (S50).
-    if (!for_write && replica_.context().topic != metadata::kSchemasTopic) return std::nullopt;
+    if (!for_write && !is_schemas) return std::nullopt;
     add_marker(ProducerId{INT64_MAX}, ProducerEpoch{0});
   }
   if (!markers.empty()) {

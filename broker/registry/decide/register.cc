@@ -164,7 +164,7 @@ absl::StatusOr<Decision<Version>> add_next_version(const Environment& env, Loade
     version.id = holder->id;
     version.definition = holder->definition;
   } else {
-    const int32_t highest = store.context(context_of(version.subject)).highest_id;
+    const int32_t highest = store.last_id(context_of(version.subject));
     if (highest == kLastNumber) return over_limit("for an id", kLastNumber);
     version.id = highest + 1;
     version.definition.guid = compute_guid(version.definition);

@@ -138,6 +138,7 @@ void Follower::follow_image() {
     next = topic_state(image, parts_.listener, parts_.replication);
   });
   const TopicState before = std::exchange(topic_, std::move(next));
+  replayer_.set_original_offsets(topic_.is_copy);
   if (topic_.id != before.id) start_again(/*is_loss=*/before.exists());
   if (topic_.id == before.id && topic_.epoch == before.epoch &&
       topic_.leader_address == before.leader_address &&

@@ -6,6 +6,7 @@
 
 #include "common/status.h"
 #include "kafka/records/compression.h"
+#include "kafka/records/marker.h"
 #include "kafka/records/record.h"
 
 namespace barnabas::registry {
@@ -35,7 +36,13 @@ absl::Status Replayer::take(std::string_view batches,
 
 absl::Status Replayer::replay(const kafka::BatchView& batch) {
   if (!batch.crc_matches()) return absl::DataLossError("the checksum is wrong");
-  if (batch.control()) return absl::OkStatus();
+  if (batch.control()) {
+    if (const auto marker = kafka::read_marker(batch); marker && marker->ends_copy()) {
+      is_loading() ? loading_->end_copy(batch.max_timestamp())
+                   : served_.end_copy(batch.max_timestamp());
+    }
+    return absl::OkStatus();
+  }
   std::string inflated;
   if (batch.compressed()) {
     ASSIGN_OR_RETURN(inflated, kafka::decompress(batch.codec(), batch.payload()));
@@ -44,6 +51,9 @@ absl::Status Replayer::replay(const kafka::BatchView& batch) {
   while (const std::optional<kafka::RecordView> record = reader.next()) {
     if (record->offset < position_.next) continue;
     const std::string_view key = record->key.value_or("");
+    if (has_original_offsets_ && record->value && has_lost_a_race(key, record->offset.value())) {
+      continue;
+    }
     const absl::Status status =
         is_loading() ? loading_->replay(key, record->value) : served_.replay(key, record->value);
     if (status.ok() || !unreadable_.empty()) continue;

@@ -29,6 +29,9 @@ class Replayer {
 
   // `is_loss`: the log may no longer hold what was read from it.
   void start_again(bool is_loss);
+  // Whether the records have the offsets at which they were first appended. Only then can
+  // Redpanda's void records be told from those that a tool has copied to other offsets.
+  void set_original_offsets(bool has_them) { has_original_offsets_ = has_them; }
   // `seen` gets each new batch. After an error, the position is at the batch that is damaged.
   absl::Status take(std::string_view batches,
                     absl::FunctionRef<void(const kafka::BatchView&)> seen);
@@ -49,6 +52,7 @@ class Replayer {
   std::optional<Store> loading_ = Store();
   Position position_;
   LeaderEpoch last_epoch_ = kNoLeaderEpoch;
+  bool has_original_offsets_ = false;
   std::string unreadable_;
   LostSchemas lost_;
   Position checked_for_lost_;

@@ -5,6 +5,7 @@
 
 #include "broker/registry/log/turns.h"
 #include "kafka/records/builder.h"
+#include "kafka/records/marker.h"
 
 namespace barnabas::registry {
 namespace {
@@ -79,6 +80,35 @@ TEST_F(ReplayerTest, AnIdIsLostUntilItHasItsOwnTextAgain) {
   ASSERT_TRUE(take(batch_at(2, {version_with_id(2)})).ok());
   replayer.reached_end(Offset{3});
   EXPECT_EQ(replayer.lost(), "");
+}
+
+TEST_F(ReplayerTest, S114_OnlyTheMarkerThatEndsACopyLeavesAGap) {
+  for (const int32_t coordinator_epoch : {5, kafka::kEndOfCopy}) {
+    replayer.start_again(/*is_loss=*/false);
+    ASSERT_TRUE(
+        take(kafka::marker_batch({ProducerId{1}, ProducerEpoch{0}, false, coordinator_epoch}, 0))
+            .ok());
+    replayer.reached_end(Offset{1});
+    EXPECT_EQ(served.here().last_id("."), coordinator_epoch == 5 ? 0 : Store::kIdGap);
+  }
+}
+
+TEST_F(ReplayerTest, ARecordThatLostARaceInRedpandaIsVoidOnlyAtItsOriginalOffset) {
+  const auto of_node = [](int node, const std::string& text) {
+    Record record = version_with_id(1, text);
+    record.key.insert(1, R"("seq":0,"node":)" + std::to_string(node) + ",");
+    return record;
+  };
+  const Record winner = of_node(0, "\"int\"");
+  for (const bool is_original : {false, true}) {
+    replayer.set_original_offsets(is_original);
+    replayer.start_again(/*is_loss=*/false);
+    ASSERT_TRUE(take(batch_at(0, {winner, of_node(1, "\"long\"")})).ok());
+    replayer.reached_end(Offset{2});
+    EXPECT_EQ(*served.here().find("s", 1)->definition.text, is_original ? "\"int\"" : "\"long\"");
+  }
+  ASSERT_TRUE(take(batch_at(2, {{winner.key, std::nullopt}})).ok());
+  EXPECT_EQ(versions(), 0U);
 }
 
 TEST(Turns, BrokersAppendInOrderAndASilentOneLosesItsPlace) {

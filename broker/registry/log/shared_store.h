@@ -25,6 +25,10 @@ class SharedStore {
     const std::unique_lock lock(mutex_);
     return store_.replay(key, value);
   }
+  void end_copy(int64_t timestamp_ms) {
+    const std::unique_lock lock(mutex_);
+    store_.end_copy(timestamp_ms);
+  }
   // Returns the previous state.
   Store replace(Store store) {
     const std::unique_lock lock(mutex_);

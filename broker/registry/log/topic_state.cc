@@ -64,6 +64,7 @@ TopicState topic_state(const metadata::Image& image, const std::string& listener
       std::chrono::milliseconds(std::min<int64_t>(settings.delete_retention_ms, INT32_MAX));
   state.unfit = why_unfit(*topic, settings, state.owner);
   state.is_mirrored = partition.is_mirrored();
+  state.is_copy = static_cast<bool>(partition.mirror);
   if (state.is_mirrored) {
     state.unfit = absl::StrCat(kSchemasTopic, ": ", metadata::why_read_only(*partition.mirror));
   }

@@ -23,7 +23,8 @@ struct TopicState {
   Duration tombstone_life = Duration::max();
   std::string unfit;  // why nothing may be appended to it; empty: it is fit
   bool is_mirrored = false;
-  std::string risk;  // how it could lose what was acknowledged
+  bool is_copy = false;  // also after the promotion
+  std::string risk;      // how it could lose what was acknowledged
 
   bool exists() const { return !id.is_none(); }
 };

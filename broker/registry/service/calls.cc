@@ -195,7 +195,7 @@ void Calls::write(const CallPtr& call, absl::Status synced) {
     repaired_load_.reset();
     return ownership_->acquire(resume(call, &Calls::acquired));
   }
-  if (repaired_load_ != follower_->position().load) {
+  if (repaired_load_ != follower_->position().load || store_.here().has_unrecorded_gap()) {
     if (Records repairs = store_.here().repairs(); !repairs.empty()) {
       return follower_->append(first_batch_of(std::move(repairs), limits().batch_bytes),
                                follower_->position(), call->deadline,

@@ -99,6 +99,13 @@ absl::StatusOr<Key> decode_key(std::string_view bytes) {
   return key;
 }
 
+bool has_lost_a_race(std::string_view key, int64_t offset) {
+  if (key.find("\"seq\"") == std::string_view::npos) return false;
+  const absl::StatusOr<JsonValue> json = schema::parse_json(key);
+  const JsonValue* expected = json.ok() ? json->find("seq") : nullptr;
+  return expected != nullptr && expected->integer().value_or(offset) < offset;
+}
+
 absl::StatusOr<Value> decode_value(KeyType type, std::string_view bytes) {
   if (type == KeyType::kOther) return Value();
   ASSIGN_OR_RETURN(const JsonValue json, schema::parse_json(bytes));

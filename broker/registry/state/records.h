@@ -10,7 +10,7 @@
 //   NOOP            context             highestId
 //
 // Only we give NOOP a value. Other registries skip that key type, so the highest id can be kept
-// there after compaction has removed its schema.
+// there after compaction has removed its schema. That of the global context applies to all.
 
 #pragma once
 
@@ -67,6 +67,9 @@ struct SchemaValue {
 using Value = std::variant<std::monostate, SchemaValue, Config, Mode, int32_t>;
 
 absl::StatusOr<Key> decode_key(std::string_view bytes);
+// Redpanda's writers append without a lock, and put the offset that they expect in the key. A value
+// that has landed later lost a race, and is void. A tombstone repeats an old key, so it never is.
+bool has_lost_a_race(std::string_view key, int64_t offset);
 absl::StatusOr<Value> decode_value(KeyType type, std::string_view bytes);
 
 Record schema_record(const std::string& subject, int32_t version, const SchemaValue& value);

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "broker/registry/state/names.h"
+#include "common/probe.h"
 #include "common/status.h"
 
 namespace barnabas::registry {
@@ -39,6 +40,13 @@ std::pair<std::string, int32_t> target_of(const Version& from, const SchemaRefer
   return {qualify(context_of(from.subject), reference.subject), reference.version};
 }
 
+// Near the largest id, each copy leaves its source half of the remaining ids.
+int32_t after_gap(const ContextState& context) {
+  const int64_t room = int64_t{std::numeric_limits<int32_t>::max()} - context.highest_id;
+  const int64_t widest = room - (room >> std::min(context.ended_copies, 31));
+  return static_cast<int32_t>(context.highest_id + std::min(context.unrecorded_gap, widest));
+}
+
 absl::Status unreadable(const char* part, std::string_view key, const absl::Status& cause) {
   return absl::DataLossError(absl::StrCat("cannot read the ", part, " of the record with the key ",
                                           quote(key), ": ", cause.message()));
@@ -62,6 +70,24 @@ absl::Status Store::replay(std::string_view key_bytes, std::optional<std::string
   return absl::OkStatus();
 }
 
+void Store::end_copy(int64_t timestamp_ms) {
+  INJECTED_BUG("registry: ids continue after a copy", return);
+  constexpr int64_t kSteps = 1000;
+  const int64_t gap = kIdGap + std::max<int64_t>(timestamp_ms, 0) % kSteps * (kIdGap / kSteps);
+  // Either side may add a context.
+  contexts_.try_emplace(kGlobalContext);
+  for (auto& [name, context] : contexts_) {
+    ++context.ended_copies;
+    context.unrecorded_gap += gap;
+  }
+}
+
+int32_t Store::last_id(std::string_view name) const {
+  return std::max(after_gap(context(name)), after_gap(context(kGlobalContext)));
+}
+
+bool Store::has_unrecorded_gap() const { return context(kGlobalContext).unrecorded_gap > 0; }
+
 void Store::apply(const Key& key, Value value) {
   switch (key.type) {
     case KeyType::kSchema:
@@ -84,6 +110,8 @@ void Store::apply(const Key& key, Value value) {
     case KeyType::kHighestId: {
       ContextState& context = contexts_[std::string(context_of(key.subject))];
       context.recorded_highest_id = std::get<int32_t>(value);
+      context.ended_copies = 0;
+      context.unrecorded_gap = 0;
       context.highest_id = std::max(context.highest_id, context.recorded_highest_id);
       return;
     }
@@ -203,10 +231,15 @@ bool Store::holds(const Key& key) const {
 Records Store::repairs() const {
   Records records;
   for (const auto& [name, context] : contexts_) {
-    if (context.highest_id > context.recorded_highest_id &&
-        !context.ids.contains(context.highest_id)) {
-      records.push_back(highest_id_record(name, context.highest_id));
+    if (name == kGlobalContext) continue;
+    if (context.unrecorded_gap > 0 || (context.highest_id > context.recorded_highest_id &&
+                                       !context.ids.contains(context.highest_id))) {
+      records.push_back(highest_id_record(name, after_gap(context)));
     }
+  }
+  // The last one, so that it stands for all.
+  if (has_unrecorded_gap()) {
+    records.push_back(highest_id_record(kGlobalContext, last_id(kGlobalContext)));
   }
   for (const auto& [subject, versions] : subjects_) {
     for (const auto& [number, version] : versions) {

@@ -50,7 +50,10 @@ using VersionSet = std::set<const Version*, BySubjectAndNumber>;
 struct ContextState {
   int32_t highest_id = 0;           // also of permanently deleted schemas
   int32_t recorded_highest_id = 0;  // in a record of its own
-  bool is_declared = false;         // by a CONTEXT record
+  // The copies that have ended since that record, and the sum of their gaps.
+  int32_t ended_copies = 0;
+  int64_t unrecorded_gap = 0;
+  bool is_declared = false;  // by a CONTEXT record
   std::map<int32_t, VersionSet> ids;
 
   bool exists() const { return is_declared || !ids.empty(); }
@@ -61,6 +64,9 @@ class Store {
  public:
   template <class T>
   using ByName = std::map<std::string, T, std::less<>>;
+
+  // Named limit: the least number of ids that are left to the source of a mirror.
+  static constexpr int32_t kIdGap = 1'000'000;
 
   struct Totals {
     size_t subjects, versions, settings;
@@ -75,8 +81,15 @@ class Store {
   // changes nothing. Unknown key types and fields are not errors.
   absl::Status replay(std::string_view key, std::optional<std::string_view> value);
 
+  // Applies the marker that ends a mirror's copy. The source may go on giving out ids, so ours
+  // continue after a gap (S114). Its time varies the gap, for two copies of one source.
+  void end_copy(int64_t timestamp_ms);
+  // A new schema's id must be above this one.
+  int32_t last_id(std::string_view context) const;
+  bool has_unrecorded_gap() const;
+
   // Records that change no response, but keep compaction from changing any: they save the highest
-  // ids and soft deletions, and remove keys that a foreign registry left without a tombstone.
+  // ids, gaps and soft deletions, and remove keys that a foreign registry left without a tombstone.
   // Append them in order, in batches of any size. Takes time linear in the state.
   Records repairs() const;
   // Adds a tombstone for each spelling of `key` that has a value in the log.

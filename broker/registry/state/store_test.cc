@@ -6,6 +6,8 @@
 #include <malloc.h>
 
 #include <ctime>
+#include <random>
+#include <vector>
 
 namespace barnabas::registry {
 namespace {
@@ -156,6 +158,45 @@ TEST_F(StoreTest, ClearingASubjectDropsItsSoftDeletedVersionsOnly) {
   EXPECT_EQ(store.versions("s").size(), 1);
   EXPECT_EQ(store.versions("s2").size(), 1);
   EXPECT_THAT(repair(), ElementsAre(Record{cleared.key, std::nullopt}));
+}
+
+TEST_F(StoreTest, S114_EveryContextContinuesAfterAGapThatTheRepairsSave) {
+  replay(version_record("s", 1, 7, "a"));
+  replay(version_record(":.c:s", 1, 5'000'000, "a"));
+  store.end_copy(0);
+  const auto last_ids = [&] {
+    return std::vector{store.last_id("."), store.last_id(".c"), store.last_id(".new")};
+  };
+  EXPECT_THAT(last_ids(), ElementsAre(1'000'007, 6'000'000, 1'000'000));
+  // One record at a time, as if a broker had failed in between.
+  for (int left = 3; left > 0; --left) {
+    ASSERT_TRUE(store.has_unrecorded_gap());
+    replay(store.repairs().front());
+    EXPECT_THAT(last_ids(), ElementsAre(1'000'007, 6'000'000, 1'000'000));
+  }
+  EXPECT_FALSE(store.has_unrecorded_gap());
+  replay(version_record("s", 2, 1'000'008, "b"));
+  EXPECT_EQ(store.last_id("."), 1'000'008);
+  EXPECT_THAT(store.repairs(), ElementsAre());
+}
+
+// The sites promote in turn, with or without a change in between.
+TEST_F(StoreTest, S114_EachPromotionLeavesTheSourceAGapWithoutOverflow) {
+  for (uint32_t seed = 0; seed < 200; ++seed) {
+    std::mt19937 random(seed);
+    store = Store();
+    const auto distance = static_cast<int32_t>(1000 + random() % 9'000'000);
+    replay(version_record("s", 1, seed % 2 == 0 ? distance : INT32_MAX - distance, "a"));
+    for (int promotion = 0; promotion < 5; ++promotion) {
+      const int64_t theirs = store.last_id(".");
+      store.end_copy(static_cast<int64_t>(random()));
+      const int32_t ours = store.last_id(".");
+      ASSERT_GE(ours - theirs, std::min<int64_t>(Store::kIdGap, (INT32_MAX - theirs) / 2)) << seed;
+      ASSERT_LT(ours, INT32_MAX) << seed;
+      if (random() % 2 == 0) repair();
+      ASSERT_EQ(store.last_id("."), ours) << seed;
+    }
+  }
 }
 
 TEST_F(StoreTest, TenThousandSchemasLoadInASecondAndFiftyMebibytes) {
