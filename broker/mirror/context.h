@@ -26,7 +26,7 @@ struct Context {
   const BrokerParts& broker;
   Executor& loop;
   metadata::MirrorLink link;
-  std::unique_ptr<Source> source = nullptr;  // null unless the mirror runs
+  std::unique_ptr<Source> source = nullptr;  // null unless the mirror runs, or watches its source
 
   BrokerId self() const { return broker.services.options.self; }
   bool can_reach_source() const { return source != nullptr && source->is_open(); }

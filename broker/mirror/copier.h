@@ -22,6 +22,7 @@ struct CopyTotals {
   int64_t lag_records = 0;
   int64_t lag_ms = 0;
   int64_t bytes = 0;
+  int64_t late_records = 0;  // in the source of the promoted ones
   std::string first_stop{};
   std::string first_problem{};
 };

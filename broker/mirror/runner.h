@@ -8,6 +8,7 @@
 #include "broker/mirror/copier.h"
 #include "broker/mirror/discovery.h"
 #include "broker/mirror/group_sync.h"
+#include "broker/mirror/late_writes.h"
 #include "common/metrics/conditions.h"
 
 namespace barnabas::mirror {
@@ -23,18 +24,22 @@ class Runner {
 
   const metadata::MirrorLink& link() const { return context_.link; }
   void set_link(const metadata::MirrorLink& link);  // it has the same id
-  Copier& copier() { return copier_; }
+  // The committed state of these partitions may have changed.
+  void update(const std::vector<metadata::TopicPartition>& ids);
+  void update_all();
   // About once a second.
   CopyTotals tick();
 
  private:
   void restart_source();
+  void open_source();
   void refresh_source();
   void raise_conditions(const proto::MirrorReport& report, const CopyTotals& totals);
 
   Conditions& conditions_;
   Context context_;
   Copier copier_{context_};
+  LateWrites late_writes_{context_};
   // Both exist while the mirror runs.
   std::optional<Discovery> discovery_;
   std::optional<GroupSync> groups_;

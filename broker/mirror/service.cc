@@ -36,13 +36,13 @@ class Service::Runners {
       Runner& runner =
           runners_.try_emplace(link.id, broker_, loop_, conditions_, link).first->second;
       runner.set_link(link);
-      runner.copier().update_all();
+      runner.update_all();
     }
     if (!timer_.pending()) tick();
   }
 
   void update(const std::vector<metadata::TopicPartition>& ids) {
-    for (auto& [id, runner] : runners_) runner.copier().update(ids);
+    for (auto& [id, runner] : runners_) runner.update(ids);
   }
 
   void stop() {
@@ -133,6 +133,10 @@ void Service::collect(Exposition& into) const {
     gauge("barnabas_mirror_lag_seconds",
           "Longest time since a mirrored leader of this broker was caught up with the source",
           static_cast<double>(totals.lag_ms) / 1000);
+    gauge("barnabas_mirror_late_records",
+          "Offsets in the source of this broker's promoted leaders, from the first record that "
+          "this cluster lacks",
+          static_cast<double>(totals.late_records));
     gauge("barnabas_mirror_paused", "1 while an operator has paused the mirror",
           mirror.is_paused ? 1 : 0);
     into.counter("barnabas_mirror_bytes_total", "Bytes that this broker has copied from the source",

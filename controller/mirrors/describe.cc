@@ -63,6 +63,7 @@ class MirrorDescriber {
       if (request.topics() || request.partitions()) *view_.add_topics() = std::move(described);
     }
     *view_.mutable_progress() = all_.result();
+    describe_late_writes(image);
     if (skipped_ > 0) {
       view_.add_warnings(absl::StrCat("the source deleted ", skipped_,
                                       " records before the first copy reached them, such as in ",
@@ -133,6 +134,20 @@ class MirrorDescriber {
     for (const std::string& warning : warnings) view_.add_warnings(warning);
   }
 
+  void describe_late_writes(const metadata::Image& image) {
+    int32_t unchecked = promoted_partitions_;
+    for (const auto& [broker, report] : reports_.of_brokers(image, link_)) {
+      if (report == nullptr) continue;
+      const proto::MirrorReport::LateWrites& late = report->late_writes();
+      unchecked -= std::clamp(late.checked_partitions(), 0, unchecked);
+      view_.set_late_records(
+          view_.late_records() +
+          std::clamp<int64_t>(late.records(), 0, INT64_MAX - view_.late_records()));
+      for (const std::string& problem : late.problems()) add_problem("", problem);
+    }
+    view_.set_unchecked_partitions(unchecked);
+  }
+
   proto::MirroredTopic describe_topic(const metadata::TopicImage& topic, bool with_partitions) {
     proto::MirroredTopic out;
     out.set_name(topic.name);
@@ -148,6 +163,7 @@ class MirrorDescriber {
       const MirrorReports::Row* row = reports_.row(link_, {topic.id, PartitionIndex{index}});
       proto::MirroredPartition partition = describe_partition(state, row);
       partition.set_index(index);
+      if (!state.is_mirrored()) ++promoted_partitions_;
       if (state.is_mirrored()) {
         const double gain = reports_.is_current(row, state) ? row->reported.gain() : 0;
         const bool is_paused = link_.state == metadata::MirrorLink::State::kPaused;
@@ -201,6 +217,7 @@ class MirrorDescriber {
   const MirrorReports& reports_;
   proto::MirrorView& view_;
   ProgressSum all_;
+  int32_t promoted_partitions_ = 0;
   int64_t skipped_ = 0;
   std::string first_skipped_;
 };

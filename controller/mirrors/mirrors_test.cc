@@ -386,6 +386,21 @@ TEST_F(GradualMirrorsTest, PromotingTheSchemasBeforeOtherTopicsWarns) {
   EXPECT_THAT(view().warnings(), ElementsAre());
 }
 
+TEST_F(GradualMirrorsTest, APromotedMirrorShowsLateWritesAndWhatWasNotChecked) {
+  discover("t");
+  fail_over({});
+  EXPECT_EQ(view().unchecked_partitions(), 2);
+  proto::MirrorReport report = clean_report({});
+  report.set_problem("the source is gone");
+  report.mutable_late_writes()->set_checked_partitions(1);
+  report.mutable_late_writes()->set_records(3);
+  report.mutable_late_writes()->add_problems("t-0: late");
+  reports.add(cluster.image(), BrokerId{1}, report);
+  EXPECT_EQ(view().unchecked_partitions(), 1);
+  EXPECT_EQ(view().late_records(), 3);
+  EXPECT_THAT(view().problems(), ElementsAre("t-0: late"));
+}
+
 TEST_F(GradualMirrorsTest, S113_AReversalFollowsRevocationsAndKeepsDenials) {
   reverse(acls_of_each_kind());
   EXPECT_TRUE(link().holds_records());
