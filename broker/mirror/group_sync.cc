@@ -86,7 +86,7 @@ void GroupSync::fail(const Uuid& topic, const std::string& problem) {
 }
 
 void GroupSync::finish() {
-  if (next_.problem().empty() && capped_.empty()) {
+  if (next_.problem().empty() && capped_.empty() && next_.local_groups() == 0) {
     context_.broker.services.groups.offsets_renewed(context_.link.id, began_);
   }
   for (const Uuid& topic : std::exchange(capped_, {})) next_.add_capped(topic.bytes());

@@ -182,22 +182,25 @@ void LateWrites::check_starts(const Endpoint& leader, const Ids& ids) {
   });
 }
 
+// With the leader epochs, so that a log that a reversal is about to truncate gives no response.
 void LateWrites::list_offsets(const Endpoint& leader, const Ids& ids, int64_t timestamp,
                               Listed done) {
-  using Asked = std::map<std::pair<std::string, int32_t>, TopicPartition>;
+  using Asked = std::map<std::pair<std::string, int32_t>, std::pair<TopicPartition, LeaderEpoch>>;
   const auto asked = std::make_shared<Asked>();
   for (const TopicPartition& id : ids) {
-    asked->emplace(std::pair(watched_.at(id).name, id.index.value()), id);
+    const Watched& watched = watched_.at(id);
+    (*asked)[{watched.name, id.index.value()}] = {id, watched.source_epoch};
   }
   const auto make = [asked, timestamp](int16_t) {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
-    for (const auto& [key, id] : *asked) {
+    for (const auto& [key, target] : *asked) {
       if (request.topics.empty() || request.topics.back().name != key.first) {
         request.topics.emplace_back().name = key.first;
       }
       auto& partition = request.topics.back().partitions.emplace_back();
       partition.partition_index = key.second;
+      partition.current_leader_epoch = target.second.value();
       partition.timestamp = timestamp;
     }
     return request;
@@ -208,9 +211,9 @@ void LateWrites::list_offsets(const Endpoint& leader, const Ids& ids, int64_t ti
     for (const auto& topic : response.topics) {
       for (const auto& one : topic.partitions) {
         const auto id = asked->find({std::string(topic.name), one.partition_index});
-        if (id != asked->end() && watched_.contains(id->second) && one.error_code == 0 &&
+        if (id != asked->end() && watched_.contains(id->second.first) && one.error_code == 0 &&
             one.offset >= 0) {
-          offsets[id->second] = Offset{one.offset};
+          offsets[id->second.first] = Offset{one.offset};
         }
       }
     }

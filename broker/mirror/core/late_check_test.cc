@@ -125,6 +125,17 @@ TEST_F(LateCheckTest, ARecordThatThisClusterMayHaveDeletedIsNotLate) {
   }
 }
 
+TEST_F(LateCheckTest, AFindingInACompactedTopicEndsOnceTheSourceHasCaughtUp) {
+  promote({"k", "v"});
+  local.is_compacted = true;
+  local.entries.push_back({"k", "second", 3000});
+  source.entries.push_back({"k", "compacted here", 2000});
+  LateRecords check(Offset{1});
+  EXPECT_EQ(round(check).records, 1);
+  source.entries.push_back(local.entries.back());
+  EXPECT_EQ(round(check).records, 0);
+}
+
 // The way back leaves out markers, lags, and repeats records after a crash.
 TEST_F(LateCheckTest, RecordsThatAreCopiedBackAreNotLateButOneAmongThemIs) {
   for (uint32_t seed = 0; seed < 20; ++seed) {

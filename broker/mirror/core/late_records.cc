@@ -31,7 +31,11 @@ std::optional<Offset> LateRecords::saw_start(Offset start, const LocalLog& local
   constexpr int64_t kSampledIfCompacted = 8;
   next_ = std::max(next_, start);
   if (late_ < start) late_ = kNoOffset;
-  if (late_ != kNoOffset) return may_be_replaced_ ? std::optional(late_) : std::nullopt;
+  // If the source lags, compaction may have removed its newest record here. So that is looked for
+  // again in each round.
+  if (late_ != kNoOffset && !local.is_compacted) {
+    return may_be_replaced_ ? std::optional(late_) : std::nullopt;
+  }
   if (next_ >= end_) return std::nullopt;
   return std::max(next_,
                   advance(end_, -(local.is_compacted ? kSampledIfCompacted : kSampledOffsets)));
