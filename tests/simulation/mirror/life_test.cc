@@ -1,5 +1,8 @@
 // A mirror's whole life under a random load, while the nodes of both clusters crash: it is created,
-// promoted or failed over, reversed, and promoted back.
+// promoted or failed over, reversed, and promoted back. The source may delete records during the
+// first copy, and takes writes after a failover.
+#include <absl/strings/str_join.h>
+
 #include <cstdlib>
 
 #include "tests/simulation/mirror/two_sites.h"
@@ -24,8 +27,12 @@ class Life : public TwoSites {
     a.create("plain", {{"segment.bytes", "2000"}}, kLifePartitions);
     a.create("compacted", compacted, kLifePartitions);
     load(a, seconds(3));
-    under_faults([this] {
-      mirror();
+    const bool is_overtaken = random_->chance(50);
+    if (is_overtaken) {
+      ASSERT_NO_FATAL_FAILURE(overtake_the_first_copy());
+    }
+    under_faults([&] {
+      if (!is_overtaken) mirror();
       load(a, seconds(10));
     });
     ASSERT_NO_FATAL_FAILURE(expect_equal(a, b));
@@ -35,6 +42,9 @@ class Life : public TwoSites {
     a.change(reversal(a, b));
     under_faults([this] { load(b, seconds(6)); });
     ASSERT_NO_FATAL_FAILURE(expect_equal(b, a));
+    EXPECT_FALSE(shows_late_write(b.view_once([](const auto& view) {
+      return view.unchecked_partitions() == 0 && !shows_late_write(view);
+    })));
     promote(b, a);
   }
 
@@ -45,6 +55,35 @@ class Life : public TwoSites {
     work();
     restarts_a_.heal();
     restarts_b_.heal();
+  }
+  static bool shows_late_write(const proto::MirrorView& view) {
+    return absl::StrJoin(view.problems(), "\n").find("plain-0: the source has") !=
+           std::string::npos;
+  }
+  // A group's offset is deleted too.
+  void overtake_the_first_copy() {
+    a.write_many("plain", 20);
+    a.commit("slow", "plain", 1, /*epoch=*/0);
+    proto::AdminRequest request = create_mirror_request(a.cluster);
+    request.mutable_create_mirror()->mutable_settings()->set_throttle(100);
+    b.change(request);
+    restarts_b_.start();
+    pass(milliseconds(random_->below(8000)));
+    deleted_below_ = a.end("plain") - 1;
+    a.trim("plain", deleted_below_);
+    pass(seconds(5));
+    restarts_b_.heal();
+    b.alter([](auto& change) { change.set_throttle(0); });
+    ASSERT_EQ(difference(a, b, "plain"), "");
+    settle();
+    for (int i = 0; i < 90 && b.committed("slow", "plain").offset != deleted_below_; ++i) {
+      pass(seconds(1));
+    }
+    expect_offset_in_the_log(b);
+  }
+  void expect_offset_in_the_log(Site& site) {
+    if (deleted_below_ == 0) return;
+    EXPECT_EQ(site.committed("slow", "plain").offset, deleted_below_);
   }
   void settle() {
     pass(seconds(12));
@@ -102,6 +141,7 @@ class Life : public TwoSites {
     ASSERT_NO_FATAL_FAILURE(expect_equal(from, to));
     settle();
     EXPECT_EQ(to.committed("g", "plain").offset, consumed);
+    expect_offset_in_the_log(to);
     expect_writable(to);
   }
 
@@ -112,6 +152,8 @@ class Life : public TwoSites {
       load(a, seconds(2));
     });
     settle();
+    a.write_many("plain", 1);
+    EXPECT_TRUE(shows_late_write(b.view_once(shows_late_write)));
     expect_writable(b);
   }
 
@@ -128,6 +170,7 @@ class Life : public TwoSites {
   }
 
   const std::unique_ptr<Random> random_;
+  int64_t deleted_below_ = 0;
   Restarts restarts_a_{a.cluster, seconds(2)}, restarts_b_{b.cluster, seconds(2)};
   std::map<std::tuple<Site*, std::string, int32_t, int64_t>, Writer> writers_;
 };

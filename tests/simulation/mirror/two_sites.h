@@ -22,12 +22,15 @@ struct Writer {
   int32_t sequence = 0;
 };
 
+using BrokerTuning = std::function<void(broker::BrokerConfig&)>;
+
 class Site {
  public:
   static constexpr Duration kLimit = std::chrono::seconds(60);
 
   template <class World>
-  Site(World&& world, int controllers) : cluster(world, options(controllers)) {
+  Site(World&& world, int controllers, const BrokerTuning& tune)
+      : cluster(world, options(controllers, tune)) {
     cluster.start_all();
   }
 
@@ -215,10 +218,11 @@ class Site {
     return ask(request).describe_mirrors().mirrors(0);
   }
   // Repeats the request for up to `limit`. Empty: it is done. Otherwise, why not.
-  std::string promote(Duration limit = kLimit) {
+  std::string promote(Duration limit = kLimit, const std::string& topic = "") {
     const Instant deadline = cluster.simulation().now() + limit;
     proto::AdminRequest request;
     request.mutable_promote_mirror()->set_name("m");
+    if (!topic.empty()) request.mutable_promote_mirror()->add_topics(topic);
     while (true) {
       const proto::AdminAnswer answer = ask(request);
       if (answer.error().code() != 0 || answer.promote_mirror().done())
@@ -227,6 +231,15 @@ class Site {
       request.mutable_promote_mirror()->set_promotion(answer.promote_mirror().promotion());
       cluster.simulation().run_for(std::chrono::milliseconds(300));
     }
+  }
+  // Returns the last view, also if the time runs out.
+  proto::MirrorView view_once(const std::function<bool(const proto::MirrorView&)>& is_expected) {
+    proto::MirrorView seen = view();
+    for (int seconds = 0; seconds < 150 && !is_expected(seen); ++seconds) {
+      cluster.simulation().run_for(std::chrono::seconds(1));
+      seen = view();
+    }
+    return seen;
   }
   proto::FailoverMirrorAnswer fail_over() {
     proto::AdminRequest request;
@@ -241,11 +254,12 @@ class Site {
   Cluster cluster;
 
  private:
-  static ClusterOptions options(int controllers) {
+  static ClusterOptions options(int controllers, const BrokerTuning& tune) {
     ClusterOptions out;
     out.controllers = controllers;
     out.broker.offsets_partitions = 3;
     out.broker.compaction_pause = std::chrono::seconds(1);
+    if (tune) tune(out.broker);
     return out;
   }
 
@@ -256,8 +270,9 @@ class Site {
 
 class TwoSites {
  public:
-  explicit TwoSites(uint64_t seed = 1, int controllers = 1)
-      : a(quiet(seed), controllers), b(a.cluster, controllers) {
+  explicit TwoSites(uint64_t seed = 1, int controllers = 1, const BrokerTuning& tune_a = {},
+                    const BrokerTuning& tune_b = {})
+      : a(quiet(seed), controllers, tune_a), b(a.cluster, controllers, tune_b) {
     CHECK(a.until([this] { return a.serves() && b.serves(); }));
   }
 
