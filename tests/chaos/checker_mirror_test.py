@@ -86,12 +86,13 @@ class Mirrors(HistoryTest):
         self.mirrored([self.A, self.B], [self.B], {"mirror differs": 2}, cause="compaction_lag",
                       configs={"cleanup.policy": "compact", "delete.retention.ms": "1"})
 
-    def test_a_group_has_the_offset_of_the_source_up_to_the_end_of_the_copy(self):
-        for source, copy, differences in ((5, 5, 0), (12, 9, 0), (5, 4, 1), (5, 6, 1), (5, None, 1), (12, 12, 1)):
+    def test_a_group_has_the_offset_of_the_source_within_the_copy(self):
+        for source, copy, differences in ((5, 5, 0), (12, 9, 0), (5, 4, 1), (5, 6, 1), (5, None, 1), (12, 12, 1),
+                                          (1, 1, 1), (1, 2, 0), (1, 3, 0), (1, 4, 1)):
             self.begin()
             self.finish()
             self.event("mirror offsets", offsets=[
-                {"group": "g", "partition": "t-0", "source": source, "copy": copy, "end": 9}])
+                {"group": "g", "partition": "t-0", "source": source, "copy": copy, "starts": [2, 3], "end": 9}])
             self.expect({"mirror differs": differences} if differences else {})
 
     def test_a_promoted_partition_stores_each_new_record_once(self):

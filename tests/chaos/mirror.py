@@ -231,10 +231,11 @@ class Mirror(Testbed):
 
     def save_offsets(self, source: Side, copy: Side, promoted: Rows) -> None:
         try:
-            theirs, ours = source.committed(), copy.committed()
+            theirs, ours, ranges = source.committed(), copy.committed(), copy.ranges()
         except KafkaException as error:
             raise Stuck("the group offsets could not be read after the promotion", str(error)) from None
         offsets = [{"group": group, "partition": f"{key[0]}-{key[1]}", "source": offset, "copy": ours.get((group, key)),
+                    "starts": [promoted[key]["copy"]["start"], ranges[key]["start"]],
                     "end": promoted[key]["copy"]["end"]} for (group, key), offset in theirs.items() if key in promoted]
         self.record("mirror offsets", offsets=offsets)
         self.say(f"mirror: compared {len(offsets)} group offsets")

@@ -27,7 +27,7 @@ def check(history: History, findings: Findings) -> None:
                         findings.add("mirror differs", Example(f"{name}, {isolation}: {difference}"))
     for event in history.events("mirror offsets"):
         for one in event["offsets"]:
-            if one["copy"] != min(one["source"], one["end"]):
+            if not is_copied_offset(one):
                 findings.add("mirror differs", Example(
                     f"after the promotion, group {one['group']} is at offset {one['copy']} in {one['partition']}, and "
                     f"at {one['source']} in the source"))
@@ -38,6 +38,12 @@ def check(history: History, findings: Findings) -> None:
                 findings.add("duplicated" if count else "lost", Example(f"{name} has {key} {count} times"))
         for key in sorted(set(event["stored"]) - set(event["sent"])):
             findings.add("phantom", Example(f"{name} has the key {key} after the end of the copy"))
+
+
+def is_copied_offset(one: dict[str, Any]) -> bool:
+    """The source's offset, moved into the copy's log. `starts` has that log's start before and after the promotion."""
+    lowest, highest = (min(max(one["source"], start), one["end"]) for start in one["starts"])
+    return one["copy"] is not None and bool(lowest <= one["copy"] <= highest)
 
 
 def is_compared(row: dict[str, Any]) -> bool:
