@@ -119,7 +119,8 @@ Json mirrored_partition_json(const proto::MirroredPartition& partition) {
           {"source_end", number_or_null(partition.source_end())},
           {"lag_records", number_or_null(lag_records_of(partition))},
           {"lag_seconds", seconds_or_null(lag_ms_of(partition))},
-          {"open_transactions", partition.open_transactions()}};
+          {"open_transactions", partition.open_transactions()},
+          {"skipped_records", partition.skipped_records()}};
 }
 
 Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail) {
@@ -156,6 +157,8 @@ Json mirror_json(const proto::MirrorView& mirror, MirrorDetail detail) {
             {"bytes_per_second", mirror.bytes_per_second()},
             {"copied_groups", mirror.copied_groups()},
             {"local_groups", mirror.local_groups()},
+            {"late_records", mirror.late_records()},
+            {"unchecked_partitions", mirror.unchecked_partitions()},
             {"problems", Texts(mirror.problems().begin(), mirror.problems().end())},
             {"warnings", Texts(mirror.warnings().begin(), mirror.warnings().end())}};
   if (detail == MirrorDetail::kSummary) return json;

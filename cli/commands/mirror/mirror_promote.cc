@@ -57,7 +57,7 @@ class MirrorPromotion {
       if (promotion_ != 0 && !is_replaced) cancel();
       return context_.output.fail(*problem);
     }
-    std::vector<std::string> warnings;
+    std::vector<std::string> warnings = answer_warnings_;
     if (!active_groups_.empty()) {
       warnings.push_back("these groups still have members in the source: " +
                          absl::StrJoin(active_groups_, ", "));
@@ -115,6 +115,8 @@ class MirrorPromotion {
   void take(const proto::PromoteMirrorAnswer& answer) {
     promotion_ = answer.promotion();
     promoted_ += answer.topics();
+    answer_warnings_.insert(answer_warnings_.end(), answer.warnings().begin(),
+                            answer.warnings().end());
     active_groups_ = {answer.active_groups().begin(), answer.active_groups().end()};
     if (!answer.waiting_for().empty()) show_waiting(absl::StrJoin(answer.waiting_for(), "; "));
   }
@@ -153,6 +155,7 @@ class MirrorPromotion {
   int64_t local_groups_ = 0;
   std::string waiting_for_;
   std::set<std::string> active_groups_;
+  std::vector<std::string> answer_warnings_;
 };
 
 struct FailoverOptions {
@@ -226,7 +229,7 @@ Result<FailoverPreview> preview_failover(AdminClient& client, const std::string&
 }
 
 Result<FailoverLoss> send_failover(AdminClient& client, const std::string& name,
-                                   const TopicList& topics) {
+                                   const TopicList& topics, std::vector<std::string>& warnings) {
   proto::AdminRequest request;
   request.mutable_failover_mirror()->set_name(name);
   request.mutable_failover_mirror()->mutable_topics()->Add(topics.begin(), topics.end());
@@ -238,6 +241,7 @@ Result<FailoverLoss> send_failover(AdminClient& client, const std::string& name,
     loss.missing_records += step.missing_records();
     loss.unknown_partitions += step.unknown_partitions();
     loss.open_transactions += step.open_transactions();
+    warnings.insert(warnings.end(), step.warnings().begin(), step.warnings().end());
     if (step.done()) return loss;
   }
 }
@@ -260,7 +264,7 @@ int mirror_failover(const Context& context, const std::string& name,
           confirm(output, absl::StrCat("fail over mirror ", name, " with ", loss.text()));
       if (refusal.has_value()) return output.fail(*refusal);
     }
-    const auto done = send_failover(context.client, name, options.topics);
+    const auto done = send_failover(context.client, name, options.topics, warnings);
     if (!done.ok()) return output.fail(done.problem());
     loss = done.value();
     await_writable(context, name, options.topics, warnings);

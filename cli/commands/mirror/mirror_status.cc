@@ -100,6 +100,10 @@ std::string mirror_settings_line(const Output& output, const proto::MirrorView& 
   if (mirror.local_groups() > 0) {
     add("consuming here:", counted(mirror.local_groups(), "group", "groups"));
   }
+  if (mirror.unchecked_partitions() > 0) {
+    add("not checked for late writes:",
+        counted(mirror.unchecked_partitions(), "partition", "partitions"));
+  }
   return escape_text(line);
 }
 
