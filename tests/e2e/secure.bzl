@@ -27,6 +27,7 @@ NOT_SECURED = [
     "e2e/console/console_schemas_test.py",
     "e2e/limits/",
     "e2e/mirror/mirror_destination_test.py",
+    "e2e/mirror/mirror_gradual_test.py",
     "e2e/mirror/mirror_security_test.py",
     "e2e/schemas/registry_security_test.py",
     "e2e/security/",
