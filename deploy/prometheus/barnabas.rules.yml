@@ -362,6 +362,15 @@ groups:
           summary: "mirror {{ $labels.mirror }} is more than five minutes behind its source"
           description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
 
+      - alert: MirrorLateWrites
+        expr: sum by (mirror) (barnabas_mirror_late_records) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/guide/runbooks.md#the-source-took-writes-after-a-promotion
+          summary: "the source of mirror {{ $labels.mirror }} has records that were not copied before the promotion"
+          description: Run barnabas mirror status. Move the client that still writes to the source, and save what it wrote.
+
       - alert: MetadataBackupOld
         expr: time() - max(barnabas_quorum_last_backup_timestamp_seconds > 0) > 2 * 86400
         for: 1h

@@ -519,6 +519,26 @@ tests:
               summary: "mirror lost is more than five minutes behind its source"
               description: Run barnabas mirror status. Check the link to the source and the throttle; a failover now would lose these records.
 
+  - name: one mirror has a forgotten producer, and one is reversed at once
+    interval: 1m
+    input_series:
+      - series: barnabas_mirror_late_records{instance="b1", mirror="forgotten"}
+        values: 0 0 1x10
+      - series: barnabas_mirror_late_records{instance="b2", mirror="forgotten"}
+        values: 0x12
+      - series: barnabas_mirror_late_records{instance="b1", mirror="reversed"}
+        values: 0 0 0 0 5 0x7
+    alert_rule_test:
+      - { eval_time: 3m, alertname: MirrorLateWrites, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: MirrorLateWrites
+        exp_alerts:
+          - exp_labels: { severity: warning, mirror: forgotten }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#the-source-took-writes-after-a-promotion
+              summary: "the source of mirror forgotten has records that were not copied before the promotion"
+              description: Run barnabas mirror status. Move the client that still writes to the source, and save what it wrote.
+
   - name: the backup job stops after one hour
     interval: 5m
     input_series:
