@@ -67,6 +67,9 @@ enum class Level : int32_t {
   kTierRepairs = 10,
   // A broker asks for a new leader epoch, in which it brings an offline replica back.
   kReplicaRetries = 10,
+  // A mirror records its first copy and its promotion, reports by topic, watches the source of
+  // promoted topics, and follows the ACLs after a reversal.
+  kGradualMigration = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

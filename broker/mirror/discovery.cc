@@ -5,14 +5,18 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
+#include "broker/mirror/core/kept_acls.h"
 #include "common/crc32c.h"
+#include "common/escape.h"
 #include "common/utf8.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/source_settings.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -74,9 +78,13 @@ void Discovery::skip(const std::string& topic, const std::string& why) {
   }
 }
 
-void Discovery::add_pending(const std::string& name) {
-  next_.pending_size() < kMaxReportedTopics ? next_.add_pending(name)
-                                            : next_.set_more_pending(true);
+// S112: topics that cannot be created must not delay the promotion of others.
+void Discovery::add_pending(const std::string& name, bool is_copy) {
+  if (next_.pending_size() < (is_copy ? kMaxReportedCopies : kMaxReportedTopics)) {
+    next_.add_pending(name);
+  } else if (is_copy) {
+    next_.set_more_pending(true);
+  }
 }
 
 void Discovery::select(const SourceView& view) {
@@ -100,7 +108,7 @@ void Discovery::select(const SourceView& view) {
       } else if (local == nullptr && has_looped(name, context_.link.prefix)) {
         skip(name, "it has this mirror's prefix twice, so two mirrors seem to copy each other");
       } else if (topic.error_code != 0 || topic.partitions.empty()) {
-        add_pending(context_.link.prefix + name);
+        add_pending(context_.link.prefix + name, is_own);
       } else if (!is_own || mirror->source_topic == topic.id || mirror->source_topic.is_none()) {
         found_[name] = {is_own ? mirror->source_topic : topic.id,
                         static_cast<int32_t>(topic.partitions.size())};
@@ -110,7 +118,7 @@ void Discovery::select(const SourceView& view) {
   if (found_.empty()) return describe_acls();
   const auto make = [this](int16_t) {
     kafka::DescribeConfigsRequest request;
-    const auto keys = metadata::mirrored_keys();
+    const auto keys = metadata::source_keys();
     for (const auto& [name, found] : found_) {
       auto& resource = request.resources.emplace_back();
       resource.resource_type = kTopicResource;
@@ -139,17 +147,20 @@ void Discovery::read_settings(const kafka::DescribeConfigsResponse& response) {
       continue;
     }
     if (result.error_code != 0) continue;
+    const auto translated = metadata::translate_source_settings(described_settings(result.configs));
+    if (!translated.ok()) {
+      skip(found->first, absl::StrCat("a setting has no equivalent here. ",
+                                      escape_text(std::string(translated.status().message()))));
+      continue;
+    }
     auto& settings = found->second.settings.emplace();
+    for (const auto& [key, value] : translated->values) {
+      // A new default of this cluster must not start to compact the copy.
+      settings[key] = {value, key == "cleanup.policy"};
+    }
     for (const auto& config : result.configs) {
-      const ConfigKey* key = metadata::find_topic_key(config.name);
-      if (key == nullptr || !config.value.has_value() || !metadata::is_mirrored_key(key->name)) {
-        continue;
-      }
-      constexpr size_t kMaxValueBytes = 100;
-      settings[std::string(key->name)] = {
-          readable_utf8(metadata::normalized_value(*key, config.value->substr(0, kMaxValueBytes))),
-          // A new default of this cluster must not start to compact the copy.
-          config.config_source == kSetOnTopic || key->name == "cleanup.policy"};
+      const auto setting = settings.find(std::string(config.name));
+      if (setting != settings.end()) setting->second.is_own |= config.config_source == kSetOnTopic;
     }
   }
 }
@@ -170,7 +181,8 @@ void Discovery::compare_topics() {
 void Discovery::compare(const metadata::Image& image, const metadata::ConfigMap& defaults,
                         const std::string& name, const Found& found) {
   const std::string local_name = context_.link.prefix + name;
-  if (!found.settings.has_value()) return add_pending(local_name);
+  const metadata::TopicImage* local = image.topic_by_name(local_name);
+  if (!found.settings.has_value()) return add_pending(local_name, local != nullptr);
   const metadata::ConfigMap& own =
       metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, local_name);
   proto::ChangeMirror::Topic topic;
@@ -186,11 +198,10 @@ void Discovery::compare(const metadata::Image& image, const metadata::ConfigMap&
     entry.set_key(key);
     entry.set_value(setting.value);
   }
-  const metadata::TopicImage* local = image.topic_by_name(local_name);
   const int32_t missing =
       found.partitions - (local == nullptr ? 0 : static_cast<int32_t>(local->partitions.size()));
   if (missing <= 0 && topic.configs().empty()) return;
-  add_pending(local_name);
+  add_pending(local_name, local != nullptr);
   if (change_.topics_size() >= kMaxTopicsPerChange ||
       partitions_in_change_ >= kMaxPartitionsPerChange) {
     return;
@@ -217,6 +228,13 @@ void Discovery::describe_acls() {
       {1, 3}, make,
       [this](const absl::Status& status, const kafka::DescribeAclsResponse& response) {
         if (!status.ok()) return finish(std::string(status.message()));
+        // A source that does not enforce ACLs has revoked none.
+        if (context_.link.awaits_acls &&
+            response.error_code == static_cast<int16_t>(kafka::ErrorCode::kSecurityDisabled)) {
+          context_.with_image([&](const metadata::Image& image) {
+            propose_acls(image.mirror_acls(context_.link.name));
+          });
+        }
         if (response.error_code != 0) return finish("ACLs: " + responds(response.error_code));
         compare_acls(response);
       });
@@ -227,11 +245,14 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   std::set<std::string> mirrored, own, promoted;
   std::set<acl::Acl> wanted, owned;
   std::shared_ptr<const acl::AclSet> existing;
+  std::set<std::string> copies;  // not promoted
+  bool is_reversed = false;
   context_.with_image([&](const metadata::Image& image) {
     for (const metadata::TopicImage* topic : metadata::topics_of(image, context_.link)) {
       mirrored.insert(topic->name.substr(context_.link.prefix.size()));
       own.insert(topic->name);
-      if (!topic->is_mirrored()) promoted.insert(topic->name);
+      (topic->is_mirrored() ? copies : promoted).insert(topic->name);
+      is_reversed |= topic->partitions[0].mirror->first_epoch > LeaderEpoch{0};
     }
     owned = image.mirror_acls(context_.link.name);
     existing = image.acls();
@@ -271,19 +292,37 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   if (wanted.size() > metadata::kMaxMirroredAcls) {
     return finish(absl::StrCat("ACLs: a mirror copies at most ", metadata::kMaxMirroredAcls));
   }
-  if (!std::ranges::includes(wanted, owned) ||
-      !std::ranges::all_of(wanted, [&](const acl::Acl& acl) { return existing->contains(acl); })) {
-    add_pending("(the ACLs)");
-    auto& entries = *change_.mutable_acls()->mutable_wanted();
-    for (const acl::Acl& acl : wanted) acl::write_fields(acl, *entries.Add());
+  std::vector<acl::Acl> differing;
+  std::ranges::set_difference(owned, wanted, std::back_inserter(differing));
+  std::ranges::copy_if(wanted, std::back_inserter(differing),
+                       [&](const acl::Acl& acl) { return !existing->contains(acl); });
+  if (!differing.empty() || context_.link.awaits_acls) propose_acls(wanted);
+  if (is_reversed && context_.is_finalized(metadata::Level::kGradualMigration)) {
+    wanted.merge(owned);
+    next_.set_acl_warning(describe_kept_allows(*existing, wanted, selection, copies));
+  }
+  // A topic's own ACLs no longer follow once it is promoted.
+  for (const acl::Acl& acl : differing) {
+    if (acl.resource == acl::Resource::kTopic && acl.pattern == acl::Pattern::kLiteral &&
+        copies.erase(acl.name) > 0) {
+      add_pending(acl.name, /*is_copy=*/true);
+    }
   }
   finish("");
+}
+
+void Discovery::propose_acls(const std::set<acl::Acl>& wanted) {
+  add_pending("(the ACLs)", /*is_copy=*/false);
+  auto& entries = *change_.mutable_acls()->mutable_wanted();
+  for (const acl::Acl& acl : wanted) acl::write_fields(acl, *entries.Add());
 }
 
 void Discovery::finish(const std::string& problem) {
   if (!change_.topics().empty() || change_.has_acls()) context_.send(std::move(change_));
   found_.clear();
-  next_.set_problem(readable_utf8(problem));
+  const bool holds_records = !problem.empty() && context_.link.holds_records();
+  next_.set_problem(readable_utf8(problem) +
+                    (holds_records ? "; records are copied only after the ACLs" : ""));
   report_ = next_;
   rounds_.end(problem.empty() && next_.pending().empty(), context_.loop.now());
 }

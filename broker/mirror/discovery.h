@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "broker/mirror/context.h"
@@ -23,6 +24,7 @@ class Discovery {
   static constexpr int kMaxTopicsPerChange = 500;
   static constexpr int kMaxPartitionsPerChange = 10'000;
   static constexpr int kMaxReportedTopics = 50;
+  static constexpr int kMaxReportedCopies = 1000;  // mirrored topics that differ from the source's
 
   explicit Discovery(Context& context) : context_(context) {}
 
@@ -34,7 +36,7 @@ class Discovery {
  private:
   struct Setting {
     std::string value;
-    bool is_own = false;  // the topic sets it
+    bool is_own = false;  // it is stored even if this cluster has the same default
   };
   struct Found {
     Uuid id;
@@ -50,8 +52,10 @@ class Discovery {
                const std::string& name, const Found& found);
   void describe_acls();
   void compare_acls(const kafka::DescribeAclsResponse& response);
+  void propose_acls(const std::set<acl::Acl>& wanted);
   void skip(const std::string& topic, const std::string& why);
-  void add_pending(const std::string& name);
+  // `is_copy`: a promotion may name it.
+  void add_pending(const std::string& name, bool is_copy);
   void finish(const std::string& problem);
 
   Context& context_;

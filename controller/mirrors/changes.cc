@@ -4,11 +4,13 @@
 
 #include <map>
 #include <set>
+#include <utility>
 
 #include "common/probe.h"
 #include "controller/decide/topics/configs.h"
 #include "controller/decide/topics/create_partitions.h"
 #include "controller/decide/topics/create_topics.h"
+#include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -74,7 +76,7 @@ class MirrorChanger {
     adopt(std::move(configured.decision), configured.answer.resources());
   }
 
-  // S61: only the ACLs that this mirror has created are deleted.
+  // S61: only the ACLs that this mirror has created or adopted are deleted.
   void follow_acls(const proto::ChangeMirror::Acls& asked) {
     if (!link_.acls) return;
     const std::shared_ptr<const acl::AclSet> existing = image_.acls();
@@ -108,11 +110,15 @@ class MirrorChanger {
       write_fields(acl, record);
       record.set_removed(true);
     }
+    if (std::exchange(link_.awaits_acls, false)) store_mirror(image_, link_, out_.decision);
   }
 
  private:
-  static metadata::MirrorState changed_by_leader(metadata::MirrorState state,
-                                                 const proto::Mirror& asked) {
+  metadata::MirrorState changed_by_leader(metadata::MirrorState state,
+                                          const proto::Mirror& asked) const {
+    if (metadata::is_finalized(image_, metadata::Level::kGradualMigration)) {
+      state.is_promoted() ? record_promotion(asked, state) : follow_first_copy(asked, state);
+    }
     // A failover came before the leader reported a conflict: the log was neither cut nor continued.
     if (state.is_promoted() && state.copied_end == kNoOffset && state.epochs.empty() &&
         state.kept_end != kNoOffset && Offset{asked.copied_end()} > state.kept_end) {
@@ -133,6 +139,23 @@ class MirrorChanger {
     state.stop_cause = cut_utf8(asked.stop_cause(), metadata::kMaxMirrorNameBytes);
     state.stop_detail = cut_utf8(asked.stop_detail(), metadata::MirrorState::kMaxDetailBytes);
     return state;
+  }
+
+  // S110. An unclean election can move the end of the copy later.
+  static void record_promotion(const proto::Mirror& asked, metadata::MirrorState& state) {
+    if (state.copied_end == kNoOffset) {
+      state.copied_start = Offset{asked.copied_start()};
+      state.promoted_ms = asked.promoted_ms();
+    }
+    state.copied_start = std::min(state.copied_start, Offset{asked.copied_end()});
+  }
+
+  // S111: a first copy begins with its origin, and never begins again by itself.
+  static void follow_first_copy(const proto::Mirror& asked, metadata::MirrorState& state) {
+    if (state.origin != kNoOffset && !state.is_first_copy) return;
+    state.origin = std::max(state.origin, Offset{asked.origin()});
+    state.skipped = std::max(state.skipped, asked.skipped());
+    state.is_first_copy = asked.is_first_copy();
   }
 
   proto::Config& ownership_of(const acl::Acl& acl) {
