@@ -41,6 +41,8 @@ class MessageWriter : private ByteWriter {
   using ByteWriter::write_uvarint;
 
   void write_uuid(const Uuid& value) { ByteWriter::write_bytes(value.view()); }
+  // Appends fields that are already encoded.
+  void write_encoded(std::string_view bytes) { ByteWriter::write_bytes(bytes); }
   void write_string(std::string_view value, bool flexible);
   void write_nullable_string(const std::optional<std::string_view>& value, bool flexible);
   void write_bytes(std::string_view value, bool flexible);
