@@ -248,6 +248,14 @@ TEST_F(WireClusterTest, ABrokerWithoutAnApiIsOfAnotherVersion) {
   EXPECT_NE(groups.problem().came_back.find("ListGroups"), std::string::npos);
 }
 
+TEST_F(WireClusterTest, ABrokerThatRejectsTheNewerApiVersionsIsAskedWithVersionZero) {
+  one.limit_api_versions(2);
+  const auto found = cluster().partitions({"board"});
+  ASSERT_TRUE(found.ok()) << found.problem().came_back;
+  EXPECT_EQ(found.value().at("board").size(), 3);
+  EXPECT_EQ(one.asked(kafka::ApiVersionsRequest::kApiKey), 2);
+}
+
 TEST_F(WireClusterTest, SomethingElseThanABrokerIsNamedAsSuch) {
   one.speak("HTTP/1.1 400 Bad Request\r\n\r\n");
   const auto groups = cluster().list_groups();

@@ -10,6 +10,7 @@
 #include "common/status.h"
 #include "common/version.h"
 #include "kafka/api_table.h"
+#include "kafka/errors.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/headers.h"
 #include "kafka/messages/metadata.h"
@@ -55,7 +56,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open_unchecked(
     why = connection->connect(address, deadline);
     if (tls_problem(why, "").has_value()) return why;
     if (!why.ok()) continue;
-    // Version 3 is the newest that every broker of the last years answers.
+    // Version 3 is the first that names this software.
     if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
     RETURN_IF_ERROR(connection->log_in(deadline));
     return connection;
@@ -98,11 +99,44 @@ absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline dea
     request.client_software_name = "barnabas";
     request.client_software_version = kVersion;
   }
-  ASSIGN_OR_RETURN(auto answer, call_as<kafka::ApiVersionsResponse>(request, version, deadline));
-  for (const auto& api : answer.body.api_keys) {
-    apis_[api.api_key] = {api.min_version, api.max_version};
+  kafka::MessageWriter out;
+  begin(out, kafka::ApiVersionsRequest::kApiKey, version);
+  RETURN_IF_ERROR(request.write(out, version));
+  ASSIGN_OR_RETURN(const std::string body,
+                   body_of(out, kafka::ApiVersionsRequest::kApiKey, version, deadline));
+  versions_correlation_ = correlation_;
+  // A broker rejects a newer version in the format of version 0, which every broker serves.
+  constexpr auto kUnsupported = static_cast<int16_t>(kafka::ErrorCode::kUnsupportedVersion);
+  if (version > 0 && ByteReader(body).read_int16() == kUnsupported) {
+    return learn_versions(0, deadline);
   }
-  return answer.body.error_code;
+  kafka::ApiVersionsResponse response;
+  ByteReader in(body);
+  const absl::Status status = response.read(in, version);
+  decode_error_ = std::string(status.message());
+  if (!status.ok()) return malformed(status);
+  for (const auto& api : response.api_keys) apis_[api.api_key] = {api.min_version, api.max_version};
+  return response.error_code;
+}
+
+absl::StatusOr<std::string> Connection::call_encoded(int16_t api_key, int16_t version,
+                                                     std::string_view body, Deadline deadline) {
+  if (std::chrono::steady_clock::now() >= renew_at_) RETURN_IF_ERROR(log_in(deadline));
+  kafka::MessageWriter out(body.size() + 256);
+  begin(out, api_key, version);
+  out.write_encoded(body);
+  return body_of(out, api_key, version, deadline);
+}
+
+absl::StatusOr<std::string> Connection::body_of(kafka::MessageWriter& request, int16_t api_key,
+                                                int16_t version, Deadline deadline) {
+  ASSIGN_OR_RETURN(std::string frame, exchange(request, deadline));
+  ByteReader in(frame);
+  if (const absl::Status status = skip_header(in, api_key, version); !status.ok()) {
+    return malformed(status);
+  }
+  frame.erase(0, in.position());
+  return frame;
 }
 
 absl::StatusOr<int16_t> Connection::version_of(int16_t api_key, Versions ours) const {
@@ -141,7 +175,7 @@ absl::StatusOr<std::string> Connection::exchange(kafka::MessageWriter& out, Dead
     const auto size = load_big_endian<int32_t>(wire_.first_bytes().data());
     return malformed(absl::DataLossError(absl::StrCat("a frame of ", size, " bytes")));
   }
-  const bool first_after_versions = correlation_ == 2 && !is_probe_;
+  const bool first_after_versions = correlation_ == versions_correlation_ + 1 && !is_probe_;
   if (reach_ == Reach::kClosed && first_after_versions) RETURN_IF_ERROR(check_login_required());
   if (reach_ != Reach::kOk) return transfer_error("answer");
   return frame;

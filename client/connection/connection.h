@@ -59,7 +59,7 @@ class Connection {
       : settings_(std::move(settings)), peer_(std::move(peer)), max_response_(max_response) {}
   // Includes the TLS handshake, if the protocol has one.
   absl::Status connect(const SocketAddress& address, Deadline deadline);
-  // Fills apis(). Returns the error code of the response.
+  // Fills apis(), with version 0 if the broker lacks `version`. Returns the response's error code.
   absl::StatusOr<int16_t> learn_versions(int16_t version, Deadline deadline);
   // Does nothing without SASL. call() repeats it before the session expires.
   absl::Status log_in(Deadline deadline);
@@ -111,12 +111,19 @@ class Connection {
     return answer;
   }
 
+  // For a caller that encodes the request and decodes the response. Both are without a header.
+  absl::StatusOr<std::string> call_encoded(int16_t api_key, int16_t version, std::string_view body,
+                                           Deadline deadline);
+
  private:
   static absl::StatusOr<std::unique_ptr<Connection>> open_unchecked(
       const ConnectionSettings& settings, const Endpoint& to, Deadline deadline);
   absl::Status check_cluster(Deadline deadline);
   void begin(kafka::MessageWriter& out, int16_t api_key, int16_t version);
   absl::StatusOr<std::string> exchange(kafka::MessageWriter& out, Deadline deadline);
+  // The response to `request`, without its header.
+  absl::StatusOr<std::string> body_of(kafka::MessageWriter& request, int16_t api_key,
+                                      int16_t version, Deadline deadline);
   absl::Status skip_header(ByteReader& in, int16_t api_key, int16_t version);
   // After the broker closed the connection: an error if the reason is a missing login.
   absl::Status check_login_required() const;
@@ -131,6 +138,7 @@ class Connection {
   Reach reach_ = Reach::kFailed;
   std::string decode_error_;
   int32_t correlation_ = 0;
+  int32_t versions_correlation_ = 1;  // of the last ApiVersions request in learn_versions()
   Deadline renew_at_ = Deadline::max();
   bool is_probe_ = false;  // opened by check_login_required()
   std::map<int16_t, Versions> apis_;

@@ -70,6 +70,8 @@ class ScriptedBroker {
     const std::lock_guard lock(mutex_);
     return asked_[api_key];
   }
+  // As Kafka before 2.4, it then rejects newer ApiVersions requests in the format of version 0.
+  void limit_api_versions(int16_t newest) { newest_api_versions_ = newest; }
   // What every connection is greeted with in place of Kafka's protocol.
   void speak(std::string greeting) {
     const std::lock_guard lock(mutex_);
@@ -122,7 +124,11 @@ class ScriptedBroker {
     kafka::ResponseHeader answered;
     answered.correlation_id = header.correlation_id;
     CHECK(answered.write(out, kafka::response_header_version(api, version)).ok());
-    if (api == kafka::ApiVersionsRequest::kApiKey) {
+    if (api == kafka::ApiVersionsRequest::kApiKey && version > newest_api_versions_) {
+      kafka::ApiVersionsResponse rejection;
+      rejection.error_code = 35;  // UNSUPPORTED_VERSION
+      CHECK(rejection.write(out, 0).ok());
+    } else if (api == kafka::ApiVersionsRequest::kApiKey) {
       kafka::ApiVersionsResponse versions;
       for (const auto& [key, known] : answers_)
         versions.api_keys.push_back({key, 0, known.first, {}});
@@ -137,6 +143,7 @@ class ScriptedBroker {
   int listener_ = -1;
   int port_ = 0;
   std::atomic<bool> stop_{false};
+  std::atomic<int16_t> newest_api_versions_{INT16_MAX};
   std::thread thread_;
   std::vector<int> open_;  // of the thread
   std::mutex mutex_;
