@@ -175,6 +175,15 @@ KerberosSettings read_kerberos_client(const ClientProperties& properties, const 
 }  // namespace
 
 absl::StatusOr<ClientSettings> read_client_settings(const ClientProperties& properties) {
+  // Before the classes: such a file always names some, and removing them would not help.
+  if (absl::StrContains(
+          absl::AsciiStrToUpper(first_value(properties, {"sasl.mechanism", "sasl.mechanisms"})),
+          "AWS_MSK_IAM")) {
+    return absl::InvalidArgumentError(
+        "sasl.mechanism: AWS_MSK_IAM, the IAM login of Amazon MSK, is not supported. Enable SCRAM "
+        "or mutual TLS on the MSK cluster, and use that. MSK Serverless has only IAM logins: copy "
+        "from it with MirrorMaker 2");
+  }
   RETURN_IF_ERROR(check_login_classes(properties));
   JaasEntry jaas;
   const std::string jaas_text = first_value(properties, {"sasl.jaas.config"});

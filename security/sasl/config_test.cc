@@ -100,5 +100,14 @@ TEST(ClientConfig, ReadsJavaAndLibrdkafkaNames) {
   EXPECT_FALSE(read_client_settings({{"sasl.mechanism", "PLAIN"}, {"sasl.username", "a"}}).ok());
 }
 
+TEST(ClientConfig, ExplainsThatMskIamIsNotSupported) {
+  const auto read = read_client_settings(
+      {{"sasl.mechanism", "AWS_MSK_IAM"},
+       {"sasl.jaas.config", "software.amazon.msk.auth.iam.IAMLoginModule required;"},
+       {"sasl.client.callback.handler.class",
+        "software.amazon.msk.auth.iam.IAMClientCallbackHandler"}});
+  EXPECT_THAT(std::string(read.status().message()), testing::HasSubstr("SCRAM or mutual TLS"));
+}
+
 }  // namespace
 }  // namespace barnabas::sasl
