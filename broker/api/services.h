@@ -74,6 +74,7 @@ class AutoCreation;
 class FetchSessions;
 class ProducerIds;
 class ReaderPool;
+class SourceRelay;
 class TransactionVerifier;
 
 struct Options {
@@ -132,6 +133,7 @@ struct Services {
   transaction::Service* transactions = nullptr;
   share::Service* shares = nullptr;
   share::StateAdmin* share_states = nullptr;
+  SourceRelay* source_relay = nullptr;  // likewise, of the mirrors
 
   ReaderPool* readers = nullptr;  // nullptr: handlers wait for uncached reads themselves
   sasl::Authenticator* authenticator = nullptr;          // nullptr: no listener requires SASL

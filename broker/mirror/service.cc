@@ -90,6 +90,7 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
   if (runners_ == nullptr) {
     loop_ = &start_loop_();
     runners_ = std::make_shared<Runners>(broker_, *loop_, *conditions_, *shown_);
+    relay_.start(*loop_);
   }
   const std::weak_ptr<Runners> runners = runners_;
   if (is_all || !delta.removed_topics.empty()) {
@@ -109,6 +110,7 @@ void Service::image_changed(const metadata::Image& image, const metadata::Delta&
 }
 
 void Service::stop() {
+  relay_.stop();
   if (std::exchange(is_stopped_, true) || runners_ == nullptr) return;
   loop_->post([runners = std::weak_ptr(runners_)] {
     if (const auto alive = runners.lock()) alive->stop();

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/mirror/context.h"
+#include "broker/mirror/relay.h"
 #include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
 
@@ -24,6 +25,7 @@ class Service {
   void stop();
 
   void collect(Exposition& into) const;  // thread-safe
+  Relay& relay() { return relay_; }
 
  private:
   class Runners;
@@ -33,6 +35,7 @@ class Service {
   const std::shared_ptr<Conditions> conditions_;
   const std::function<Executor&()> start_loop_;
   const std::unique_ptr<Shown> shown_;
+  Relay relay_{broker_.open};
   bool has_seen_image_ = false;
   bool is_stopped_ = false;
   Executor* loop_ = nullptr;

@@ -425,6 +425,7 @@ void add_mirrors(BrokerParts& broker) {
       seams.conditions, [&]() -> Executor& {
         return seams.start_mirror_loop ? seams.start_mirror_loop() : seams.metadata_loop;
       });
+  broker.services->source_relay = &mirrors.relay();
   broker.list.add({
       .image_changed =
           [&](const ImageChange& change) {

@@ -10,10 +10,12 @@
 #include "broker/api/addresses.h"
 #include "broker/api/cluster/admin_relay.h"
 #include "broker/api/cluster/list_clients.h"
+#include "broker/api/cluster/relay_to_source.h"
 #include "broker/api/table.h"
 #include "kafka/extensions/admin_relay.h"
 #include "kafka/extensions/client_list.h"
 #include "kafka/extensions/registry_address.h"
+#include "kafka/extensions/source_relay.h"
 
 namespace barnabas::api {
 namespace {
@@ -44,6 +46,9 @@ void handle_describe_cluster(Services& services, Request request, Responder resp
     const std::string clients = list_clients(services, request, *query);
     response.unknown_tags.add({kafka::kClientListTag, clients});
     return responder.send(response, 0, clients.size() + 64);
+  }
+  if (const auto call = kafka::source_relay_bytes(message.unknown_tags)) {
+    return relay_to_source(services, request, *call, std::move(responder));
   }
   if (const auto relayed = kafka::relayed_bytes(message.unknown_tags)) {
     if (!relayed->empty()) {

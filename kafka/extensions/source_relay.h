@@ -1,0 +1,35 @@
+// Read-only requests to a mirror's source inside DescribeCluster (60). The broker sends them with
+// the mirror's credentials, so the caller needs neither those nor a route to the source.
+//
+// The request's tagged field holds a SourceRelayRequest, and the response's a SourceRelayAnswer
+// (proto/admin.proto). Other brokers ignore the field.
+
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "kafka/wire/unknown_tags.h"
+
+namespace barnabas::kafka {
+
+inline constexpr uint32_t kSourceRelayTag = 15075;
+
+// Named limits of one call.
+inline constexpr int kMaxRelayedRequests = 100;
+inline constexpr size_t kMaxRelayedRequestBytes = size_t{4} << 20;
+inline constexpr size_t kMaxRelayedResponseBytes = size_t{16} << 20;
+inline constexpr int32_t kMaxRelayedFetchBytes = 1 << 20;  // beyond the first batch
+// Later versions name topics by id, which the broker cannot authorize.
+inline constexpr int16_t kNewestRelayedFetch = 12;
+
+inline std::optional<std::string_view> source_relay_bytes(const UnknownTags& tags) {
+  for (const UnknownTag& field : tags.all()) {
+    if (field.tag == kSourceRelayTag) return field.bytes;
+  }
+  return std::nullopt;
+}
+
+}  // namespace barnabas::kafka
