@@ -22,6 +22,7 @@ inline constexpr int kMaxRelayedRequests = 100;
 inline constexpr size_t kMaxRelayedRequestBytes = size_t{4} << 20;
 inline constexpr size_t kMaxRelayedResponseBytes = size_t{16} << 20;
 inline constexpr int32_t kMaxRelayedFetchBytes = 1 << 20;  // beyond the first batch
+inline constexpr int32_t kMaxRelayedFetchWaitMs = 500;
 // Later versions name topics by id, which the broker cannot authorize.
 inline constexpr int16_t kNewestRelayedFetch = 12;
 

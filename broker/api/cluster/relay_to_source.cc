@@ -82,10 +82,12 @@ class SourceRequestFilter {
     }
   }
 
-  // As a consumer, without a session, and without waiting.
+  // As a consumer, and without a session.
   void restrict(kafka::FetchRequest& message) {
     if (version_ > kafka::kNewestRelayedFetch) return refuse("A Fetch must name its topics.");
     kafka::FetchRequest plain;
+    plain.min_bytes = 1;
+    plain.max_wait_ms = std::clamp(message.max_wait_ms, 0, kafka::kMaxRelayedFetchWaitMs);
     plain.max_bytes = std::clamp(message.max_bytes, 0, kafka::kMaxRelayedFetchBytes);
     plain.topics = std::move(message.topics);
     message = std::move(plain);

@@ -90,7 +90,7 @@ TEST_F(RelayToSource, OnlyRequestsThatChangeNothingReachTheSource) {
   EXPECT_EQ(relay(follower, 13), 42);
   EXPECT_EQ(relay(follower, 12), 0);
   EXPECT_EQ(follower.replica_id, -1);
-  EXPECT_EQ(follower.max_wait_ms, 0);
+  EXPECT_EQ(follower.max_wait_ms, kafka::kMaxRelayedFetchWaitMs);
   EXPECT_EQ(follower.max_bytes, kafka::kMaxRelayedFetchBytes);
 }
 
