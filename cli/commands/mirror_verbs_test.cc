@@ -64,6 +64,21 @@ TEST_F(MirrorVerbTest, StatusExitsByTheMirrorsHealth) {
   EXPECT_THAT(err.str(), HasSubstr("barnabas mirror list"));
 }
 
+TEST_F(MirrorVerbTest, AMirrorThatDoesNotReadItsSourceHasAnUnknownLag) {
+  for (const char* fields : {"state: 'paused' progress { partitions: 1 lag_ms: 900 }",
+                             "state: 'running' progress { partitions: 1 lag_ms: 60000 }"}) {
+    given_mirror(fields);
+    out.str("");
+    run({"mirror", "list"});
+    EXPECT_THAT(out.str(), HasSubstr("unknown"));
+    out.str("");
+    run({"mirror", "list", "--format", "json"});
+    const Json mirror = Json::parse(out.str())["mirrors"][0];
+    EXPECT_TRUE(mirror["lower_bound"].get<bool>());
+    EXPECT_TRUE(mirror["eta_seconds"].is_null());
+  }
+}
+
 TEST_F(MirrorVerbTest, CreateRefusesFilesThatBrokersRefuse) {
   given(Kind::kCreateMirror, "create_mirror {}");
   given(Kind::kDescribeTopics, "describe_topics {}");

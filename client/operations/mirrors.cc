@@ -89,6 +89,12 @@ bool has_problems(const proto::MirrorView& mirror) {
   return !mirror.problems().empty() || mirror.progress().stopped() > 0;
 }
 
+bool is_lag_lower_bound(const proto::MirrorProgress& progress, bool is_paused) {
+  constexpr int64_t kStaleAfterMs = 15'000;
+  const bool is_stale = progress.lag_records() == 0 && progress.lag_ms() >= kStaleAfterMs;
+  return progress.unknown() > 0 || is_stale || (is_paused && progress.partitions() > 0);
+}
+
 const char* state_of(const proto::MirroredTopic& topic) {
   if (topic.promoted()) return "promoted";
   return topic.progress().stopped() > 0 ? "stopped" : "copying";
@@ -122,10 +128,11 @@ Json mirrored_partition_json(const proto::MirroredPartition& partition) {
           {"open_transactions", partition.open_transactions()}};
 }
 
-Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail) {
+Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail, bool is_paused) {
   Json json{{"topic", topic.name()},
             {"state", state_of(topic)},
             {"lag_records", topic.progress().lag_records()},
+            {"lower_bound", is_lag_lower_bound(topic.progress(), is_paused)},
             {"lag_seconds", seconds_or_null(topic.progress().lag_ms())}};
   if (detail != MirrorDetail::kPartitions) return json;
   json["partitions"] = Json::array();
@@ -138,6 +145,8 @@ Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail)
 Json mirror_json(const proto::MirrorView& mirror, MirrorDetail detail) {
   using Texts = std::vector<std::string>;
   const proto::MirrorProgress& progress = mirror.progress();
+  const bool is_paused = mirror.state() == "paused";
+  const bool is_lower_bound = is_lag_lower_bound(progress, is_paused);
   Json json{{"name", mirror.name()},
             {"state", mirror.state()},
             {"source", mirror.settings().bootstrap()},
@@ -151,8 +160,9 @@ Json mirror_json(const proto::MirrorView& mirror, MirrorDetail detail) {
             {"unknown_partitions", progress.unknown()},
             {"discovered", mirror.discovered()},
             {"lag_records", progress.lag_records()},
+            {"lower_bound", is_lower_bound},
             {"lag_seconds", seconds_or_null(progress.lag_ms())},
-            {"eta_seconds", seconds_or_null(progress.eta_ms())},
+            {"eta_seconds", seconds_or_null(is_lower_bound ? -1 : progress.eta_ms())},
             {"bytes_per_second", mirror.bytes_per_second()},
             {"copied_groups", mirror.copied_groups()},
             {"local_groups", mirror.local_groups()},
@@ -161,7 +171,7 @@ Json mirror_json(const proto::MirrorView& mirror, MirrorDetail detail) {
   if (detail == MirrorDetail::kSummary) return json;
   json["topics"] = Json::array();
   for (const proto::MirroredTopic& topic : mirror.topics()) {
-    json["topics"].push_back(packed(mirrored_topic_json(topic, detail)));
+    json["topics"].push_back(packed(mirrored_topic_json(topic, detail, is_paused)));
   }
   return json;
 }

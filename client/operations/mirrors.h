@@ -25,6 +25,9 @@ Result<std::vector<proto::MirrorView>> describe_mirrors(AdminClient& client,
                                                         Milliseconds limit = Milliseconds::zero());
 
 bool has_problems(const proto::MirrorView& mirror);
+// Whether the source may have more records than `progress` counts: a part of the lag is unknown, or
+// the source has not been read lately, as during a pause.
+bool is_lag_lower_bound(const proto::MirrorProgress& progress, bool is_paused);
 // "copying", "stopped" or "promoted".
 const char* state_of(const proto::MirroredTopic& topic);
 // -1 if the lag is not known, or the partition is promoted.
@@ -34,7 +37,7 @@ int64_t lag_ms_of(const proto::MirroredPartition& partition);
 bool has_recorded_ends(const proto::MirroredTopic& topic);
 
 Json mirrored_partition_json(const proto::MirroredPartition& partition);
-Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail);
+Json mirrored_topic_json(const proto::MirroredTopic& topic, MirrorDetail detail, bool is_paused);
 Json mirror_json(const proto::MirrorView& mirror, MirrorDetail detail);
 // {"mirrors": [...]}
 Json mirrors_json(const std::vector<proto::MirrorView>& mirrors, MirrorDetail detail);

@@ -38,7 +38,8 @@ client::Result<std::string> describe_mirror(Call& call) {
                                 [](const auto* one) { return one->progress().stopped() > 0; });
   std::vector<Json> rows;
   for (const proto::MirroredTopic* topic : paging.select(topics)) {
-    rows.push_back(client::mirrored_topic_json(*topic, client::MirrorDetail::kTopics));
+    rows.push_back(client::mirrored_topic_json(*topic, client::MirrorDetail::kTopics,
+                                               mirror.state() == "paused"));
   }
   return paging.json(rows,
                      {{"mirror", client::mirror_json(mirror, client::MirrorDetail::kSummary)}});

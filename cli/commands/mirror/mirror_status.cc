@@ -11,6 +11,20 @@
 namespace barnabas::cli {
 namespace {
 
+struct LagTexts {
+  std::string records = "-", time = "-", eta = "-";
+};
+
+// A lower bound of 0 says nothing.
+LagTexts lag_texts(const proto::MirrorView& mirror, const proto::MirrorProgress& progress) {
+  const int64_t records = progress.lag_records();
+  if (!client::is_lag_lower_bound(progress, mirror.state() == "paused")) {
+    return {number_text(records), age_text(progress.lag_ms()), age_text(progress.eta_ms())};
+  }
+  return {records > 0 ? absl::StrCat(">=", records) : "unknown",
+          age_text(progress.lag_ms() > 0 ? progress.lag_ms() : -1), "-"};
+}
+
 Table mirrors_table(const Output& output, const std::vector<proto::MirrorView>& mirrors) {
   Table table({{"mirror"},
                {"state"},
@@ -35,10 +49,10 @@ Table mirrors_table(const Output& output, const std::vector<proto::MirrorView>& 
     } else if (mirror.state() == "running" && !mirror.discovered()) {
       note = "looking for topics";
     }
+    const LagTexts lag = copies ? lag_texts(mirror, progress) : LagTexts();
     table.add({mirror.name(), mirror.state(), mirror.settings().bootstrap(),
                absl::StrCat(mirror.mirrored_topics()), absl::StrCat(mirror.promoted_topics()),
-               number_text(copies ? progress.lag_records() : -1),
-               age_text(copies ? progress.lag_ms() : -1), age_text(copies ? progress.eta_ms() : -1),
+               lag.records, lag.time, lag.eta,
                copies ? output.size(mirror.bytes_per_second()) + "/s" : "-", note});
   }
   return table;
@@ -51,11 +65,8 @@ Table mirrored_topics_table(const proto::MirrorView& mirror) {
                {"lag time", Align::kRight},
                {"eta", Align::kRight}});
   for (const proto::MirroredTopic& topic : mirror.topics()) {
-    const proto::MirrorProgress& progress = topic.progress();
-    const bool is_known = progress.unknown() < progress.partitions();
-    table.add(
-        {topic.name(), client::state_of(topic), number_text(is_known ? progress.lag_records() : -1),
-         age_text(is_known ? progress.lag_ms() : -1), age_text(is_known ? progress.eta_ms() : -1)});
+    const LagTexts lag = topic.promoted() ? LagTexts() : lag_texts(mirror, topic.progress());
+    table.add({topic.name(), client::state_of(topic), lag.records, lag.time, lag.eta});
   }
   return table;
 }
@@ -71,8 +82,13 @@ Table mirrored_partitions_table(const proto::MirrorView& mirror) {
                {"note"}});
   for (const proto::MirroredTopic& topic : mirror.topics()) {
     for (const proto::MirroredPartition& one : topic.partitions()) {
+      proto::MirrorProgress progress;
+      progress.set_partitions(1);
+      progress.set_lag_records(client::lag_records_of(one));
+      progress.set_lag_ms(one.lag_ms());
       table.add({absl::StrCat(topic.name(), ":", one.index()), one.state(), number_text(one.end()),
-                 number_text(one.source_end()), number_text(client::lag_records_of(one)),
+                 number_text(one.source_end()),
+                 progress.lag_records() < 0 ? "-" : lag_texts(mirror, progress).records,
                  age_text(client::lag_ms_of(one)),
                  one.open_transactions() > 0 ? absl::StrCat(one.open_transactions()) : "",
                  one.cause().empty() ? one.problem() : one.cause()});

@@ -7,19 +7,19 @@ import { badge, emptyState, link, notice, pageHeader, stateBadge, stats } from "
 /** @import {Page} from "../lib/api.js" */
 /** @import {Int64} from "../lib/json.js" */
 /** @import {View} from "../lib/view.js" */
-/** @typedef {{state: string, lag_records: Int64, lag_seconds: number | null}} Lag */
+/** @typedef {{state: string, lag_records: Int64, lower_bound: boolean, lag_seconds: number | null}} Lag */
 /** @typedef {Lag & {topic: string}} MirroredTopic */
-/** @typedef {Lag & {name: string, source: string, mirrored_topics: number, promoted_topics: number, unknown_partitions: number, eta_seconds: number | null, bytes_per_second: Int64, copied_groups: number, problems: string[], warnings: string[]}} Mirror */
+/** @typedef {Lag & {name: string, source: string, mirrored_topics: number, promoted_topics: number, eta_seconds: number | null, bytes_per_second: Int64, copied_groups: number, problems: string[], warnings: string[]}} Mirror */
 
 /** @param {number | null} value */
 function seconds(value) {
   return duration(value === null ? null : Math.round(value * 1000));
 }
 
-/** @param {Lag & {unknown_partitions?: number}} row */
-function lagRecords({ state, lag_records, unknown_partitions }) {
-  if (state === "promoted") return UNKNOWN;
-  return `${unknown_partitions ? "≥ " : ""}${count(lag_records)}`;
+/** @param {Lag} row */
+function lagRecords({ state, lag_records, lower_bound }) {
+  if (state === "promoted" || (lower_bound && Number(lag_records) === 0)) return UNKNOWN;
+  return `${lower_bound ? "≥ " : ""}${count(lag_records)}`;
 }
 
 /** @param {Lag} row */
