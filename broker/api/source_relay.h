@@ -47,11 +47,11 @@ bool visit_relayed_api(int32_t api_key, Visit visit) {
   const auto among = [&]<class... Requests>() {
     return ((Requests::kApiKey == api_key && (visit(std::type_identity<Requests>()), true)) || ...);
   };
-  return among.template operator()<
-      kafka::ApiVersionsRequest, kafka::MetadataRequest, kafka::ListOffsetsRequest,
-      kafka::FetchRequest, kafka::ListGroupsRequest, kafka::FindCoordinatorRequest,
-      kafka::OffsetFetchRequest, kafka::DescribeShareGroupOffsetsRequest,
-      kafka::DescribeConfigsRequest, kafka::DescribeAclsRequest>();
+  return among.template
+  operator()<kafka::ApiVersionsRequest, kafka::MetadataRequest, kafka::ListOffsetsRequest,
+             kafka::FetchRequest, kafka::ListGroupsRequest, kafka::FindCoordinatorRequest,
+             kafka::OffsetFetchRequest, kafka::DescribeShareGroupOffsetsRequest,
+             kafka::DescribeConfigsRequest, kafka::DescribeAclsRequest>();
 }
 
 }  // namespace barnabas::api

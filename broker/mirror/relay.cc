@@ -106,14 +106,15 @@ class RelaySession {
   void route(const RelayedCallPtr& call) {
     const int32_t id = call->request.broker();
     if (id >= 0 && brokers_.contains(id)) return send(call, source_.shared(brokers_.at(id)));
-    source_.describe(
-        std::vector<std::string>(), [this, call, id](const absl::StatusOr<SourceView>& view) {
-          if (!view.ok()) return call->fail(std::string(view.status().message()));
-          brokers_ = view->brokers;
-          if (id < 0) return send(call, source_.any());
-          if (brokers_.contains(id)) return send(call, source_.shared(brokers_.at(id)));
-          call->fail(absl::StrCat("the source has no running broker ", id));
-        });
+    source_.describe(std::vector<std::string>(),
+                     [this, call, id](const absl::StatusOr<SourceView>& view) {
+                       if (!view.ok()) return call->fail(std::string(view.status().message()));
+                       brokers_ = view->brokers;
+                       if (id < 0) return send(call, source_.any());
+                       if (brokers_.contains(id))
+                         return send(call, source_.shared(brokers_.at(id)));
+                       call->fail(absl::StrCat("the source has no running broker ", id));
+                     });
   }
 
   static void send(const RelayedCallPtr& call, Connection& connection) {
