@@ -185,6 +185,7 @@ ChangedMirror decide_alter_mirror(const Image& image, const proto::AlterMirrorRe
   if (request.has_topics()) link->topics = request.topics();
   if (request.has_exclude()) link->exclude = request.exclude();
   if (request.has_groups()) link->groups = request.groups();
+  if (request.has_acls()) link->acls = request.acls();
   link->promotion = 0;
   ChangedMirror out;
   out.failure = check_settings(*link);
