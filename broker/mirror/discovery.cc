@@ -22,6 +22,12 @@ namespace {
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kSetOnTopic = 1;
 
+// A source without an authorizer has no ACLs to copy. Those that were copied earlier stay.
+std::string acl_problem(int16_t error_code) {
+  if (error_code == static_cast<int16_t>(kafka::ErrorCode::kSecurityDisabled)) return "";
+  return "ACLs: " + responds(error_code);
+}
+
 // Only whole words count, so the prefix must end in a separator.
 bool has_looped(const std::string& name, const std::string& prefix) {
   const auto is_separator = [](char c) {
@@ -217,7 +223,7 @@ void Discovery::describe_acls() {
       {1, 3}, make,
       [this](const absl::Status& status, const kafka::DescribeAclsResponse& response) {
         if (!status.ok()) return finish(std::string(status.message()));
-        if (response.error_code != 0) return finish("ACLs: " + responds(response.error_code));
+        if (response.error_code != 0) return finish(acl_problem(response.error_code));
         compare_acls(response);
       });
 }
