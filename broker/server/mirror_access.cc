@@ -1,5 +1,9 @@
 #include "broker/server/mirror_access.h"
 
+#include <absl/strings/ascii.h>
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -16,6 +20,17 @@ namespace {
 // Above the largest batch that Kafka's default request limit lets in, with a full response.
 constexpr size_t kMaxSourceResponseBytes = size_t{128} << 20;
 
+// As in Kafka's clients, "NAME://HOST:PORT/" stands for HOST:PORT.
+std::vector<Endpoint> listed_endpoints(const std::string& list) {
+  std::vector<std::string> addresses = absl::StrSplit(list, ',', absl::SkipWhitespace());
+  for (std::string& address : addresses) {
+    absl::StripAsciiWhitespace(&address);
+    if (const size_t at = address.find("://"); at != std::string::npos) address.erase(0, at + 3);
+    if (address.ends_with('/')) address.pop_back();
+  }
+  return metadata::parse_bootstrap(absl::StrJoin(addresses, ",")).value_or(std::vector<Endpoint>());
+}
+
 // The mirror's address must not send these credentials anywhere else.
 absl::Status check_destination(const Properties& file, const metadata::MirrorLink& link) {
   for (const char* key : {"node.id", "broker.id", "process.roles", "log.dirs", "log.dir"}) {
@@ -23,7 +38,7 @@ absl::Status check_destination(const Properties& file, const metadata::MirrorLin
   }
   const Properties::Entry* pinned = file.find("bootstrap.servers");
   if (pinned == nullptr) return absl::OkStatus();
-  const auto allowed = metadata::parse_bootstrap(pinned->value).value_or(std::vector<Endpoint>());
+  const std::vector<Endpoint> allowed = listed_endpoints(pinned->value);
   if (std::ranges::all_of(link.endpoints, [&](const Endpoint& at) {
         return std::ranges::count(allowed, at) > 0;
       })) {
