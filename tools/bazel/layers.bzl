@@ -145,6 +145,7 @@ _FOLDERS = {
         "commands/tls",
         "commands/log",
         "commands/tier",
+        "commands/mirror/verify",
         "commands/mirror",
         "commands/acl",
         "commands/console",

@@ -100,8 +100,9 @@ PRODUCT = {
     """),
     "cli_operations": _cold("""
         cli/server cli/commands/config cli/commands/recovery cli/commands/tls cli/commands/log cli/commands/tier
-        cli/commands/mirror cli/commands/console cli/commands/dev cli/commands/doctor cli/commands
+        cli/commands/console cli/commands/dev cli/commands/doctor cli/commands
     """),
+    "cli_mirror": _cold("cli/commands/mirror/verify cli/commands/mirror"),
     # For //kafka:check_vectors and //tests/tools:ledger.
     "vectors": _cold("kafka/messages:registry kafka/vectors"),
     "vectors_main": _cold("kafka/vectors:main"),
@@ -176,7 +177,7 @@ TESTS = {
         cli cli/commands cli/commands/bench cli/commands/moves cli/commands/topic cli/kafka_tools
         cli/kafka_tools/consumer cli/kafka_tools/node cli/kafka_tools/perf cli/kafka_tools/registry
         cli/kafka_tools/streams cli/server client client/clients client/operations client/registry client/share
-        client/text console/access console/api console/records
+        client/text console/access console/api console/records cli/commands/mirror/verify
     """),
     "simulation_tests": _tests("""
         tests/simulation/checks tests/simulation/checks/groups tests/simulation/checks/log
