@@ -1,0 +1,277 @@
+// The topics, their offsets and settings, and the ACLs.
+
+#include "cli/commands/mirror/verify/gather.h"
+
+#include <absl/strings/str_cat.h>
+
+#include "cli/commands/mirror/verify/patterns.h"
+#include "client/acls/cluster_acls.h"
+#include "common/topic_names.h"
+#include "kafka/errors.h"
+#include "kafka/messages/describe_acls.h"
+#include "kafka/messages/describe_configs.h"
+#include "kafka/messages/list_offsets.h"
+#include "metadata/schema_settings.h"
+#include "metadata/source_settings.h"
+
+namespace barnabas::cli::verify {
+namespace {
+
+using kafka::ErrorCode;
+using TopicNames = std::vector<std::string>;
+
+constexpr client::Versions kMetadataVersions{4, 12};
+constexpr client::Versions kConfigsVersions{1, 4};
+
+void take_topics(const kafka::MetadataResponse& response, ClusterFacts& cluster) {
+  for (const auto& topic : response.topics) {
+    const std::string name(topic.name.value_or(""));
+    const auto error = static_cast<ErrorCode>(topic.error_code);
+    if (error == ErrorCode::kTopicAuthorizationFailed) cluster.denied_topics.insert(name);
+    if (error != ErrorCode::kNone && !client::is_transient_error(topic.error_code)) continue;
+    if (topic.is_internal && name != kOffsetsTopic && name != metadata::kSchemasTopic) continue;
+    TopicFacts& facts = cluster.topics[name];
+    facts.id = topic.topic_id;
+    facts.partitions.assign(topic.partitions.size(), {});
+    for (const auto& partition : topic.partitions) {
+      const auto index = static_cast<size_t>(partition.partition_index);
+      if (index < facts.partitions.size()) facts.partitions[index].leader = partition.leader_id;
+    }
+  }
+}
+
+// A listing leaves out the topics that the user may not describe. Asking by name tells those from
+// absent ones.
+Outcome find_topics(Reader& reader, std::set<std::string> expected, ClusterFacts& cluster) {
+  if (auto problem = reader.connect()) return problem;
+  cluster.cluster_id = reader.cluster_id();
+  cluster.running_brokers = static_cast<int32_t>(reader.brokers().size());
+  const auto take = [&](const kafka::MetadataResponse& response) {
+    take_topics(response, cluster);
+  };
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.reset();
+  if (auto problem = reader.ask(reader.any(), kMetadataVersions, request, take)) return problem;
+  expected.insert({std::string(kOffsetsTopic), metadata::kSchemasTopic});
+  request.topics.emplace();
+  for (const std::string& name : expected) {
+    if (!cluster.topics.contains(name)) request.topics->emplace_back().name = name;
+  }
+  if (request.topics->empty()) return std::nullopt;
+  return reader.ask(reader.any(), kMetadataVersions, request, take);
+}
+
+void find_source_topics(Reader& reader, Facts& facts) {
+  const metadata::MirrorLink& link = facts.mirror.link;
+  const std::string probe = probe_name(link.topics);
+  std::set<std::string> expected;
+  if (!listed_names(link.topics).has_value()) expected.insert(probe);
+  for (const std::string* pattern : {&link.topics, &link.exclude}) {
+    const auto names = listed_names(*pattern).value_or(std::set<std::string>());
+    std::copy_n(names.begin(), std::min(names.size(), kMaxNamesProbed),
+                std::inserter(expected, expected.end()));
+  }
+  for (const auto& [name, copy] : facts.mirror.copies) expected.insert(name);
+  facts.source.failure = find_topics(reader, std::move(expected), facts.source);
+  facts.source.denies_unlisted_topics = facts.source.denied_topics.contains(probe);
+}
+
+void list_offsets(Reader& reader, int32_t leader, const TopicNames& names, int64_t when,
+                  ClusterFacts& cluster) {
+  kafka::ListOffsetsRequest request;
+  request.replica_id = -1;
+  for (const std::string& name : names) {
+    const std::vector<PartitionFacts>& partitions = cluster.topics.at(name).partitions;
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      if (partitions[i].leader != leader) continue;
+      if (request.topics.empty() || request.topics.back().name != name) {
+        request.topics.emplace_back().name = name;
+      }
+      auto& wanted = request.topics.back().partitions.emplace_back();
+      wanted.partition_index = static_cast<int32_t>(i);
+      wanted.timestamp = when;
+    }
+  }
+  if (request.topics.empty()) return;
+  // After a failure the offsets stay unknown.
+  reader.ask(leader, {1, 7}, request, [&](const kafka::ListOffsetsResponse& response) {
+    for (const auto& topic : response.topics) {
+      const auto known = cluster.topics.find(std::string(topic.name));
+      if (known == cluster.topics.end()) continue;
+      for (const auto& one : topic.partitions) {
+        const auto index = static_cast<size_t>(one.partition_index);
+        if (one.error_code != 0 || index >= known->second.partitions.size()) continue;
+        PartitionFacts& partition = known->second.partitions[index];
+        (when == client::kAtStart ? partition.start : partition.end) = one.offset;
+      }
+    }
+  });
+}
+
+// Calls `step` with a part of the names at a time, which bounds each request and response.
+void in_batches(const TopicNames& names, const ClusterFacts& cluster,
+                absl::FunctionRef<void(const TopicNames&)> step) {
+  constexpr size_t kTopicsPerRequest = 200;
+  constexpr size_t kPartitionsPerRequest = 5000;
+  TopicNames batch;
+  size_t partitions = 0;
+  for (const std::string& name : names) {
+    const auto topic = cluster.topics.find(name);
+    if (topic == cluster.topics.end()) continue;
+    batch.push_back(name);
+    partitions += topic->second.partitions.size();
+    if (batch.size() < kTopicsPerRequest && partitions < kPartitionsPerRequest) continue;
+    step(std::exchange(batch, {}));
+    partitions = 0;
+  }
+  if (!batch.empty()) step(batch);
+}
+
+void read_ranges(Reader& reader, TopicNames names, ClusterFacts& cluster) {
+  if (std::ranges::count(names, metadata::kSchemasTopic) == 0) {
+    names.emplace_back(metadata::kSchemasTopic);
+  }
+  in_batches(names, cluster, [&](const TopicNames& batch) {
+    for (const int32_t leader : reader.brokers()) {
+      for (const int64_t when : {client::kAtStart, client::kAtEnd}) {
+        list_offsets(reader, leader, batch, when, cluster);
+      }
+    }
+  });
+}
+
+// Keeps the settings that a topic sets itself, and those in `keys`.
+void read_settings(Reader& reader, const TopicNames& names,
+                   const std::set<std::string, std::less<>>& keys, ClusterFacts& cluster) {
+  constexpr int8_t kTopicResource = 2;
+  constexpr int8_t kSetOnTopic = 1;
+  const auto take = [&](const kafka::DescribeConfigsResponse& response) {
+    for (const auto& result : response.results) {
+      const auto known = cluster.topics.find(std::string(result.resource_name));
+      if (known == cluster.topics.end()) continue;
+      TopicFacts& topic = known->second;
+      if (result.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
+        topic.settings_sight = Sight::kDenied;
+      }
+      if (result.error_code != 0) continue;
+      topic.settings_sight = Sight::kSeen;
+      for (const auto& config : result.configs) {
+        const bool is_own = config.config_source == kSetOnTopic;
+        if (!config.value.has_value() || (!is_own && !keys.contains(config.name))) continue;
+        topic.settings.emplace(config.name, *config.value);
+        if (is_own) topic.own_keys.emplace(config.name);
+      }
+    }
+  };
+  in_batches(names, cluster, [&](const TopicNames& batch) {
+    kafka::DescribeConfigsRequest request;
+    for (const std::string& name : batch) {
+      auto& resource = request.resources.emplace_back();
+      resource.resource_type = kTopicResource;
+      resource.resource_name = name;
+      resource.configuration_keys.reset();  // all
+    }
+    reader.ask(reader.any(), kConfigsVersions, request, take);
+  });
+}
+
+Sight describe_acls(Reader& reader, int32_t broker, acl::Resource resource, AclFacts& out) {
+  constexpr int8_t kAny = 1;
+  kafka::DescribeAclsRequest request;
+  request.resource_type_filter = static_cast<int8_t>(resource);
+  request.pattern_type_filter = request.operation = request.permission_type = kAny;
+  request.resource_name_filter = request.principal_filter = request.host_filter = std::nullopt;
+  Sight sight = Sight::kFailed;
+  reader.ask(broker, {1, 3}, request, [&](const kafka::DescribeAclsResponse& response) {
+    const auto error = static_cast<ErrorCode>(response.error_code);
+    if (error == ErrorCode::kClusterAuthorizationFailed) sight = Sight::kDenied;
+    if (error == ErrorCode::kSecurityDisabled) out.is_enforced = false;
+    if (error == ErrorCode::kSecurityDisabled || error == ErrorCode::kNone) sight = Sight::kSeen;
+    if (resource != acl::Resource::kAny) return;
+    for (const auto& named : response.resources) {
+      for (const auto& entry : named.acls) {
+        out.acls.push_back(
+            {acl::from_number<acl::Resource>(named.resource_type), std::string(named.resource_name),
+             acl::from_number<acl::Pattern>(named.pattern_type), std::string(entry.principal),
+             std::string(entry.host), acl::from_number<acl::Operation>(entry.operation),
+             acl::from_number<acl::Effect>(entry.permission_type)});
+      }
+    }
+  });
+  return sight;
+}
+
+// One broker without an authorizer is enough to expose a topic.
+void read_enforcement(Reader& reader, AclFacts& out) {
+  constexpr int8_t kBrokerResource = 4;
+  if (out.sight != Sight::kSeen || !out.is_enforced) return;
+  for (const int32_t broker : reader.brokers()) {
+    describe_acls(reader, broker, acl::Resource::kCluster, out);
+  }
+  const int32_t broker = reader.any();
+  const std::string name = absl::StrCat(broker);
+  kafka::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kBrokerResource;
+  resource.resource_name = name;
+  resource.configuration_keys.reset();
+  reader.ask(broker, kConfigsVersions, request,
+             [&](const kafka::DescribeConfigsResponse& response) {
+               if (response.results.empty() || response.results[0].error_code != 0) return;
+               std::map<std::string, std::string> settings;
+               for (const auto& one : response.results[0].configs) {
+                 settings.emplace(one.name, one.value.value_or(""));
+               }
+               out.config = client::broker_access(settings).authorizer;
+             });
+}
+
+void gather_topics(Readers readers, Facts& facts) {
+  TopicNames copies;
+  for (const std::string& topic : facts.topics) {
+    if (facts.copy(topic) != nullptr) copies.push_back(facts.name_here(topic));
+  }
+  read_ranges(readers.here, copies, facts.here);
+  read_ranges(readers.source, facts.topics, facts.source);
+
+  std::set<std::string, std::less<>> keys = {"remote.storage.enable"};
+  for (const std::string_view key : metadata::source_keys()) keys.emplace(key);
+  read_settings(readers.source, facts.topics, keys, facts.source);
+  for (const auto& [name, topic] : facts.source.topics) {
+    keys.insert(topic.own_keys.begin(), topic.own_keys.end());
+  }
+  read_settings(readers.here, copies, keys, facts.here);
+}
+
+}  // namespace
+
+Facts gather(MirrorFacts mirror, Channel& source, Channel& here) {
+  Facts facts;
+  facts.mirror = std::move(mirror);
+  Reader source_reader(source), here_reader(here);
+  const Readers readers{source_reader, here_reader};
+
+  std::set<std::string> copies;
+  for (const auto& [name, copy] : facts.mirror.copies) copies.insert(facts.name_here(name));
+  facts.here.failure = find_topics(readers.here, std::move(copies), facts.here);
+  if (!facts.here.failure.has_value()) list_groups(readers.here, facts.here);
+  find_source_topics(readers.source, facts);
+  if (facts.source.failure.has_value()) return facts;
+  facts.topics = compared_topics(facts);
+
+  facts.source.acls.sight =
+      describe_acls(readers.source, readers.source.any(), acl::Resource::kAny, facts.source.acls);
+  if (!facts.here.failure.has_value()) {
+    facts.here.acls.sight =
+        describe_acls(readers.here, readers.here.any(), acl::Resource::kAny, facts.here.acls);
+    read_enforcement(readers.here, facts.here.acls);
+  }
+  gather_topics(readers, facts);
+  gather_groups(readers, facts);
+  gather_samples(readers, facts);
+  gather_schemas(readers, facts);
+  return facts;
+}
+
+}  // namespace barnabas::cli::verify

@@ -1,0 +1,348 @@
+// The groups of both clusters, their coordinators and their offsets.
+
+#include <absl/strings/str_cat.h>
+
+#include <tuple>
+
+#include "cli/commands/mirror/verify/gather.h"
+#include "cli/commands/mirror/verify/patterns.h"
+#include "common/topic_names.h"
+#include "kafka/errors.h"
+#include "kafka/messages/describe_share_group_offsets.h"
+#include "kafka/messages/find_coordinator.h"
+#include "kafka/messages/list_groups.h"
+#include "kafka/messages/offset_fetch.h"
+
+namespace barnabas::cli::verify {
+namespace {
+
+using GroupNames = std::vector<std::string>;
+using TopicIndex = std::map<std::string, uint32_t, std::less<>>;  // into Facts::topics
+
+constexpr int kGroupDenied = static_cast<int>(kafka::ErrorCode::kGroupAuthorizationFailed);
+constexpr int kNoCoordinator = static_cast<int>(kafka::ErrorCode::kCoordinatorNotAvailable);
+constexpr int kNoResponse = static_cast<int>(kafka::ErrorCode::kUnknownServerError);
+
+struct GroupOffset {
+  uint32_t topic = 0;
+  int32_t partition = 0;
+  int64_t offset = -1;
+  bool has_epoch = false;
+
+  bool operator<(const GroupOffset& other) const {
+    return std::tie(topic, partition) < std::tie(other.topic, other.partition);
+  }
+};
+
+struct GroupOffsets {
+  int error = kNoResponse;
+  std::vector<GroupOffset> offsets;  // sorted
+};
+
+// Fetches the offsets of some groups in the topics of an index.
+class OffsetReader {
+ public:
+  OffsetReader(Reader& reader, const TopicIndex& topics) : reader_(reader), topics_(topics) {}
+
+  // From the brokers that have listed them. The other groups are left out.
+  std::map<std::string, GroupOffsets> of_listed(const GroupNames& names,
+                                                const GroupListing& listing) {
+    std::map<std::pair<int32_t, bool>, GroupNames> by_broker;
+    for (const std::string& name : names) {
+      const auto group = listing.groups.find(name);
+      if (group == listing.groups.end()) continue;
+      by_broker[{group->second.coordinator, group->second.is_share}].push_back(name);
+    }
+    for (const auto& [at, groups] : by_broker) fetch(at.first, at.second, groups);
+    return std::exchange(found_, {});
+  }
+
+  // Any broker checks a group's ACL before it notices that it is not the coordinator.
+  std::set<std::string> denied_among(const GroupNames& names) {
+    if (!names.empty()) fetch(reader_.any(), /*are_share=*/false, names);
+    std::set<std::string> denied;
+    for (const auto& [name, group] : std::exchange(found_, {})) {
+      if (group.error == kGroupDenied) denied.insert(name);
+    }
+    return denied;
+  }
+
+ private:
+  void fetch(int32_t broker, bool are_share, const GroupNames& names) {
+    for (const std::string& name : names) found_[name] = {};
+    const Outcome problem = are_share ? fetch_shares(broker, names) : fetch_commits(broker, names);
+    const bool is_silent = problem.has_value() && (problem->exit == client::ExitCode::kTimedOut ||
+                                                   problem->exit == client::ExitCode::kUnreachable);
+    for (const std::string& name : names) {
+      GroupOffsets& group = found_.at(name);
+      if (is_silent) group.error = kNoCoordinator;
+      if (group.error == static_cast<int>(kafka::ErrorCode::kGroupIdNotFound)) group.error = 0;
+      std::sort(group.offsets.begin(), group.offsets.end());
+    }
+  }
+
+  Outcome fetch_commits(int32_t broker, const GroupNames& names) {
+    constexpr int16_t kFirstWithManyGroups = 8;
+    const auto version = reader_.version(broker, kafka::OffsetFetchRequest::kApiKey, {2, 9});
+    if (!version.ok()) return version.problem();
+    const bool is_batched = version.value() >= kFirstWithManyGroups;
+    std::vector<kafka::OffsetFetchRequest> requests(is_batched ? 1 : names.size());
+    for (size_t i = 0; i < names.size(); ++i) {
+      if (is_batched) {
+        requests[0].groups.emplace_back().group_id = names[i];
+        requests[0].groups.back().topics.reset();  // all
+      } else {
+        requests[i].group_id = names[i];
+        requests[i].topics.reset();
+      }
+    }
+    return reader_.ask_each(broker, version.value(), requests,
+                            [&](size_t i, const kafka::OffsetFetchResponse& response) {
+                              if (!is_batched) take_commits(names[i], response);
+                              for (const auto& group : response.groups)
+                                take_commits(group.group_id, group);
+                            });
+  }
+
+  template <class Described>
+  void take_commits(std::string_view name, const Described& described) {
+    GroupOffsets& group = found_[std::string(name)];
+    group.error = described.error_code;
+    for (const auto& topic : described.topics) {
+      const auto index = topics_.find(topic.name);
+      if (index == topics_.end()) continue;
+      for (const auto& one : topic.partitions) {
+        add(group, one.error_code,
+            {index->second, one.partition_index, one.committed_offset,
+             one.committed_leader_epoch >= 0});
+      }
+    }
+  }
+
+  Outcome fetch_shares(int32_t broker, const GroupNames& names) {
+    kafka::DescribeShareGroupOffsetsRequest request;
+    for (const std::string& name : names) {
+      request.groups.emplace_back().group_id = name;
+      request.groups.back().topics.reset();
+    }
+    const auto take = [&](const kafka::DescribeShareGroupOffsetsResponse& response) {
+      for (const auto& described : response.groups) {
+        GroupOffsets& group = found_[std::string(described.group_id)];
+        group.error = described.error_code;
+        for (const auto& topic : described.topics) {
+          const auto index = topics_.find(topic.topic_name);
+          if (index == topics_.end()) continue;
+          for (const auto& one : topic.partitions) {
+            add(group, one.error_code, {index->second, one.partition_index, one.start_offset});
+          }
+        }
+      }
+    };
+    return reader_.ask(broker, {0, 1}, request, take);
+  }
+
+  static void add(GroupOffsets& group, int error, const GroupOffset& offset) {
+    if (error != 0 && group.error == 0) group.error = error;
+    if (error == 0 && offset.offset >= 0) group.offsets.push_back(offset);
+  }
+
+  Reader& reader_;
+  const TopicIndex& topics_;
+  std::map<std::string, GroupOffsets> found_;
+};
+
+// Names with consecutive Java hash codes, so each partition of __consumer_offsets gets one.
+GroupNames names_for_each_coordinator(const std::string& stem) {
+  constexpr size_t kRadix = 31;
+  GroupNames names;
+  for (size_t i = 0; i < kMaxNamesProbed; ++i) {
+    names.push_back(stem + static_cast<char>('A' + i / kRadix) +
+                    static_cast<char>('A' + i % kRadix));
+  }
+  return names;
+}
+
+// Returns the names whose coordinator is down, or nullopt if the request has failed.
+std::optional<GroupNames> without_coordinator(Reader& reader, const GroupNames& names) {
+  constexpr int16_t kFirstWithManyKeys = 4;
+  const int32_t broker = reader.any();
+  const auto version = reader.version(broker, kafka::FindCoordinatorRequest::kApiKey, {0, 6});
+  if (!version.ok()) return std::nullopt;
+  const bool is_batched = version.value() >= kFirstWithManyKeys;
+  std::vector<kafka::FindCoordinatorRequest> requests(is_batched ? 1 : names.size());
+  for (size_t i = 0; i < names.size(); ++i) {
+    (is_batched ? requests[0].coordinator_keys.emplace_back() : requests[i].key) = names[i];
+  }
+  GroupNames down;
+  const auto take = [&](size_t i, const kafka::FindCoordinatorResponse& response) {
+    if (response.error_code == kNoCoordinator && !is_batched) down.push_back(names[i]);
+    for (const auto& one : response.coordinators) {
+      if (one.error_code == kNoCoordinator) down.emplace_back(one.key);
+    }
+  };
+  if (reader.ask_each(broker, version.value(), requests, take).has_value()) return std::nullopt;
+  return down;
+}
+
+// Finds out what the source's listing may lack.
+void probe_source(Reader& reader, Facts& facts) {
+  const std::string& pattern = facts.mirror.link.groups;
+  GroupListing& listing = facts.source.listing;
+  if (listing.knows_coordinators && facts.sees_all_source_groups()) return;
+  const TopicIndex no_topics;
+  OffsetReader offsets(reader, no_topics);
+  const auto named = listed_names(pattern);
+  GroupNames unlisted;
+  const auto add_unlisted = [&](const std::string& name) {
+    if (!listing.groups.contains(name) && unlisted.size() < kMaxNamesProbed) {
+      unlisted.push_back(name);
+    }
+  };
+  if (named.has_value()) {
+    std::ranges::for_each(*named, add_unlisted);
+    listing.denied = offsets.denied_among(unlisted);
+  } else {
+    listing.denies_unlisted = !offsets.denied_among({probe_name(pattern)}).empty();
+    // An earlier round has copied these.
+    const metadata::MirrorSelection selection(facts.mirror.link);
+    for (const auto& [name, group] : facts.here.listing.groups) {
+      if (selection.has_group(name)) add_unlisted(name);
+    }
+  }
+  if (listing.knows_coordinators) return;
+  const bool asks_all = !named.has_value() && !listing.denies_unlisted;
+  if (asks_all) unlisted = names_for_each_coordinator(probe_name(pattern));
+  const auto down = unlisted.empty() ? GroupNames() : without_coordinator(reader, unlisted);
+  if (!down.has_value()) return;
+  listing.knows_coordinators = asks_all || named.has_value();
+  for (const std::string& name : *down) {
+    listing.leaderless.push_back(asks_all ? "that of some groups" : "that of group " + name);
+    if (asks_all) break;
+  }
+}
+
+class PositionGatherer {
+ public:
+  PositionGatherer(Readers readers, Facts& facts)
+      : facts_(facts),
+        selection_(facts.mirror.link),
+        source_(readers.source, source_topics_),
+        here_(readers.here, topics_here_) {
+    for (uint32_t i = 0; i < facts.topics.size(); ++i) {
+      const std::string& topic = facts.topics[i];
+      copies_.push_back(facts.copy(topic));
+      is_hidden_.push_back(copies_.back() == nullptr && facts.mirror.copies.contains(topic));
+      if (!facts.is_moving(topic) || facts.original(topic) == nullptr) continue;
+      source_topics_[topic] = i;
+      if (copies_.back() != nullptr) topics_here_[facts.name_here(topic)] = i;
+    }
+  }
+
+  // A few groups at a time, because each may have an offset in every partition.
+  void run() {
+    constexpr size_t kGroupsPerBatch = 50;
+    if (source_topics_.empty()) return;
+    GroupNames batch;
+    for (const auto& [name, group] : facts_.source.listing.groups) {
+      batch.push_back(name);
+      if (batch.size() == kGroupsPerBatch) gather(std::exchange(batch, {}));
+    }
+    gather(batch);
+  }
+
+ private:
+  void gather(const GroupNames& names) {
+    const GroupListing& listing = facts_.here.listing;
+    GroupNames copied = facts_.mirror.purpose == Purpose::kCreate ? GroupNames() : names;
+    std::erase_if(copied, [&](const std::string& name) { return !selection_.has_group(name); });
+    const auto ours = here_.of_listed(copied, listing);
+    const auto theirs = source_.of_listed(names, facts_.source.listing);
+    // A group that a whole listing lacks has no offsets.
+    const bool is_whole = listing.failures.empty() && listing.leaderless.empty();
+    const GroupOffsets unlisted{is_whole ? 0 : kNoResponse, {}};
+    for (const std::string& name : names) {
+      const GroupOffsets& source = theirs.at(name);
+      GroupFacts& group = facts_.groups[name];
+      group.source_error = source.error;
+      group.has_offsets = !source.offsets.empty();
+      if (!selection_.has_group(name)) continue;
+      add_positions(source, ours.contains(name) ? ours.at(name) : unlisted, group);
+    }
+  }
+
+  void add_positions(const GroupOffsets& source, const GroupOffsets& here, GroupFacts& group) {
+    auto next = here.offsets.begin();
+    std::optional<uint32_t> last_topic;
+    for (const GroupOffset& theirs : source.offsets) {
+      if (std::exchange(last_topic, theirs.topic) != theirs.topic) {
+        facts_.topics_with_offsets.insert(facts_.topics[theirs.topic]);
+      }
+      if (facts_.mirror.purpose == Purpose::kCreate) continue;
+      while (next != here.offsets.end() && *next < theirs) ++next;
+      const GroupOffset ours = next == here.offsets.end() || theirs < *next ? GroupOffset() : *next;
+      const PartitionFacts copy = partition_of(copies_[theirs.topic], theirs.partition);
+      if (ours.offset == theirs.offset && ours.offset >= copy.start) continue;
+      if (here.error != 0 || is_hidden_[theirs.topic] || unsettled_ == kMaxUnsettledPositions) {
+        group.is_unknown_here = true;
+        continue;
+      }
+      ++unsettled_;
+      group.unsettled.push_back(
+          {theirs.topic, theirs.partition, theirs.offset, ours.offset, ours.has_epoch});
+    }
+  }
+
+  Facts& facts_;
+  const metadata::MirrorSelection selection_;
+  TopicIndex source_topics_, topics_here_;
+  OffsetReader source_, here_;
+  // By the index of the topic. OffsetFetch leaves out a topic that the user may not describe.
+  std::vector<const TopicFacts*> copies_;
+  std::vector<bool> is_hidden_;
+  size_t unsettled_ = 0;
+};
+
+}  // namespace
+
+void list_groups(Reader& reader, ClusterFacts& cluster) {
+  GroupListing& listing = cluster.listing;
+  for (const int32_t broker : reader.brokers()) {
+    int error = 0;
+    const auto take = [&](const kafka::ListGroupsResponse& response) {
+      error = response.error_code;
+      for (const auto& one : response.groups) {
+        listing.groups[std::string(one.group_id)] = {.coordinator = broker,
+                                                     .is_share = one.protocol_type == "share",
+                                                     .has_members = !one.group_state.empty() &&
+                                                                    one.group_state != "Empty" &&
+                                                                    one.group_state != "Dead",
+                                                     .has_had_members = !one.protocol_type.empty()};
+      }
+    };
+    const Outcome problem = reader.ask(broker, {0, 5}, kafka::ListGroupsRequest(), take);
+    if (!problem.has_value() && error == 0) continue;
+    listing.failures.push_back(absl::StrCat(
+        "broker ", broker, " (", problem ? problem->came_back : client::code_text(error), ")"));
+  }
+  const std::string name(kOffsetsTopic);
+  const auto topic = cluster.topics.find(name);
+  if (topic == cluster.topics.end()) {
+    // Some sources keep the offsets elsewhere.
+    listing.knows_coordinators = !cluster.denied_topics.contains(name) && listing.groups.empty();
+    return;
+  }
+  listing.knows_coordinators = true;
+  for (int32_t i = 0; i < std::ssize(topic->second.partitions); ++i) {
+    if (std::ranges::binary_search(reader.brokers(), partition_of(&topic->second, i).leader))
+      continue;
+    listing.leaderless.push_back(partition_name(name, i));
+  }
+}
+
+void gather_groups(Readers readers, Facts& facts) {
+  list_groups(readers.source, facts.source);
+  probe_source(readers.source, facts);
+  PositionGatherer(readers, facts).run();
+}
+
+}  // namespace barnabas::cli::verify
