@@ -16,6 +16,7 @@
 #include "cli/commands/doctor/doctor_disk.h"
 #include "cli/commands/doctor/doctor_groups.h"
 #include "cli/commands/doctor/doctor_lost_replicas.h"
+#include "cli/commands/doctor/doctor_mirrors.h"
 #include "cli/commands/doctor/doctor_moves.h"
 #include "cli/commands/doctor/doctor_quotas.h"
 #include "cli/commands/doctor/doctor_readiness.h"
@@ -408,6 +409,7 @@ class Doctor {
 
   void examine_nodes_and_topics(AdminClient& admin, const proto::DescribeClusterAnswer& cluster) {
     for (const Advice& advice : advise_moves(admin, cluster)) report_.warn("moves", advice);
+    for (const Advice& advice : advise_mirrors(admin)) report_.warn("mirrors", advice);
     const auto quorum = client::describe_quorum(admin);
     std::vector<proto::DescribeQuorumAnswer> voters;
     if (quorum.ok()) voters = client::ask_each_voter(admin, quorum.value());
