@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cli/commands/doctor/doctor_mirrors.h"
+#include "cli/commands/mirror/promotion_check.h"
 #include "cli/commands/mirror/reverse_plan.h"
 #include "cli/commands/testing/verb_test.h"
 #include "client/text/json.h"
@@ -114,6 +116,7 @@ TEST_F(MirrorVerbTest, PromoteRepeatsItsPromotionUntilDone) {
 }
 
 TEST_F(MirrorVerbTest, PromoteEndsItsPromotionAtTheTimeout) {
+  given_mirror("state: 'running'");
   given(Kind::kPromoteMirror, "promote_mirror { promotion: 7 waiting_for: 't-0: lag' }");
   given(Kind::kAlterMirror, "alter_mirror {}");
   EXPECT_EQ(run({"mirror", "promote", "m", "--timeout", "3s", "--format", "json"}),
@@ -133,6 +136,64 @@ TEST_F(MirrorVerbTest, PromoteLeavesThePromotionThatReplacedItsOwn) {
   EXPECT_EQ(run({"mirror", "promote", "m"}), code(ExitCode::kFailed));
   EXPECT_THAT(err.str(), HasSubstr("another promote"));
   EXPECT_EQ(asked[Kind::kAlterMirror], 0);
+}
+
+TEST_F(MirrorVerbTest, PromoteWarnsFirstIfItCannotReachTheBrokers) {
+  given_mirror("state: 'running' local_groups: 1");
+  given(Kind::kPromoteMirror, "promote_mirror { done: true topics: 1 }");
+  on = [&](const proto::AdminRequest& request) {
+    if (!request.has_promote_mirror()) return;
+    EXPECT_THAT(err.str(), HasSubstr("warning: nothing was compared with the source"));
+    EXPECT_THAT(err.str(), HasSubstr("warning: offsets are not copied for groups that consume"));
+  };
+  EXPECT_EQ(run({"mirror", "promote", "m"}), 0);
+  EXPECT_EQ(asked[Kind::kPromoteMirror], 1);
+  EXPECT_EQ(run({"mirror", "verify", "m"}), code(ExitCode::kFailed));
+  EXPECT_EQ(run({"mirror", "verify", "m", "--topic", "t"}), code(ExitCode::kNotFound));
+}
+
+TEST_F(MirrorVerbTest, APromotionWaitsOnlyBrieflyForAFindingThatMayPass) {
+  const Output printed = output();
+  const CommonOptions common;
+  const Context context{client, brokers, printed, common, patience, 0};
+  verify::Rule rule{"down", verify::Level::kUnsafe, "it is down", "why", "start NAME", true};
+  int comparisons = 0;
+  const auto compare = [&]() -> Result<MirrorCheck> {
+    ++comparisons;
+    MirrorCheck check;
+    check.report.add(rule);
+    return check;
+  };
+  PromotionCheck check(context, "m", /*force=*/false, compare);
+  EXPECT_TRUE(check.objection().value().may_pass);
+  now += PromotionCheck::kGrace;
+  const PromotionCheck::Objection refusal = check.objection().value();
+  EXPECT_FALSE(refusal.may_pass);
+  EXPECT_EQ(refusal.problem.exit, ExitCode::kPrecondition);
+  EXPECT_THAT(refusal.problem.next, HasSubstr("start m"));
+
+  PromotionCheck forced(context, "m", /*force=*/true, compare);
+  EXPECT_FALSE(forced.objection().has_value());
+  EXPECT_THAT(err.str(), HasSubstr("warning: it is down"));
+  EXPECT_FALSE(forced.objection().has_value());
+  EXPECT_EQ(comparisons, 3);
+  now += PromotionCheck::kValidFor;
+  EXPECT_FALSE(forced.objection().has_value());
+  EXPECT_EQ(comparisons, 4);
+  EXPECT_EQ(err.str().find("it is down"), err.str().rfind("it is down"));
+}
+
+TEST_F(MirrorVerbTest, DoctorNamesAMirrorWithoutTopicsOrOffsets) {
+  const auto advice_for = [&](const std::string& fields) {
+    given_mirror("state: 'running' discovered: true " + fields);
+    const std::vector<Advice> advice = advise_mirrors(client);
+    return advice.empty() ? "" : advice[0].met;
+  };
+  EXPECT_EQ(advice_for(""), "mirror m copies no topic");
+  EXPECT_EQ(advice_for("mirrored_topics: 1"), "");
+  EXPECT_EQ(advice_for("mirrored_topics: 1 settings { groups: 'a,b' }"),
+            "mirror m copies no group offsets");
+  EXPECT_EQ(advice_for("mirrored_topics: 1 copied_groups: 1 settings { groups: 'a' }"), "");
 }
 
 TEST_F(MirrorVerbTest, ResumeNamesThePartitionsWhoseRecordsItSkips) {

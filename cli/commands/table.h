@@ -95,6 +95,7 @@ void define_tier_folders(Command& command);
 void define_mirror_create(Command& command);
 void define_mirror_list(Command& command);
 void define_mirror_status(Command& command);
+void define_mirror_verify(Command& command);
 void define_mirror_pause(Command& command);
 void define_mirror_resume(Command& command);
 void define_mirror_set(Command& command);
@@ -244,12 +245,15 @@ inline constexpr CommandEntry kCommands[] = {
     {"mirror list", "List the mirrors", define_mirror_list},
     {"mirror status", "Show lag, ETA and problems; exit 1 if there is a problem",
      define_mirror_status},
+    {"mirror verify", "Compare records, offsets, schema ids, ACLs and settings with the source",
+     define_mirror_verify},
     {"mirror pause", "Stop all requests to the source", define_mirror_pause},
     {"mirror resume", "Continue a paused mirror, and retry its stopped partitions",
      define_mirror_resume},
     {"mirror set", "Change a mirror's throttle, address, credentials or selection",
      define_mirror_set},
-    {"mirror promote", "Wait until the copy is complete, then make its topics writable",
+    {"mirror promote",
+     "Verify the copy and wait until it is complete, then make its topics writable",
      define_mirror_promote},
     {"mirror failover", "Make the topics writable as they are, without the source",
      define_mirror_failover},

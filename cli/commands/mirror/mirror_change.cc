@@ -142,7 +142,7 @@ int mirror_resume(const Context& context, const std::string& name,
 }
 
 struct MirrorSetOptions {
-  std::optional<std::string> throttle, from, source_config, topics, exclude, groups;
+  std::optional<std::string> throttle, from, source_config, topics, exclude, groups, acls;
   proto::AlterMirrorRequest change;
 };
 
@@ -157,9 +157,21 @@ std::optional<Problem> parse_mirror_change(MirrorSetOptions& options) {
   if (options.topics) change.set_topics(*options.topics);
   if (options.exclude) change.set_exclude(*options.exclude);
   if (options.groups) change.set_groups(*options.groups);
+  if (options.acls) change.set_acls(*options.acls == "true");
   if (change.ByteSizeLong() > 0) return std::nullopt;
   return usage_problem("no change is given", "mirror set needs at least one setting",
                        "barnabas mirror set NAME --throttle 50MB");
+}
+
+// An older controller ignores the field.
+std::optional<Problem> check_acls_changed(AdminClient& client, const std::string& name,
+                                          const proto::AlterMirrorRequest& change) {
+  if (!change.has_acls()) return std::nullopt;
+  const auto mirrors = client::describe_mirrors(client, name, MirrorDetail::kSummary);
+  if (!mirrors.ok()) return mirrors.problem();
+  if (mirrors.value().front().settings().acls() == change.acls()) return std::nullopt;
+  return Problem{ExitCode::kPrecondition, "change mirror " + name, "--acls has not changed",
+                 "the active controller runs an older release", "barnabas upgrade status"};
 }
 
 }  // namespace
@@ -195,9 +207,14 @@ void define_mirror_set(Command& command) {
                  "Regular expression of topics to copy; mirrored topics stay mirrored");
   command.option("--exclude", options.exclude, "Regular expression of topics to leave out");
   command.option("--groups", options.groups, "Regular expression of groups whose offsets to copy");
+  command.option("--acls", options.acls, "Whether to copy ACLs; those that were copied stay")
+      .one_of({"true", "false"});
   command.validate([&](const Input&) { return parse_mirror_change(options); });
   command.run = [&](const Context& context) {
     if (const auto problem = alter_mirror(context.client, name, "change", options.change)) {
+      return context.output.fail(*problem);
+    }
+    if (const auto problem = check_acls_changed(context.client, name, options.change)) {
       return context.output.fail(*problem);
     }
     return context.output.succeed({{"name", name}, {"changed", true}}, "changed mirror " + name);

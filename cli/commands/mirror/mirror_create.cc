@@ -46,13 +46,15 @@ Result<SourceFacts> check_before_create(const Context& context, const metadata::
   if (auto problem = send_create_mirror(context.client, link, /*validate_only=*/true)) {
     return *std::move(problem);
   }
-  std::set<std::string> local;
-  if (auto problem =
-          client::for_each_topic(context.client, /*partitions=*/false,
-                                 [&](const auto& topic) { local.insert(topic.name()); })) {
+  verify::MirrorFacts mirror;
+  mirror.purpose = verify::Purpose::kCreate;
+  mirror.link = link;
+  if (auto problem = client::for_each_topic(
+          context.client, /*partitions=*/false,
+          [&](const auto& topic) { mirror.own_topics.insert(topic.name()); })) {
     return *std::move(problem);
   }
-  auto facts = check_source(link, local, context.common.timeout);
+  auto facts = check_source(context, mirror);
   if (facts.ok() && facts.value().denied.empty()) return facts;
   Problem problem = !facts.ok() ? facts.problem()
                                 : Problem{ExitCode::kUnauthorised, "create mirror " + link.name,
@@ -80,31 +82,38 @@ int mirror_create(const Context& context, const MirrorCreateOptions& options) {
             {"checked", !options.no_check}};
   std::string text;
   std::vector<std::string> warnings;
+  verify::Report report;
   if (!options.no_check) {
     const auto checked = check_before_create(context, link);
     if (!checked.ok()) return output.fail(checked.problem());
     const SourceFacts& facts = checked.value();
     link.cluster_id = facts.cluster_id;
-    warnings = facts.warnings;
+    report = facts.report;
     text = source_summary(output, facts);
     json.update(Json{{"source_cluster_id", facts.cluster_id},
                      {"topics", facts.topics},
                      {"partitions", facts.partitions},
                      {"records", facts.records},
                      {"bytes", number_or_null(facts.bytes)},
-                     {"groups", facts.groups}});
+                     {"groups", facts.groups},
+                     {"verdict", report.verdict()},
+                     {"findings", verify::findings_json(report, link.name)}});
   }
   if (const auto problem = send_create_mirror(context.client, link, options.dry_run)) {
     return output.fail(*problem);
   }
-  if (!options.dry_run) {
-    for (std::string& report : first_mirror_reports(context, link.name)) {
-      warnings.push_back(std::move(report));
-    }
+  if (!options.dry_run) warnings = first_mirror_reports(context, link.name);
+  json["warnings"] = Json::array();
+  for (const verify::Finding& finding : report.findings()) {
+    if (is_warning(finding)) json["warnings"].push_back(finding.text());
   }
-  json["warnings"] = warnings;
+  for (const std::string& warning : warnings) json["warnings"].push_back(warning);
   output.succeed(json, absl::StrCat(text, options.dry_run ? "would create" : "created", " mirror ",
                                     link.name, " from ", link.bootstrap));
+  for (const verify::Finding& finding : report.findings()) note_finding(output, finding, link.name);
+  if (report.worst() == verify::Level::kUnsafe) {
+    output.note("warning: as it is, barnabas mirror promote would refuse this mirror");
+  }
   print_mirror_warnings(output, warnings);
   return 0;
 }
@@ -132,7 +141,7 @@ void define_mirror_create(Command& command) {
       .range(1, int32_t{INT16_MAX});
   command.option("--throttle", options.throttle,
                  "Bytes per second that each broker copies, such as 50MB (default: no limit)");
-  command.option("--dry-run", options.dry_run, "Check the source, and create nothing");
+  command.option("--dry-run", options.dry_run, "Check both clusters, and create nothing");
   command.option("--no-check", options.no_check, "Do not contact the source from this machine");
   command.validate([&](const Input&) -> std::optional<Problem> {
     std::optional<int64_t> rate;

@@ -1,5 +1,7 @@
 #include "cli/commands/mirror/mirror_options.h"
 
+#include <absl/strings/match.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -43,8 +45,17 @@ std::vector<std::string> first_mirror_reports(const Context& context, const std:
   const auto has_reports = [](const proto::MirrorView& view) {
     return view.discovered() || !view.problems().empty();
   };
+  // The first copied offset creates __consumer_offsets, whose coordinators then load.
+  const auto has_settled = [&](const proto::MirrorView& view) {
+    const auto passes = [](const std::string& problem) {
+      return absl::StrContains(problem, "no coordinator in this cluster yet") ||
+             absl::StrContains(problem, "this cluster responds COORDINATOR_") ||
+             absl::StrContains(problem, "this cluster responds NOT_COORDINATOR");
+    };
+    return has_reports(view) && std::ranges::none_of(view.problems(), passes);
+  };
   const Milliseconds limit = std::min(context.common.timeout, Milliseconds(10'000));
-  const auto mirror = await_mirror(context, name, MirrorDetail::kSummary, limit, has_reports);
+  const auto mirror = await_mirror(context, name, MirrorDetail::kSummary, limit, has_settled);
   if (!mirror.has_value() || !has_reports(*mirror)) {
     return {"the brokers have not created all topics yet; see barnabas mirror status " + name};
   }

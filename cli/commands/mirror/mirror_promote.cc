@@ -7,6 +7,7 @@
 #include <set>
 
 #include "cli/commands/mirror/mirror_options.h"
+#include "cli/commands/mirror/promotion_check.h"
 #include "cli/commands/table.h"
 #include "cli/framework/confirm.h"
 #include "cli/framework/interrupts.h"
@@ -46,8 +47,14 @@ std::string local_groups_warning(int64_t groups) {
 
 class MirrorPromotion {
  public:
-  MirrorPromotion(const Context& context, const std::string& name, const TopicList& topics)
-      : context_(context), name_(name), topics_(topics), tried_("promote mirror " + name) {}
+  MirrorPromotion(const Context& context, const std::string& name, const TopicList& topics,
+                  bool force)
+      : context_(context),
+        name_(name),
+        topics_(topics),
+        tried_("promote mirror " + name),
+        check_(context, name, force,
+               [this] { return compare_for_promotion(context_, name_, topics_); }) {}
 
   int run() {
     if (const auto problem = repeat_until_done()) {
@@ -62,17 +69,20 @@ class MirrorPromotion {
       warnings.push_back("these groups still have members in the source: " +
                          absl::StrJoin(active_groups_, ", "));
     }
-    if (local_groups_ > 0) warnings.push_back(local_groups_warning(local_groups_));
     await_writable(context_, name_, topics_, warnings);
+    std::vector<std::string> all_warnings = check_.warnings();
+    all_warnings.insert(all_warnings.end(), warnings.begin(), warnings.end());
     context_.output.succeed(
         {{"name", name_},
          {"topics", promoted_},
          {"active_groups", active_groups_},
-         {"warnings", warnings}},
+         {"warnings", all_warnings},
+         {"findings", check_.findings()}},
         absl::StrCat("promoted ", counted(promoted_, "topic", "topics"), " of mirror ", name_));
     context_.output.note(
         "this cannot fence the source's writers: records written there from now on are not copied");
-    print_mirror_warnings(context_.output, warnings);
+    // The check has printed its own before the promotion, except for programs.
+    print_mirror_warnings(context_.output, context_.output.data() ? all_warnings : warnings);
     return 0;
   }
 
@@ -82,8 +92,18 @@ class MirrorPromotion {
   static constexpr Milliseconds kLongestRequest{10'000};  // an interrupt is seen between requests
 
   std::optional<Problem> repeat_until_done() {
+    // --timeout begins after the first check, which may wait for a broker that cannot be reached.
+    std::optional<PromotionCheck::Objection> objection = check_.objection();
     const Milliseconds deadline = context_.patience.now() + context_.common.timeout;
-    for (;;) {
+    for (;; objection = check_.objection()) {
+      if (interrupted()) return unfinished(ExitCode::kFailed, "interrupted");
+      if (objection.has_value()) {
+        if (!objection->may_pass || context_.patience.now() >= deadline) return objection->problem;
+        show_waiting(
+            objection->problem.came_back.substr(0, objection->problem.came_back.find('\n')));
+        context_.patience.wait(kInterval);
+        continue;
+      }
       proto::AdminRequest request;
       proto::PromoteMirrorRequest& promote = *request.mutable_promote_mirror();
       promote.set_name(name_);
@@ -100,15 +120,11 @@ class MirrorPromotion {
       } else {
         show_waiting("an active controller");
       }
-      if (interrupted()) return unfinished(ExitCode::kFailed, "interrupted");
       if (context_.patience.now() >= deadline) {
         return unfinished(ExitCode::kTimedOut,
                           "not done within " + text_of(context_.common.timeout));
       }
       context_.patience.wait(kInterval);
-      // A promoted mirror no longer reports this.
-      const auto views = client::describe_mirrors(context_.client, name_, MirrorDetail::kSummary);
-      if (views.ok()) local_groups_ = views.value().front().local_groups();
     }
   }
 
@@ -148,9 +164,9 @@ class MirrorPromotion {
   const std::string& name_;
   const TopicList& topics_;
   const std::string tried_;
+  PromotionCheck check_;
   int64_t promotion_ = 0;
   int64_t promoted_ = 0;
-  int64_t local_groups_ = 0;
   std::string waiting_for_;
   std::set<std::string> active_groups_;
 };
@@ -211,6 +227,10 @@ Result<FailoverPreview> preview_failover(AdminClient& client, const std::string&
   const proto::MirrorView& mirror = mirrors.value().front();
   FailoverPreview preview;
   preview.warnings.assign(mirror.problems().begin(), mirror.problems().end());
+  if (mirror.state() == "paused") {
+    preview.warnings.emplace_back(
+        "the mirror is paused, so the source's ends are those at the pause");
+  }
   if (mirror.local_groups() > 0)
     preview.warnings.push_back(local_groups_warning(mirror.local_groups()));
   std::set<std::string> unknown(chosen.begin(), chosen.end());
@@ -285,12 +305,14 @@ int mirror_failover(const Context& context, const std::string& name,
 void define_mirror_promote(Command& command) {
   const std::string& name = mirror_name_option(command);
   auto& topics = command.store<TopicList>();
+  auto& force = command.store<bool>();
   command.default_timeout = std::chrono::minutes(5);
   command.reports_progress = true;
   command.option("-t,--topic", topics, "Promote only this topic; repeatable");
+  command.option("--force", force, "Promote even if mirror verify finds it unsafe");
   command.run = [&](const Context& context) {
     watch_interrupts();
-    return MirrorPromotion(context, name, topics).run();
+    return MirrorPromotion(context, name, topics, force).run();
   };
 }
 

@@ -2,10 +2,10 @@
 
 #pragma once
 
-#include <set>
 #include <string>
 #include <vector>
 
+#include "cli/commands/mirror/mirror_check.h"
 #include "cli/framework/client_names.h"
 #include "metadata/mirrors.h"
 
@@ -21,15 +21,14 @@ struct SourceFacts {
   std::string cluster_id;  // empty: the source has none
   int64_t topics = 0;
   int64_t partitions = 0;
-  int64_t records = -1;  // counted in offsets; -1: not known
-  int64_t bytes = -1;    // of one replica of each partition; -1: not known
+  int64_t records = 0;  // counted in offsets
+  int64_t bytes = -1;   // of one replica of each partition; -1: not known
   int64_t groups = 0;
   std::vector<std::string> denied;  // access that the mirror needs and its user lacks
-  std::vector<std::string> warnings;
+  verify::Report report;
 };
 
-// `link` has passed check_mirror(). `timeout` limits each request.
-Result<SourceFacts> check_source(const metadata::MirrorLink& link,
-                                 const std::set<std::string>& local_topics, Milliseconds timeout);
+// `mirror.link` has passed check_mirror().
+Result<SourceFacts> check_source(const Context& context, const verify::MirrorFacts& mirror);
 
 }  // namespace barnabas::cli

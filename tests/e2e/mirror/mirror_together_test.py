@@ -68,7 +68,7 @@ class Together(MirrorTest):
             self.assertEqual(member.poll(SECONDS).offset(), 5)
             self.source.commit("split", "split-left", 18)
             warning, = self.promote("split")["warnings"]
-        self.assertIn("the offsets of 1 group were not copied", warning)
+        self.assertIn("they will repeat records: split (split-left-0: 5 here, 18 in the source)", warning)
         self.assertEqual(self.copy.committed("split")["split-left", 0], 5)
 
     def test_after_a_reversal_a_share_group_gets_the_records_that_replace_truncated_ones(self):
