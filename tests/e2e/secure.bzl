@@ -28,6 +28,7 @@ NOT_SECURED = [
     "e2e/limits/",
     "e2e/mirror/mirror_destination_test.py",
     "e2e/mirror/mirror_security_test.py",
+    "e2e/mirror/mirror_verify_test.py",
     "e2e/schemas/registry_security_test.py",
     "e2e/security/",
     "e2e/shares/share_held_key_test.py",
