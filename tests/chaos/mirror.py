@@ -224,7 +224,13 @@ class Mirror(Testbed):
         stopped = {topic for (topic, _), row in rows.items() if row["cause"]}
         if stopped:
             self.command("failover", "--yes", *(f"--topic={topic}" for topic in sorted(stopped)))
-        self.command("promote")
+        # This cluster has no authorizer, so it exposes a secured source's topics. Nothing else may be unsafe.
+        if self.source.secure:
+            findings = self.query("mirror", "verify", NAME, seconds=RECOVERY_SECONDS).get("findings", [])
+            if unsafe := [one["text"] for one in findings
+                          if one["level"] == "unsafe" and one["kind"] != "acls_not_enforced"]:
+                raise Stuck("barnabas mirror verify refuses the promotion", "; ".join(unsafe))
+        self.command("promote", *["--force"] * self.source.secure)
         promoted = {topic for topic, _ in rows} - stopped
         self.say(f"mirror: failed over {len(stopped)} topics and promoted {len(promoted)}")
         return {key: row for key, row in rows.items() if key[0] in promoted}
