@@ -26,6 +26,12 @@ namespace {
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kSetOnTopic = 1;
 
+// A source without an authorizer has no ACLs to copy. Those that were copied earlier stay.
+std::string acl_problem(int16_t error_code) {
+  if (error_code == static_cast<int16_t>(kafka::ErrorCode::kSecurityDisabled)) return "";
+  return "ACLs: " + responds(error_code);
+}
+
 // Only whole words count, so the prefix must end in a separator.
 bool has_looped(const std::string& name, const std::string& prefix) {
   const auto is_separator = [](char c) {
@@ -235,7 +241,7 @@ void Discovery::describe_acls() {
             propose_acls(image.mirror_acls(context_.link.name));
           });
         }
-        if (response.error_code != 0) return finish("ACLs: " + responds(response.error_code));
+        if (response.error_code != 0) return finish(acl_problem(response.error_code));
         compare_acls(response);
       });
 }
