@@ -35,7 +35,7 @@ PRODUCT = {
     "grpc_protos": _cold("common/grpc:grpc_tools_proto", **_PROTOC),
     "codecs": _hot("kafka/messages:data_path"),
     "admin_codecs": _cold("kafka/messages kafka/messages:record_visitors"),
-    "schema": _hot("schema schema/avro schema/protobuf schema/json schema/formats"),
+    "schema": _hot("schema schema/avro schema/protobuf schema/regex schema/json schema/formats"),
     "storage": _hot("""
         storage/disk storage/directory storage/journal storage/log/segment storage/log/state storage/log
         storage/format
@@ -139,7 +139,7 @@ TESTS = {
     """),
     "formats_tests": _tests("""
         kafka kafka/extensions kafka/messages kafka/records kafka/wire schema schema/avro
-        schema/formats schema/json schema/protobuf tests/tools:history_test
+        schema/formats schema/json schema/protobuf schema/regex tests/tools:history_test
     """),
     "storage_tests": _tests("""
         storage/directory storage/disk storage/format storage/journal storage/kv storage/log storage/remote
