@@ -20,21 +20,25 @@ using Kind = JsonValue::Kind;
 // nlohmann/json quotes the whole token that it failed on.
 constexpr size_t kMaxCauseBytes = 200;
 
-void merge_repeated_keys(std::vector<JsonMember>& members) {
-  if (members.size() < 2) return;
+// Returns one of the keys that were repeated.
+std::optional<std::string> merge_repeated_keys(std::vector<JsonMember>& members) {
+  std::optional<std::string> repeated;
+  if (members.size() < 2) return repeated;
   absl::flat_hash_map<std::string, size_t> places;
   size_t kept = 0;
   for (JsonMember& member : members) {
     const auto [place, is_new] = places.emplace(member.key, kept);
     if (is_new) ++kept;
+    if (!is_new && !repeated) repeated = member.key;
     if (&members[place->second] != &member) members[place->second] = std::move(member);
   }
   members.resize(kept);
+  return repeated;
 }
 
 class TreeBuilder final : public nlohmann::json::json_sax_t {
  public:
-  explicit TreeBuilder(std::string_view text) : text_(text) {}
+  TreeBuilder(std::string_view text, RepeatedKeys repeated) : text_(text), repeated_(repeated) {}
 
   bool null() override { return add(Kind::kNull, ""); }
   bool boolean(bool value) override { return add(Kind::kBool, value ? "true" : "false"); }
@@ -56,8 +60,11 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
     return true;
   }
   bool end_object() override {
-    merge_repeated_keys(open_.back()->members);
-    return end_array();
+    const std::optional<std::string> key = merge_repeated_keys(open_.back()->members);
+    if (!key || repeated_ == RepeatedKeys::kMerge) return end_array();
+    status_ = absl::InvalidArgumentError(
+        absl::StrCat("the JSON sets ", path_to(*key), " twice, so one value would be lost"));
+    return false;
   }
   bool start_array(size_t) override { return open(Kind::kArray); }
   bool end_array() override {
@@ -89,6 +96,20 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
   }
 
  private:
+  // Such as "items[2].price", for a key of the innermost object.
+  std::string path_to(const std::string& key) const {
+    std::string path;
+    for (const JsonValue* parent : open_) {
+      if (parent->is(Kind::kArray)) {
+        absl::StrAppend(&path, "[", parent->items.size() - 1, "]");
+      } else {
+        absl::StrAppend(&path, path.empty() ? "" : ".",
+                        parent == open_.back() ? key : parent->members.back().key);
+      }
+    }
+    return '"' + printable_utf8(cut_utf8(path, kMaxCauseBytes)) + '"';
+  }
+
   JsonValue& next() {
     if (open_.empty()) return root_;
     JsonValue& parent = *open_.back();
@@ -112,6 +133,7 @@ class TreeBuilder final : public nlohmann::json::json_sax_t {
   }
 
   const std::string_view text_;
+  const RepeatedKeys repeated_;
   JsonValue root_;
   std::vector<JsonValue*> open_;  // only the innermost one grows, so the others stay in place
   absl::Status status_;
@@ -130,8 +152,8 @@ std::optional<int64_t> JsonValue::integer() const {
   return value;
 }
 
-absl::StatusOr<JsonValue> parse_json(std::string_view text) {
-  TreeBuilder builder(text);
+absl::StatusOr<JsonValue> parse_json(std::string_view text, RepeatedKeys repeated) {
+  TreeBuilder builder(text, repeated);
   // nlohmann/json takes a zero byte for the end of the text.
   if (const size_t zero = text.find('\0'); zero != std::string_view::npos) {
     builder.fail_at(zero + 1, "unexpected zero byte");

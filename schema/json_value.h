@@ -36,9 +36,12 @@ struct JsonMember {
   JsonValue value;
 };
 
-// Errors have a line and a column. A repeated key keeps its first place and its last value.
-// Nesting is limited to kMaxDepth.
-absl::StatusOr<JsonValue> parse_json(std::string_view text);
+// kMerge: a repeated key keeps its first place and its last value.
+enum class RepeatedKeys { kMerge, kRefuse };
+
+// Syntax errors have a line and a column. Nesting is limited to kMaxDepth.
+absl::StatusOr<JsonValue> parse_json(std::string_view text,
+                                     RepeatedKeys repeated = RepeatedKeys::kMerge);
 
 // Without white space. Strings are escaped as little as JSON allows.
 std::string print_json(const JsonValue& value);

@@ -35,6 +35,7 @@ class StepBudget {
     if (!spent_) left_ -= steps;
     return !spent_;
   }
+  size_t left() const { return spent_ ? 0 : left_; }
   bool is_spent() const { return spent_; }
 
  private:

@@ -21,6 +21,10 @@ enum class SchemaType { kAvro, kProtobuf, kJson };
 // kStored is for schemas that a registry already holds. It may have had laxer rules than ours.
 enum class Strictness { kNew, kStored };
 
+// The meaning of a string for an Avro decimal, UUID or duration. In kAvro, the JSON encoding of the
+// Avro specification, it is always the bytes. kReadable has the forms that to_json() prints.
+enum class JsonDialect { kReadable, kAvro };
+
 class Schema;
 using SchemaPtr = std::shared_ptr<const Schema>;
 
@@ -53,17 +57,21 @@ class Schema {
   // Empty if this schema reads all that `writer`, of the same type, can write.
   virtual absl::StatusOr<std::vector<Break>> breaks_reading(const Schema& writer) const = 0;
 
+  // A part that validate() cannot check, and why. Empty if it checks all.
+  virtual std::string unenforceable_part() const { return ""; }
+
   // A `payload` is a record's key or value behind the schema id. A Protobuf payload starts with its
   // message indexes.
 
   // The name that RecordNameStrategy takes for the subject.
   virtual absl::StatusOr<std::string> record_name(std::string_view payload) const = 0;
-  // OK if `payload` is exactly one value of this schema. UNIMPLEMENTED: it reaches a keyword or
-  // pattern of a JSON Schema that cannot be evaluated.
+  // OK if `payload` is exactly one value of this schema. UNIMPLEMENTED: it reaches an
+  // unenforceable part, and the other parts accept it.
   virtual absl::Status validate(std::string_view payload) const = 0;
   // One line of JSON.
   virtual absl::StatusOr<std::string> to_json(std::string_view payload) const = 0;
-  // Returns a payload. `message` selects a Protobuf message; empty means the first.
+  // Returns a payload. `message` selects a Protobuf message; empty means the first. It refuses
+  // a value that the payload would not hold as it is written.
   virtual absl::StatusOr<std::string> from_json(std::string_view json,
                                                 std::string_view message) const = 0;
 };

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "schema/json/decimal.h"
+#include "schema/decimal.h"
 #include "schema/json_value.h"
 
 namespace barnabas::schema::json {

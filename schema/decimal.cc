@@ -1,11 +1,11 @@
-#include "schema/json/decimal.h"
+#include "schema/decimal.h"
 
 #include <absl/numeric/int128.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 
-namespace barnabas::schema::json {
+namespace barnabas::schema {
 namespace {
 
 constexpr int64_t kMaxExponent = 100'000'000'000'000'000;
@@ -73,4 +73,4 @@ std::string canonical_text(JsonValue value) {
   return print_json(value);
 }
 
-}  // namespace barnabas::schema::json
+}  // namespace barnabas::schema

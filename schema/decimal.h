@@ -8,14 +8,17 @@
 
 #include "schema/json_value.h"
 
-namespace barnabas::schema::json {
+namespace barnabas::schema {
 
 class Decimal {
  public:
-  // `spelling` is a JSON number.
+  // `spelling` is a JSON number, or passes is_number_text().
   explicit Decimal(std::string_view spelling);
 
   int sign() const { return digits_.empty() ? 0 : negative_ ? -1 : 1; }
+  // The magnitude is digits() * 10^exponent().
+  const std::string& digits() const { return digits_; }
+  int64_t exponent() const { return exponent_; }
   bool is_whole() const { return exponent_ >= 0; }
   // -1, 0 or 1 if this is less than, equal to or greater than `other`.
   int compare(const Decimal& other) const;
@@ -35,4 +38,4 @@ class Decimal {
 // JSON text that is the same exactly for the values that JSON Schema calls equal.
 std::string canonical_text(JsonValue value);
 
-}  // namespace barnabas::schema::json
+}  // namespace barnabas::schema
