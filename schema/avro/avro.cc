@@ -83,4 +83,20 @@ absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
                                                   imports.bytes, is_raw);
 }
 
+absl::StatusOr<std::string> encode_avro(const Schema& schema, std::string_view json,
+                                        JsonDialect dialect) {
+  return avro::as_avro(schema).encode(json, dialect);
+}
+
+absl::StatusOr<std::set<std::string>> avro_violations(const Schema& schema) {
+  const std::vector<SchemaPtr>& references = avro::as_avro(schema).references();
+  ASSIGN_OR_RETURN(const avro::Imports imports,
+                   avro::collect_imports(references, Strictness::kStored));
+  ASSIGN_OR_RETURN(std::set<std::string> violations,
+                   avro::list_violations(schema.text(), imports.types, imports.bytes));
+  const absl::Status conflict = avro::collect_imports(references, Strictness::kNew).status();
+  if (!conflict.ok()) violations.emplace(conflict.message());
+  return violations;
+}
+
 }  // namespace barnabas::schema

@@ -8,6 +8,8 @@
 
 #include <absl/status/statusor.h>
 
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -24,5 +26,14 @@ absl::StatusOr<SchemaPtr> parse_avro(std::string_view text,
                                      const std::vector<Reference>& references,
                                      Strictness strictness,
                                      RootBytes root_bytes = RootBytes::kWithLength);
+
+// These two take a schema from parse_avro().
+
+// As Schema::from_json(), in either dialect.
+absl::StatusOr<std::string> encode_avro(const Schema& schema, std::string_view json,
+                                        JsonDialect dialect);
+// Every reason for which kNew would refuse it. The text of a reason stays the same in another
+// version of the schema, as long as that has the same name or default.
+absl::StatusOr<std::set<std::string>> avro_violations(const Schema& schema);
 
 }  // namespace barnabas::schema

@@ -45,19 +45,20 @@ absl::StatusOr<std::string> AvroSchema::to_json(std::string_view payload) const 
   return payload_to_json(*parsed_.root, payload);
 }
 
-absl::StatusOr<std::string> AvroSchema::from_json(std::string_view json, std::string_view) const {
+absl::StatusOr<std::string> AvroSchema::encode(std::string_view json, JsonDialect dialect) const {
   if (json.size() > kMaxRecordJsonBytes) {
     return absl::ResourceExhaustedError(
         absl::StrFormat("the JSON is longer than %d bytes", kMaxRecordJsonBytes));
   }
-  ASSIGN_OR_RETURN(const JsonValue value, parse_json(json));
+  ASSIGN_OR_RETURN(const JsonValue value, parse_json(json, RepeatedKeys::kRefuse));
   Encoder encoder(json.size(), text().size() + imported_bytes_);
-  ASSIGN_OR_RETURN(std::string payload, encoder.encode(*parsed_.root, value));
+  ASSIGN_OR_RETURN(std::string payload, encoder.encode(*parsed_.root, value, dialect));
   if (is_raw_) {
     payload.erase(payload.begin(),
                   1 + std::ranges::find_if(payload, [](char byte) { return (byte & 0x80) == 0; }));
   }
-  // Many values of zero bytes are within the budget of their JSON, but not of their payload.
+  // Many values of zero bytes are within the budget of their JSON, but not of their payload. A
+  // decimal that was given as bytes may exceed its precision.
   RETURN_IF_ERROR(validate(payload));
   return payload;
 }

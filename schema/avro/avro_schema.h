@@ -30,7 +30,10 @@ class AvroSchema final : public Schema {
   absl::StatusOr<std::string> record_name(std::string_view payload) const override;
   absl::Status validate(std::string_view payload) const override;
   absl::StatusOr<std::string> to_json(std::string_view payload) const override;
-  absl::StatusOr<std::string> from_json(std::string_view json, std::string_view) const override;
+  absl::StatusOr<std::string> from_json(std::string_view json, std::string_view) const override {
+    return encode(json, JsonDialect::kReadable);
+  }
+  absl::StatusOr<std::string> encode(std::string_view json, JsonDialect dialect) const;
 
  private:
   const Parsed parsed_;

@@ -1,5 +1,6 @@
 #include "schema/avro/decoder.h"
 
+#include <absl/container/flat_hash_set.h>
 #include <absl/strings/str_format.h>
 
 #include <bit>
@@ -11,6 +12,7 @@
 #include "common/status.h"
 #include "common/utf8.h"
 #include "common/varint.h"
+#include "schema/avro/decimals.h"
 #include "schema/avro/failure.h"
 #include "schema/avro/java_json.h"
 #include "schema/avro/logical.h"
@@ -128,7 +130,12 @@ class Decoder {
     return in_.failure.status();
   }
 
-  const std::string& json() const { return out_; }
+  std::string json() && {
+    if (!repeats_keys_) return std::move(out_);
+    // As in every Avro library, the last value of a key counts.
+    const absl::StatusOr<JsonValue> merged = parse_json(out_);
+    return merged.ok() ? print_json(*merged) : std::move(out_);
+  }
 
  private:
   bool value(const Node& node, int depth) {
@@ -183,6 +190,8 @@ class Decoder {
     const bool is_map = node.type == Type::kMap;
     const Node& item = *node.children[0];
     put(is_map ? "{" : "[");
+    [[maybe_unused]] std::conditional_t<kPrints, absl::flat_hash_set<std::string_view>, bool>
+        keys{};
     for (size_t index = 0;;) {
       uint64_t count = 0;
       int64_t size = -1;
@@ -194,6 +203,7 @@ class Decoder {
         if (is_map) {
           if (!in_.read_string(key)) return false;
           put_key(index, key);
+          if constexpr (kPrints) repeats_keys_ |= !keys.insert(key).second;
         } else if (index > 0) {
           put(",");
         }
@@ -283,13 +293,16 @@ class Decoder {
     return std::isfinite(number) ? put_number(number) : put_string(non_finite_name(number));
   }
 
+  bool check_decimal(const Node& node, std::string_view bytes) {
+    if (is_valid_decimal(node, bytes)) return true;
+    const size_t at = in_.position() - bytes.size();
+    if (node.logical == Logical::kBigDecimal) return in_.fail(at, "a big-decimal is malformed");
+    return in_.fail(at, "a decimal has more digits than its precision of %d", node.precision);
+  }
+
   bool put_bytes(const Node& node, std::string_view bytes) {
-    if constexpr (!kPrints) return true;
-    if (node.logical == Logical::kDecimal && append_decimal(out_, node, bytes)) return true;
-    if (node.logical == Logical::kUuid) {
-      append_uuid(out_, bytes);
-      return true;
-    }
+    if constexpr (!kPrints) return !node.is_decimal() || check_decimal(node, bytes);
+    if (node.logical != Logical::kNone && append_logical_bytes(out_, node, bytes)) return true;
     std::string text;
     for (const char byte : bytes) append_utf8(text, static_cast<uint8_t>(byte));
     return put_string(text);
@@ -298,6 +311,7 @@ class Decoder {
   Input in_;
   StepBudget budget_;
   std::string out_;
+  bool repeats_keys_ = false;
 };
 
 }  // namespace
@@ -309,7 +323,7 @@ absl::Status check_payload(const Node& root, std::string_view payload) {
 absl::StatusOr<std::string> payload_to_json(const Node& root, std::string_view payload) {
   Decoder<true> decoder(payload);
   RETURN_IF_ERROR(decoder.run(root));
-  return escape_json_controls(decoder.json());
+  return escape_json_controls(std::move(decoder).json());
 }
 
 absl::StatusOr<const Node*> payload_type(const Node& root, std::string_view payload) {

@@ -1,4 +1,5 @@
 // Reads Avro's binary encoding. One walk serves checking and printing, so that the two agree.
+// Only checking looks at a decimal's precision: a consumer should see what is stored.
 
 #pragma once
 
@@ -11,7 +12,7 @@
 
 namespace barnabas::schema::avro {
 
-// Allocates only for an error.
+// Allocates only for an error, and for a long decimal.
 absl::Status check_payload(const Node& root, std::string_view payload);
 absl::StatusOr<std::string> payload_to_json(const Node& root, std::string_view payload);
 // The branch that `payload` selects if `root` is a union, and otherwise `root`.

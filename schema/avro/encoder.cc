@@ -1,15 +1,17 @@
 #include "schema/avro/encoder.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/str_format.h>
 
-#include <charconv>
-#include <cmath>
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/utf8.h"
 #include "common/varint.h"
 #include "schema/avro/java_json.h"
 #include "schema/avro/logical.h"
+#include "schema/exact_values.h"
 
 namespace barnabas::schema::avro {
 namespace {
@@ -53,10 +55,60 @@ bool is_floating(const Node& node) {
   return node.type == Type::kFloat || node.type == Type::kDouble;
 }
 
+// Avro's JSON encoding has the bytes of a logical type as a string. They differ from mistyped text,
+// such as "12,50", only by a control character. Text in the wrong character set can have those from
+// U+0080 on, as in an amount with a euro sign.
+bool is_surely_binary(std::string_view bytes) {
+  const bool has_digit = std::ranges::any_of(bytes, absl::ascii_isdigit);
+  return std::ranges::any_of(bytes, [&](unsigned char byte) {
+    return byte < 0x80 ? absl::ascii_iscntrl(byte) && !absl::ascii_isspace(byte)
+                       : byte < 0xA0 && !has_digit;
+  });
+}
+
+// The order in which the branches of a union get a value that does not name one.
+enum class Fit : uint8_t {
+  kExact,
+  kConverted,  // 1.0 as a long, or text as bytes
+  kRoundedToDouble,
+  kRoundedToFloat,
+  kOtherShape,  // "NaN" as a double, "12.50" as a decimal, or a number as a date
+  kNone,
+};
+
+Fit fit_of(const Node& node, const JsonValue& json) {
+  const bool is_plain = node.logical == Logical::kNone;
+  if (!json.is(node.shape())) return is_plain && !is_floating(node) ? Fit::kNone : Fit::kOtherShape;
+  if (!is_plain) return Fit::kExact;
+  switch (node.type) {
+    case Type::kInt:
+    case Type::kLong:
+      return json.integer() ? Fit::kExact : Fit::kConverted;
+    case Type::kFloat:
+      return is_representable<float>(json.text) ? Fit::kExact : Fit::kRoundedToFloat;
+    case Type::kDouble:
+      return is_representable<double>(json.text) ? Fit::kExact : Fit::kRoundedToDouble;
+    case Type::kBytes:
+    case Type::kFixed:
+      return Fit::kConverted;
+    default:
+      return Fit::kExact;
+  }
+}
+
+// Whether a value that fits both branches means something else in each, as with two kinds of event.
+bool differ_in_meaning(const Node& first, const Node& second, const JsonValue& json) {
+  return json.is(JsonKind::kObject) || (first.named && second.named) ||
+         (json.is(JsonKind::kNumber) && first.is_time() && second.is_time());
+}
+
 }  // namespace
 
-absl::StatusOr<std::string> Encoder::encode(const Node& root, const JsonValue& json) {
+absl::StatusOr<std::string> Encoder::encode(const Node& root, const JsonValue& json,
+                                            JsonDialect dialect) {
   source_ = Source::kRecord;
+  dialect_ = dialect;
+  is_ambiguous_ = false;
   out_.clear();
   if (!value(root, json, 0)) return failure_.status();
   return std::move(out_);
@@ -116,6 +168,9 @@ bool Encoder::value(const Node& node, const JsonValue& json, int depth) {
 
 bool Encoder::integer(const Node& node, const JsonValue& json) {
   std::optional<int64_t> number = json.integer();
+  if (!number && source_ == Source::kRecord && json.is(JsonKind::kNumber)) {
+    number = exact_integer<int64_t>(json.text);
+  }
   if (source_ == Source::kRecord && node.logical != Logical::kNone && json.is(JsonKind::kString)) {
     const absl::StatusOr<int64_t> time = parse_time(node, json.text);
     if (!time.ok()) return failure_.invalid(std::string(time.status().message()));
@@ -136,36 +191,54 @@ bool Encoder::floating(const Node& node, const JsonValue& json) {
     number = static_cast<Float>(*non_finite);
   } else if (!json.is(JsonKind::kNumber)) {
     return mismatch(node, json);
-  } else if (std::from_chars(json.text.data(), json.text.data() + json.text.size(), number).ec !=
-             std::errc()) {
-    return failure_.invalid(
-        absl::StrFormat("%s is out of range for a %s", describe_json(json), node.name()));
+  } else {
+    // Every reader rounds a default.
+    const absl::StatusOr<Float> read = source_ == Source::kRecord ? exact_float<Float>(json.text)
+                                                                  : nearest_float<Float>(json.text);
+    if (!read.ok()) {
+      return failure_.invalid(
+          absl::StrFormat("%s %s", describe_json(json), read.status().message()));
+    }
+    number = *read;
   }
   out_.append(reinterpret_cast<const char*>(&number), sizeof number);
   return true;
 }
 
 bool Encoder::bytes(const Node& node, const JsonValue& json) {
-  const Logical logical = source_ == Source::kRecord ? node.logical : Logical::kNone;
-  std::optional<std::string> data;
-  if (logical == Logical::kDecimal && json.is(JsonKind::kNumber)) {
-    absl::StatusOr<std::string> decimal = parse_decimal(node, json.text);
-    if (!decimal.ok()) return failure_.invalid(std::string(decimal.status().message()));
-    data = *std::move(decimal);
-  } else if (!json.is(JsonKind::kString)) {
+  const bool takes_number = node.is_decimal() && source_ == Source::kRecord;
+  if (!json.is(JsonKind::kString) && !(takes_number && json.is(JsonKind::kNumber))) {
     return mismatch(node, json);
-  } else if (logical == Logical::kDecimal && looks_like_decimal(json.text)) {
-    return failure_.invalid(absl::StrFormat("write the decimal %s without quotes", json.text));
-  } else {
-    if (logical == Logical::kUuid) data = parse_uuid(json.text);
-    if (!data) data = to_latin1(json.text);
-    if (!data) return failure_.invalid("a string of bytes has a character beyond U+00FF");
   }
+  const absl::StatusOr<std::string> data = bytes_of(node, json);
+  if (!data.ok()) return failure_.invalid(std::string(data.status().message()));
   if (node.type == Type::kBytes) return put_sized(*data);
   out_ += *data;
   return data->size() == node.size ||
          failure_.invalid(absl::StrFormat("%s takes %d bytes, found %d", describe(node), node.size,
                                           data->size()));
+}
+
+absl::StatusOr<std::string> Encoder::bytes_of(const Node& node, const JsonValue& json) const {
+  if (json.is(JsonKind::kNumber)) return parse_logical_bytes(node, json.text);
+  std::optional<std::string> raw = to_latin1(json.text);
+  if (node.logical != Logical::kNone && dialect_ == JsonDialect::kReadable) {
+    absl::StatusOr<std::string> readable = parse_logical_bytes(node, json.text);
+    const bool has_form = !absl::IsNotFound(readable.status());
+    if (source_ == Source::kRecord) {
+      if (has_form || !raw) return readable;
+      if (!is_surely_binary(*raw)) {
+        return absl::InvalidArgumentError(absl::StrFormat(
+            "%s; only if the input is in Avro's own JSON encoding, pass --avro-json",
+            readable.status().message()));
+      }
+    } else if (has_form) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("Avro reads %s as bytes, which is another value", quote(json.text)));
+    }
+  }
+  if (!raw) return absl::InvalidArgumentError("a string of bytes has a character beyond U+00FF");
+  return *std::move(raw);
 }
 
 bool Encoder::collection(const Node& node, const JsonValue& json, int depth) {
@@ -226,41 +299,65 @@ bool Encoder::field_default(const Node& record, size_t field, int depth) {
 }
 
 bool Encoder::branch(const Node& node, const JsonValue& json, int depth) {
-  const size_t start = out_.size();
-  // The failure that got furthest is the most likely to be about the intended branch.
-  std::optional<Failure> best;
-  bool fits = false;
-  // Returns whether the search is over.
-  const auto attempt = [&](size_t index, const JsonValue& content, bool is_likely) {
-    out_.resize(start);
-    append_long(out_, static_cast<int64_t>(index));
-    fits = value(*node.children[index], content, depth);
-    if (fits || failure_.is_over_limit()) return true;
+  const bool may_be_wrapped = source_ == Source::kRecord && json.members.size() == 1;
+  const std::optional<uint32_t> named =
+      may_be_wrapped ? node.find(json.members[0].key) : std::nullopt;
+  if (!named) return plain_branch(node, json, depth, std::nullopt);
+  if (try_branch(node, *named, json.members[0].value, depth)) return true;
+  return !ends_search() && plain_branch(node, json, depth, std::exchange(failure_, {}));
+}
+
+// `best` is the failure that got furthest, which is the most likely to be about the intended
+// branch.
+bool Encoder::plain_branch(const Node& node, const JsonValue& json, int depth,
+                           std::optional<Failure> best) {
+  if (!budget_.take(node.children.size() / kTextBytesPerStep)) return failure_.too_many_steps();
+  // A default takes the first branch that fits.
+  const bool is_ranked = source_ == Source::kRecord;
+  std::vector<std::pair<Fit, size_t>> order;
+  for (size_t i = 0; i < node.children.size(); ++i) {
+    const Fit fit = fit_of(*node.children[i], json);
+    if (fit != Fit::kNone) order.emplace_back(is_ranked ? fit : Fit::kExact, i);
+  }
+  std::ranges::sort(order);
+
+  const bool is_only_shape = (node.shared_shapes & shape_bit(json.kind)) == 0;
+  const std::pair<Fit, size_t>* chosen = nullptr;
+  for (const auto& candidate : order) {
+    const Node& child = *node.children[candidate.second];
+    if (chosen != nullptr) {
+      if (!is_ranked || candidate.first != chosen->first) break;
+      if (!differ_in_meaning(*node.children[chosen->second], child, json)) continue;
+    }
+    if (try_branch(node, candidate.second, json, depth)) {
+      const auto* first = std::exchange(chosen, &candidate);
+      if (first == nullptr) continue;
+      is_ambiguous_ = true;
+      return failure_.invalid(
+          absl::StrFormat("the value fits both %1$s and %2$s; name one, as in {\"%1$s\": VALUE}",
+                          node.member(first->second), child.name()));
+    }
+    if (ends_search()) return false;
+    const bool is_likely = json.is(child.shape())
+                               ? is_only_shape || json.is(JsonKind::kNumber)
+                               : child.logical != Logical::kNone && !json.text.empty();
     if (best ? failure_.depth() > best->depth() : is_likely || failure_.depth() > 0) {
       best = std::exchange(failure_, {});
     }
-    if (!budget_.take(kStepsPerFailedBranch)) failure_.too_many_steps();
-    return budget_.is_spent();
-  };
-
-  if (source_ == Source::kRecord && json.members.size() == 1) {
-    const std::optional<uint32_t> named = node.find(json.members[0].key);
-    if (named && attempt(*named, json.members[0].value, true)) return fits;
   }
-  // A string branch gets "NaN" before a double does. A default takes the first branch that fits.
-  const bool is_only_shape = (node.shared_shapes & shape_bit(json.kind)) == 0;
-  for (const bool is_first_pass : {true, false}) {
-    if (!budget_.take(node.children.size() / kTextBytesPerStep)) return failure_.too_many_steps();
-    for (size_t i = 0; i < node.children.size(); ++i) {
-      const Node& child = *node.children[i];
-      const bool has_shape = json.is(child.shape());
-      if (!has_shape && child.logical == Logical::kNone && !is_floating(child)) continue;
-      if (is_first_pass != (has_shape || source_ != Source::kRecord)) continue;
-      if (attempt(i, json, has_shape && is_only_shape)) return fits;
-    }
-  }
+  if (chosen != nullptr) return true;
   if (!best) return mismatch(node, json);
   failure_ = *std::move(best);
+  return false;
+}
+
+// Appends nothing if it fails.
+bool Encoder::try_branch(const Node& node, size_t index, const JsonValue& json, int depth) {
+  const size_t start = out_.size();
+  append_long(out_, static_cast<int64_t>(index));
+  if (value(*node.children[index], json, depth)) return true;
+  out_.resize(start);
+  if (!ends_search() && !budget_.take(kStepsPerFailedBranch)) failure_.too_many_steps();
   return false;
 }
 

@@ -1,15 +1,18 @@
 // Turns JSON into Avro's binary encoding. Checking a default is a trial of the same walk.
+// It refuses a value that it would have to round, and one whose meaning it would have to guess.
 
 #pragma once
 
 #include <absl/container/node_hash_map.h>
 #include <absl/status/statusor.h>
 
+#include <optional>
 #include <string>
 
 #include "schema/avro/failure.h"
 #include "schema/avro/node.h"
 #include "schema/limits.h"
+#include "schema/schema.h"
 
 namespace barnabas::schema::avro {
 
@@ -19,7 +22,7 @@ class Encoder {
   Encoder(size_t json_bytes, size_t schema_bytes)
       : budget_(StepBudget::for_record(json_bytes + schema_bytes / 16)) {}
 
-  absl::StatusOr<std::string> encode(const Node& root, const JsonValue& json);
+  absl::StatusOr<std::string> encode(const Node& root, const JsonValue& json, JsonDialect dialect);
   // Like Java, accepts any string for an enum, a fixed type or bytes. Schemas with such defaults
   // are common, and encode() fails only if it needs one.
   absl::Status check_default(const Node& record, size_t field);
@@ -38,15 +41,22 @@ class Encoder {
   template <class Float>
   bool floating(const Node& node, const JsonValue& json);
   bool bytes(const Node& node, const JsonValue& json);
+  absl::StatusOr<std::string> bytes_of(const Node& node, const JsonValue& json) const;
   bool collection(const Node& node, const JsonValue& json, int depth);
   bool record(const Node& node, const JsonValue& json, int depth);
   bool field_default(const Node& record, size_t field, int depth);
   bool branch(const Node& node, const JsonValue& json, int depth);
+  bool plain_branch(const Node& node, const JsonValue& json, int depth,
+                    std::optional<Failure> best);
+  bool try_branch(const Node& node, size_t index, const JsonValue& json, int depth);
+  bool ends_search() const { return is_ambiguous_ || failure_.is_over_limit(); }
 
   bool put_sized(std::string_view data);
   bool mismatch(const Node& node, const JsonValue& json);
 
   Source source_ = Source::kRecord;
+  JsonDialect dialect_ = JsonDialect::kReadable;
+  bool is_ambiguous_ = false;  // the failure is a value that fits two branches
   StepBudget budget_;
   Failure failure_;
   std::string out_;

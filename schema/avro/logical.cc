@@ -1,24 +1,26 @@
 #include "schema/avro/logical.h"
 
 #include <absl/strings/escaping.h>
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_format.h>
 #include <absl/strings/str_replace.h>
 #include <absl/time/time.h>
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 
 #include "common/hex.h"
+#include "schema/avro/decimals.h"
 #include "schema/avro/failure.h"
+#include "schema/exact_values.h"
 
 namespace barnabas::schema::avro {
 namespace {
 
-// Converting between bytes and digits takes quadratic time.
-constexpr size_t kMaxDecimalBytes = 64;
-constexpr int64_t kMaxDecimalDigits = 150;  // fit in those bytes
 constexpr size_t kUuidBytes = 16;
+// Months, days and milliseconds, each little-endian.
+using DurationParts = std::array<uint32_t, 3>;
 
 struct TimeType {
   std::string_view name;
@@ -61,20 +63,54 @@ bool is_printable_time(const Node& node, absl::Duration since_epoch) {
   return year >= 0 && year <= 9999;
 }
 
-// Sets the big-endian number `bytes` to bytes * factor + carry, modulo its size.
-void multiply_add(std::string& bytes, unsigned factor, unsigned carry) {
-  for (size_t i = bytes.size(); i-- > 0; carry >>= 8) {
-    carry += static_cast<uint8_t>(bytes[i]) * factor;
-    bytes[i] = static_cast<char>(carry);
+void append_uuid(std::string& out, std::string_view bytes) {
+  std::string text = absl::BytesToHexString({bytes.data(), bytes.size()});
+  for (const size_t at : {8, 13, 18, 23}) text.insert(at, "-");
+  append_json_string(out, text);
+}
+
+absl::Status not_in_form(const char* form, const std::string& text) {
+  return absl::NotFoundError(absl::StrFormat("expected %s, found %s", form, quote(text)));
+}
+
+absl::StatusOr<std::string> parse_uuid(const std::string& text) {
+  static const RE2* const syntax = new RE2("(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  if (!RE2::FullMatch(text, *syntax)) return not_in_form("a UUID with hyphens", text);
+  return hex_to_bytes(absl::StrReplaceAll(text, {{"-", ""}}));
+}
+
+void append_duration(std::string& out, std::string_view bytes) {
+  DurationParts parts;
+  std::memcpy(parts.data(), bytes.data(), sizeof parts);
+  absl::StrAppendFormat(&out, "\"P%dM%dDT%d.%03dS\"", parts[0], parts[1], parts[2] / 1000,
+                        parts[2] % 1000);
+}
+
+absl::StatusOr<std::string> parse_duration(const std::string& text) {
+  static const RE2* const syntax =
+      new RE2(R"(P(?:(\d{1,10})Y)?(?:(\d{1,10})M)?(?:(\d{1,10})W)?(?:(\d{1,10})D)?)"
+              R"((?:T(?:(\d{1,10})H)?(?:(\d{1,10})M)?(?:(\d{1,10})(?:\.(\d{1,3})0*)?S)?)?)");
+  std::string years, months, weeks, days, hours, minutes, seconds, fraction;
+  if (text.ends_with('P') || text.ends_with('T') ||
+      !RE2::FullMatch(text, *syntax, &years, &months, &weeks, &days, &hours, &minutes, &seconds,
+                      &fraction)) {
+    return not_in_form("a duration like \"P1M2DT3.004S\"", text);
   }
+  const auto count = [](const std::string& digits) {
+    return exact_integer<uint64_t>(digits).value_or(0);
+  };
+  fraction.resize(3, '0');
+  const uint64_t totals[] = {
+      12 * count(years) + count(months), 7 * count(weeks) + count(days),
+      1000 * (3600 * count(hours) + 60 * count(minutes) + count(seconds)) + count(fraction)};
+  if (std::ranges::max(totals) > UINT32_MAX) {
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "the months, days or milliseconds of %s do not fit in 32 bits", quote(text)));
+  }
+  DurationParts parts;
+  std::ranges::copy(totals, parts.begin());
+  return std::string(reinterpret_cast<const char*>(parts.data()), sizeof parts);
 }
-
-void negate(std::string& bytes) {
-  for (char& byte : bytes) byte = static_cast<char>(~byte);
-  multiply_add(bytes, 1, 1);
-}
-
-bool has_sign_bit(char byte) { return (byte & 0x80) != 0; }
 
 }  // namespace
 
@@ -88,18 +124,22 @@ void set_logical_type(Node& node, const JsonValue& definition) {
   }
   const bool is_fixed = node.type == Type::kFixed;
   if (name->text == "uuid" && is_fixed && node.size == kUuidBytes) node.logical = Logical::kUuid;
+  if (name->text == "duration" && is_fixed && node.size == sizeof(DurationParts)) {
+    node.logical = Logical::kDuration;
+  }
+  if (name->text == "big-decimal" && node.type == Type::kBytes) node.logical = Logical::kBigDecimal;
   if (name->text != "decimal") return;
   const auto integer = [&](std::string_view key) {
     const JsonValue* value = definition.find(key);
     return value == nullptr ? 0 : value->integer().value_or(-1);
   };
-  const int64_t precision = std::min(integer("precision"), kMaxDecimalDigits);
+  const int64_t precision = std::min<int64_t>(integer("precision"), INT32_MAX);
   const int64_t scale = integer("scale");
   if (precision <= 0 || scale < 0 || scale > precision) return;
-  if (node.type != Type::kBytes && !(is_fixed && node.size <= kMaxDecimalBytes)) return;
+  if (node.type != Type::kBytes && !(is_fixed && node.size > 0)) return;
   node.logical = Logical::kDecimal;
-  node.precision = static_cast<uint8_t>(precision);
-  node.scale = static_cast<uint8_t>(scale);
+  node.precision = static_cast<uint32_t>(precision);
+  node.scale = static_cast<uint32_t>(scale);
 }
 
 bool append_time(std::string& out, const Node& node, int64_t value) {
@@ -111,9 +151,8 @@ bool append_time(std::string& out, const Node& node, int64_t value) {
 }
 
 absl::StatusOr<int64_t> parse_time(const Node& node, const std::string& text) {
-  absl::Time time;
-  if (absl::ParseTime(time_format(node, true), text, absl::UTCTimeZone(), &time, nullptr)) {
-    const absl::Duration since_epoch = time - absl::UnixEpoch();
+  if (const std::optional<absl::Time> time = exact_time(time_format(node, true), text)) {
+    const absl::Duration since_epoch = *time - absl::UnixEpoch();
     const int64_t value = since_epoch / time_unit(node);
     if (is_printable_time(node, since_epoch) && time_unit(node) * value == since_epoch)
       return value;
@@ -124,78 +163,17 @@ absl::StatusOr<int64_t> parse_time(const Node& node, const std::string& text) {
       absl::StrFormat("expected an integer or a string like %s, found %s", example, quote(text)));
 }
 
-bool append_decimal(std::string& out, const Node& node, std::string_view bytes) {
-  if (bytes.empty() || bytes.size() > kMaxDecimalBytes) return false;
-  std::string magnitude(bytes);
-  if (has_sign_bit(bytes[0])) {
-    negate(magnitude);
-    out += '-';
-  }
-  std::string reversed;
-  while (reversed.size() <= node.scale || magnitude.find_first_not_of('\0') != std::string::npos) {
-    unsigned remainder = 0;
-    for (char& byte : magnitude) {
-      remainder = remainder << 8 | static_cast<uint8_t>(byte);
-      byte = static_cast<char>(remainder / 10);
-      remainder %= 10;
-    }
-    reversed += static_cast<char>('0' + remainder);
-  }
-  if (node.scale > 0) reversed.insert(node.scale, ".");
-  out.append(reversed.rbegin(), reversed.rend());
+bool append_logical_bytes(std::string& out, const Node& node, std::string_view bytes) {
+  if (node.is_decimal()) return append_decimal(out, node, bytes);
+  (node.logical == Logical::kUuid ? append_uuid : append_duration)(out, bytes);
   return true;
 }
 
-absl::StatusOr<std::string> parse_decimal(const Node& node, std::string_view number) {
-  const auto misfit = [&] {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("%s does not fit a decimal of precision %d and scale %d", quote(number),
-                        node.precision, node.scale));
-  };
-  const size_t e = std::min(number.find_first_of("eE"), number.size());
-  int32_t exponent = 0;
-  if (e < number.size() && !absl::SimpleAtoi(std::string(number.substr(e + 1)), &exponent)) {
-    return misfit();
-  }
-  // The unscaled value is digits * 10^zeros.
-  std::string digits(number.substr(0, e));
-  int64_t zeros = int64_t{exponent} + node.scale;
-  if (const size_t point = digits.find('.'); point != std::string::npos) {
-    digits.erase(point, 1);
-    zeros -= std::ssize(digits) - static_cast<int64_t>(point);
-  }
-  digits.erase(0, digits.find_first_not_of("-0"));
-  for (; digits.ends_with('0'); ++zeros) digits.pop_back();
-  if (digits.empty()) zeros = 0;
-  if (zeros < 0 || std::ssize(digits) + zeros > node.precision) return misfit();
-  digits.append(static_cast<size_t>(zeros), '0');
-
-  std::string bytes(std::max<size_t>(digits.size() / 2 + 1, node.size), '\0');
-  for (const char digit : digits) multiply_add(bytes, 10, digit - '0');
-  if (number.starts_with('-')) negate(bytes);
-  while (bytes.size() > std::max<size_t>(node.size, 1) &&
-         bytes[0] == (has_sign_bit(bytes[1]) ? '\xff' : '\0')) {
-    bytes.erase(0, 1);
-  }
-  if (node.type == Type::kFixed && bytes.size() != node.size) return misfit();
-  return bytes;
-}
-
-bool looks_like_decimal(std::string_view text) {
-  static const RE2* const syntax = new RE2(R"([+-]?\d*\.?\d+)");
-  return text.size() <= kMaxDecimalBytes && RE2::FullMatch({text.data(), text.size()}, *syntax);
-}
-
-void append_uuid(std::string& out, std::string_view bytes) {
-  std::string text = absl::BytesToHexString({bytes.data(), bytes.size()});
-  for (const size_t at : {8, 13, 18, 23}) text.insert(at, "-");
-  append_json_string(out, text);
-}
-
-std::optional<std::string> parse_uuid(const std::string& text) {
-  static const RE2* const syntax = new RE2("(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-  if (!RE2::FullMatch(text, *syntax)) return std::nullopt;
-  return hex_to_bytes(absl::StrReplaceAll(text, {{"-", ""}}));
+absl::StatusOr<std::string> parse_logical_bytes(const Node& node, const std::string& text) {
+  if (node.logical == Logical::kUuid) return parse_uuid(text);
+  if (node.logical == Logical::kDuration) return parse_duration(text);
+  if (!is_number_text(text)) return not_in_form("a decimal like 12.50", text);
+  return parse_decimal(node, text);
 }
 
 }  // namespace barnabas::schema::avro

@@ -1,8 +1,9 @@
 // The readable JSON forms of logical types:
 //
-//   decimal            12.50                        uuid on fixed      "123e4567-e89b-..."
+//   decimal            12.50 (decimals.h)           uuid on fixed      "123e4567-e89b-..."
 //   date               "2024-02-29"                 time-*             "13:45:00.250"
 //   timestamp-*        "2024-02-29T13:45:00.250Z"   local-timestamp-*  the same without the Z
+//   duration           "P14M3DT4.005S"
 //
 // The append functions return false, and append nothing, if a value has no such form. It is then
 // printed as its underlying type.
@@ -12,7 +13,6 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -27,13 +27,9 @@ bool append_time(std::string& out, const Node& node, int64_t value);
 // Accepts any UTC offset for a timestamp, and fewer digits after the point.
 absl::StatusOr<int64_t> parse_time(const Node& node, const std::string& text);
 
-bool append_decimal(std::string& out, const Node& node, std::string_view bytes);
-// Returns big-endian two's complement bytes. Never rounds.
-absl::StatusOr<std::string> parse_decimal(const Node& node, std::string_view number);
-// Whether a string, which stands for a decimal's bytes, was more likely meant as its digits.
-bool looks_like_decimal(std::string_view text);
-
-void append_uuid(std::string& out, std::string_view bytes);
-std::optional<std::string> parse_uuid(const std::string& text);
+// For the logical types on bytes and on a fixed type.
+bool append_logical_bytes(std::string& out, const Node& node, std::string_view bytes);
+// NOT_FOUND if `text` does not have the readable form at all.
+absl::StatusOr<std::string> parse_logical_bytes(const Node& node, const std::string& text);
 
 }  // namespace barnabas::schema::avro

@@ -24,7 +24,7 @@ std::string_view type_name(Type type) {
 }
 
 JsonKind Node::shape() const {
-  if (logical == Logical::kDecimal) return JsonKind::kNumber;
+  if (is_decimal()) return JsonKind::kNumber;
   if (logical != Logical::kNone) return JsonKind::kString;
   switch (type) {
     case Type::kNull:

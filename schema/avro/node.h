@@ -35,7 +35,17 @@ enum class Type : uint8_t {
 
 std::string_view type_name(Type type);
 
-enum class Logical : uint8_t { kNone, kDecimal, kUuid, kDate, kTime, kTimestamp, kLocalTimestamp };
+enum class Logical : uint8_t {
+  kNone,
+  kDecimal,
+  kBigDecimal,
+  kUuid,
+  kDuration,
+  kDate,
+  kTime,
+  kTimestamp,
+  kLocalTimestamp
+};
 
 struct FieldAlias {
   uint32_t field;
@@ -54,12 +64,12 @@ struct Named {
 struct Node {
   Type type = Type::kNull;
   Logical logical = Logical::kNone;
-  uint8_t scale = 0;      // the digits after the point, of a decimal or a second
-  uint8_t precision = 0;  // of a decimal
   bool has_default_symbol = false;
   // Of a union: the shape_bit()s that at least one branch has, and that several have.
   uint8_t shapes = 0;
   uint8_t shared_shapes = 0;
+  uint32_t scale = 0;                 // the digits after the point, of a decimal or a second
+  uint32_t precision = 0;             // of a decimal
   uint32_t size = 0;                  // of a fixed type
   std::vector<const Node*> children;  // field types, branches, or the one type of items or values
   std::vector<uint32_t> by_name;      // member positions; empty if a scan is as quick
@@ -69,6 +79,10 @@ struct Node {
   std::string_view name() const { return named ? named->full_name : type_name(type); }
   // The kind of JSON value that stands for this type. Not for unions.
   JsonKind shape() const;
+  bool is_decimal() const {
+    return logical == Logical::kDecimal || logical == Logical::kBigDecimal;
+  }
+  bool is_time() const { return logical >= Logical::kDate; }
 
   // The members of a type are its fields, symbols or branches.
   size_t member_count() const { return named ? named->members.size() : children.size(); }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "common/escape.h"
 #include "common/status.h"
 #include "schema/avro/encoder.h"
 #include "schema/avro/failure.h"
@@ -42,8 +43,11 @@ std::string qualify(std::string_view name, std::string_view space) {
 // A function that returns false or nullptr has set `failure_`.
 class Parser {
  public:
-  Parser(size_t text_bytes, const ImportedTypes& imported, Strictness strictness)
+  // With `violations`, it collects what only kNew refuses, and goes on.
+  Parser(size_t text_bytes, const ImportedTypes& imported, Strictness strictness,
+         std::set<std::string>* violations = nullptr)
       : imported_(imported),
+        violations_(violations),
         is_strict_(strictness == Strictness::kNew),
         name_bytes_(StepBudget::for_record(text_bytes + kMaxNameBytes)) {}
 
@@ -175,8 +179,8 @@ class Parser {
     const std::string* fallback = find_string(json, "default");
     node.has_default_symbol = fallback != nullptr && node.find(*fallback);
     return fallback == nullptr || node.has_default_symbol || !is_strict_ ||
-           failure_.invalid(absl::StrFormat("the default %s is not a symbol of %s",
-                                            quote(*fallback), describe(node)));
+           violate(absl::StrFormat("the default %s is not a symbol of %s", quote(*fallback),
+                                   describe(node)));
   }
 
   bool fields(Node& node, JsonValue& json) {
@@ -267,9 +271,15 @@ class Parser {
                "the full names are more than %d times as long as the schema", kRecordStepsPerByte));
   }
 
+  bool violate(std::string cause) {
+    if (violations_ == nullptr) return failure_.invalid(std::move(cause));
+    violations_->insert(escape_text(cause));
+    return true;
+  }
+
   bool check_name(std::string_view name, std::string_view role) {
     return !is_strict_ || is_valid_name(name) ||
-           failure_.invalid(absl::StrFormat(
+           violate(absl::StrFormat(
                "the %s %s is invalid: use letters, digits and _, and do not start with a digit",
                role, quote(name)));
   }
@@ -336,6 +346,7 @@ class Parser {
   }
 
   const ImportedTypes& imported_;
+  std::set<std::string>* const violations_;
   const bool is_strict_;
   StepBudget name_bytes_;
   Failure failure_;
@@ -347,7 +358,8 @@ class Parser {
   absl::flat_hash_map<const Node*, std::vector<std::string_view>> first_use_;
 };
 
-absl::Status check_defaults(const Parsed& parsed, size_t imported_bytes) {
+absl::Status check_defaults(const Parsed& parsed, size_t imported_bytes,
+                            std::set<std::string>* violations = nullptr) {
   Encoder encoder(0, parsed.text.size() + imported_bytes);
   for (const std::unique_ptr<Node>& node : parsed.nodes) {
     if (node->type != Type::kRecord) continue;
@@ -355,8 +367,11 @@ absl::Status check_defaults(const Parsed& parsed, size_t imported_bytes) {
       if (node->named->defaults[i].empty()) continue;
       const absl::Status status = encoder.check_default(*node, i);
       if (status.ok()) continue;
-      return annotate(status, absl::StrFormat("invalid default for field %s of %s", node->member(i),
-                                              describe(*node)));
+      absl::Status named =
+          annotate(status, escape_text(absl::StrFormat("invalid default for field %s of %s",
+                                                       node->member(i), describe(*node))));
+      if (violations == nullptr || absl::IsResourceExhausted(status)) return named;
+      violations->emplace(named.message());
     }
   }
   return absl::OkStatus();
@@ -388,6 +403,17 @@ absl::StatusOr<Parsed> parse_types(std::string_view text, const ImportedTypes& i
   }
   return absl::InvalidArgumentError(
       "the schema's names are ambiguous: give every named type a namespace");
+}
+
+absl::StatusOr<std::set<std::string>> list_violations(std::string_view text,
+                                                      const ImportedTypes& imported,
+                                                      size_t imported_bytes) {
+  std::set<std::string> violations;
+  ASSIGN_OR_RETURN(JsonValue json, parse_java_json(text));
+  ASSIGN_OR_RETURN(const Parsed parsed,
+                   Parser(text.size(), imported, Strictness::kNew, &violations).run(json));
+  RETURN_IF_ERROR(check_defaults(parsed, imported_bytes, &violations));
+  return violations;
 }
 
 }  // namespace barnabas::schema::avro

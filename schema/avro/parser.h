@@ -6,6 +6,7 @@
 #include <absl/status/statusor.h>
 
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,5 +32,9 @@ struct Parsed {
 // the referenced schemas.
 absl::StatusOr<Parsed> parse_types(std::string_view text, const ImportedTypes& imported,
                                    size_t imported_bytes, Strictness strictness);
+// Every reason for which kNew would refuse a stored text.
+absl::StatusOr<std::set<std::string>> list_violations(std::string_view text,
+                                                      const ImportedTypes& imported,
+                                                      size_t imported_bytes);
 
 }  // namespace barnabas::schema::avro

@@ -77,7 +77,6 @@ TEST(AvroRecords, LogicalTypesAreNeverRounded) {
   for (const char* number : {"0.001", "10000", "1e300", "1e-99999999999"}) {
     EXPECT_THAT(recoded(kMoney, number), HasSubstr("precision 6 and scale 2"));
   }
-  EXPECT_THAT(recoded(kMoney, R"("12.50")"), HasSubstr("without quotes"));
 }
 
 TEST(AvroRecords, AUnionIsWrappedOnlyIfItIsAmbiguous) {
@@ -106,15 +105,18 @@ TEST(AvroRecords, APlainValueTakesTheFirstBranchThatFits) {
 
 TEST(AvroRecords, MissingFieldsTakeTheirDefaults) {
   const std::string type = record_text(
-      "R", field_text("id", R"("int")") + "," + field_text("price", kMoney, R"(,"default":"0")") +
+      "R", field_text("id", R"("int")") + "," + field_text("price", kMoney, R"(,"default":"A")") +
                "," + field_text("note", R"(["null","string"])", R"(,"default":"none")") + "," +
                field_text("state", R"({"type":"enum","name":"E","symbols":["A"]})",
                           R"(,"default":"B")"));
   EXPECT_EQ(recoded(type, R"({"state":"A","id":1})"),
-            R"({"id":1,"price":0.48,"note":"none","state":"A"})");
+            R"({"id":1,"price":0.65,"note":"none","state":"A"})");
   EXPECT_THAT(recoded(type, "{}"), HasSubstr("field id: the field is missing and has no default"));
   EXPECT_THAT(recoded(type, R"({"id":1})"),
               HasSubstr("field state: the field is missing and its default is invalid"));
+  EXPECT_THAT(
+      recoded(record_text("R", field_text("price", kMoney, R"(,"default":"0")")), "{}"),
+      HasSubstr(R"(field price: the field is missing and its default is invalid: Avro reads "0")"));
   EXPECT_THAT(recoded(type, R"({"di":1})"), HasSubstr(R"(record R has no field "di")"));
 }
 

@@ -26,6 +26,17 @@ absl::StatusOr<SchemaPtr> parse_schema(SchemaType type, std::string_view text,
   return parse_protobuf(text, references, strictness);
 }
 
+absl::StatusOr<std::string> encode_record(const Schema& schema, std::string_view json,
+                                          std::string_view message, JsonDialect dialect) {
+  if (schema.type() == SchemaType::kAvro) return encode_avro(schema, json, dialect);
+  return schema.from_json(json, message);
+}
+
+absl::StatusOr<std::set<std::string>> violations_of(const Schema& schema) {
+  if (schema.type() == SchemaType::kAvro) return avro_violations(schema);
+  return absl::UnimplementedError("only Avro lists its violations");
+}
+
 std::string serialized_text(const Schema& schema) {
   return schema.type() == SchemaType::kProtobuf ? serialized_descriptor(schema) : schema.text();
 }

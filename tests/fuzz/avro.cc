@@ -31,6 +31,11 @@ Seeds avro_seeds() {
                     schema::avro::evolve_schema(*random, text) + '\0' +
                     (i % 3 == 0 ? first->to_json(payload).value() : payload));
   }
+  seeds.push_back(
+      std::string(1, '\0') +
+      R"({"type":"array","items":["float","long",{"type":"bytes","logicalType":"big-decimal"},)"
+      R"({"type":"fixed","name":"P","size":12,"logicalType":"duration"}]})" +
+      '\0' + R"("int")" + '\0' + R"([0.5,{"long":1.0},{"bytes":"12.50"},"P1Y2DT3.5S"])");
   return seeds;
 }
 
@@ -52,16 +57,18 @@ schema::SchemaPtr take_avro_schema(std::string_view& input,
   return *parsed;
 }
 
-// A decimal's bytes may hold more digits than its precision, which only JSON input checks.
+// A decimal with a great precision may have more digits than JSON input takes.
 bool may_refuse_avro_json(const absl::Status& status) {
-  return absl::IsResourceExhausted(status) || absl::StrContains(status.message(), "precision");
+  return absl::IsResourceExhausted(status) || absl::StrContains(status.message(), "--avro-json");
 }
 
 bool check_avro_payload(const schema::Schema& type, std::string_view payload) {
   (void)type.record_name(payload);
   const absl::StatusOr<std::string> json = type.to_json(payload);
-  CHECK_EQ(type.validate(payload), json.status());
-  if (!json.ok()) return false;
+  const absl::Status valid = type.validate(payload);
+  // Printing does not check decimals.
+  CHECK(valid == json.status() || absl::StrContains(valid.message(), "decimal")) << valid;
+  if (!valid.ok()) return false;
   const absl::StatusOr<std::string> encoded = type.from_json(*json, "");
   CHECK(encoded.ok() || may_refuse_avro_json(encoded.status())) << encoded.status() << *json;
   if (!encoded.ok()) return true;

@@ -132,7 +132,9 @@ public class Oracle {
           return Double.NEGATIVE_INFINITY;
         return Math.scalb(random.nextGaussian(), random.nextInt(2100) - 1080);
       case BYTES:
-        return ByteBuffer.wrap(bytes(random, random.nextInt(10)));
+        // Java cannot read a decimal without bytes.
+        int least = "decimal".equals(schema.getProp("logicalType")) ? 1 : 0;
+        return ByteBuffer.wrap(bytes(random, Math.max(least, random.nextInt(10))));
       case STRING:
         return List.of("", "NaN", "\"\\\n\u0000\u009b", "\u00e9\u65e5\ud83d\ude00")
             .get(random.nextInt(4));

@@ -192,11 +192,6 @@ TEST_F(AvroOracle, GivesTheSameVerdicts) {
   EXPECT_GT(counts["both incompatible"], 3000);
 }
 
-// Avro's JSON encoding has a decimal's bytes as a string. We refuse those that look like digits.
-bool is_quoted_decimal(const absl::Status& status) {
-  return absl::StrContains(status.message(), "without quotes");
-}
-
 std::string judge_written(const SchemaPtr& schema, const Response& java) {
   if (!java.ok) return kDiffers + "Java cannot write";
   const std::string payload = hex_to_bytes(java.words[0]);
@@ -205,8 +200,8 @@ std::string judge_written(const SchemaPtr& schema, const Response& java) {
       outcome(schema->to_json(hex_to_bytes(java.words[1]))) != json) {
     return kDiffers + json;
   }
-  const absl::StatusOr<std::string> unwrapped = schema->from_json(java.words[2], "");
-  if (is_quoted_decimal(unwrapped.status())) return "known: a decimal's bytes look like digits";
+  const absl::StatusOr<std::string> unwrapped =
+      encode_avro(*schema, java.words[2], JsonDialect::kAvro);
   return outcome(unwrapped) == payload ? "same bytes" : kDiffers + unwrapped.status().ToString();
 }
 
@@ -225,8 +220,7 @@ std::string merged_json(const Schema& schema, std::string_view payload) {
 
 std::string judge_read(const SchemaPtr& schema, const std::string& json, const Response& java) {
   if (!java.ok) return kDiffers + json;
-  const absl::StatusOr<std::string> back = schema->from_json(java.words[0], "");
-  if (is_quoted_decimal(back.status())) return "known: a decimal's bytes look like digits";
+  const absl::StatusOr<std::string> back = encode_avro(*schema, java.words[0], JsonDialect::kAvro);
   if (back.ok() && merged_json(*schema, *back) == json) return "same value";
   return kDiffers + json + " " + back.status().ToString();
 }
