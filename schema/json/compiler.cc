@@ -13,8 +13,6 @@
 namespace barnabas::schema::json {
 namespace {
 
-// For all the patterns of one schema together, once they have run.
-constexpr size_t kMaxPatternMemory = 32 << 20;
 // A limit is parsed each time that it is checked.
 constexpr size_t kMaxNumberBytes = 400;
 // Node::height while the node's children are measured.
@@ -263,7 +261,7 @@ class Compiler {
     }
     rule.pattern = pattern;
     job.node->rules.push_back(std::move(rule));
-    // Clients can run a pattern that RE2 cannot, so only validation refuses it.
+    // A client may have an engine that runs it.
     const bool is_refused = is_strict(job) && !absl::IsUnimplemented(pattern->status());
     return is_refused ? pattern->status() : absl::OkStatus();
   }
@@ -319,7 +317,7 @@ class Compiler {
   Graph& graph_;
   Resolver resolver_;
   const Document* document_ = nullptr;
-  StepBudget pattern_memory_{kMaxPatternMemory};
+  StepBudget pattern_memory_{regex::kMaxPatternMemory};
   std::deque<Job> jobs_;
   absl::flat_hash_map<const JsonValue*, Node*> nodes_;
   absl::flat_hash_map<const Node*, const Job*> job_of_;

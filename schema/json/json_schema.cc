@@ -17,14 +17,16 @@ constexpr size_t kMaxPrintedTreeBytes = 256 << 10;
 // About a second.
 constexpr size_t kMaxValidationSteps = 16'000'000;
 
-absl::StatusOr<JsonValue> parse_within(std::string_view text, size_t limit, const char* what) {
-  if (text.size() <= limit) return parse_json(text);
+absl::StatusOr<JsonValue> parse_within(std::string_view text, size_t limit, const char* what,
+                                       RepeatedKeys repeated = RepeatedKeys::kMerge) {
+  if (text.size() <= limit) return parse_json(text, repeated);
   return absl::ResourceExhaustedError(
       absl::StrCat("the ", what, " has ", text.size(), " bytes, and the limit is ", limit));
 }
 
-absl::StatusOr<JsonValue> parse_record(std::string_view payload) {
-  return parse_within(payload, kMaxRecordJsonBytes, "record");
+absl::StatusOr<JsonValue> parse_record(std::string_view payload,
+                                       RepeatedKeys repeated = RepeatedKeys::kMerge) {
+  return parse_within(payload, kMaxRecordJsonBytes, "record", repeated);
 }
 
 class JsonSchema final : public CompiledSchema {
@@ -55,13 +57,16 @@ class JsonSchema final : public CompiledSchema {
     return Comparison().run(graph_, graph_of(writer));
   }
 
+  std::string unenforceable_part() const override { return find_unenforceable(graph_); }
+
   absl::StatusOr<std::string> record_name(std::string_view) const override {
     if (title_.empty()) return absl::InvalidArgumentError("the schema has no \"title\"");
     return title_;
   }
 
   absl::Status validate(std::string_view payload) const override {
-    return parse_valid(payload).status();
+    ASSIGN_OR_RETURN(const JsonValue value, parse_record(payload));
+    return check(value, payload.size());
   }
 
   absl::StatusOr<std::string> to_json(std::string_view payload) const override {
@@ -73,17 +78,16 @@ class JsonSchema final : public CompiledSchema {
   }
 
   absl::StatusOr<std::string> from_json(std::string_view json, std::string_view) const override {
-    ASSIGN_OR_RETURN(const JsonValue value, parse_valid(json));
+    ASSIGN_OR_RETURN(const JsonValue value, parse_record(json, RepeatedKeys::kRefuse));
+    const absl::Status status = check(value, json.size());
+    if (!status.ok() && !absl::IsUnimplemented(status)) return status;
     return print_json(value);
   }
 
  private:
-  absl::StatusOr<JsonValue> parse_valid(std::string_view payload) const {
-    ASSIGN_OR_RETURN(JsonValue value, parse_record(payload));
-    StepBudget budget(
-        std::min(kRecordSteps + kRecordStepsPerByte * payload.size(), kMaxValidationSteps));
-    RETURN_IF_ERROR(validate_value(*graph_.root, value, budget));
-    return value;
+  absl::Status check(const JsonValue& value, size_t bytes) const {
+    StepBudget budget(std::min(kRecordSteps + kRecordStepsPerByte * bytes, kMaxValidationSteps));
+    return validate_value(*graph_.root, value, budget);
   }
 
   std::string text_;

@@ -11,13 +11,14 @@
 
 namespace barnabas::schema {
 
-// A $ref finds a reference by its name or its $id.
+// A $ref finds a reference by its name or its $id. The drafts' meta-schemas are built in.
 //
 // "format", the "content..." keywords and the keywords of other drafts are annotations. A pattern
-// that RE2 cannot run is accepted, and with kStored so is an invalid keyword. validate() returns
-// UNIMPLEMENTED for a value that reaches either.
+// that cannot be run is accepted, and with kStored so is an invalid keyword. Both are
+// unenforceable parts.
 //
-// record_name() is the "title". to_json() does not validate, and from_json() does.
+// record_name() is the "title". to_json() does not validate, and from_json() validates as far as it
+// can.
 absl::StatusOr<SchemaPtr> parse_json_schema(std::string_view text,
                                             const std::vector<Reference>& references,
                                             Strictness strictness);

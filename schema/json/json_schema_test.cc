@@ -28,6 +28,8 @@ TEST(JsonSchema, NamesAndConvertsRecords) {
   EXPECT_EQ(*schema->to_json("[1.50,\n 2]"), "[1.50,2]");
   EXPECT_EQ(*schema->from_json("[ 1 ]", ""), "[1]");
   EXPECT_FALSE(schema->from_json("1", "").ok());
+  EXPECT_THAT(schema->from_json(R"([0,{"a":1,"a":2}])", "").status().ToString(),
+              HasSubstr(R"("[1].a" twice)"));
   EXPECT_FALSE(schema->to_json("[").ok());
   EXPECT_THAT(schema->validate("[] []").ToString(), HasSubstr("line 1, column 4"));
 }
@@ -65,7 +67,7 @@ TEST(JsonSchema, AnInvalidKeywordIsRefusedWithItsPathUnlessStored) {
 }
 
 TEST(JsonSchema, LimitsAreNamed) {
-  const auto patterns = [](const std::string& n, int) { return "'^" + n + "':{}"; };
+  const auto patterns = [](const std::string& n, int) { return "'(?<=^" + n + "a{1,999})':{}"; };
   const std::pair<std::string, std::string> cases[] = {
       {std::string(kMaxSchemaBytes + 1, ' '), "the limit is 1048576"},
       {std::string(200, '['), "128 levels"},

@@ -1,7 +1,13 @@
 #include "schema/json/node.h"
 
+#include <absl/container/flat_hash_set.h>
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <tuple>
+#include <utility>
+
+#include "schema/json/location.h"
 
 namespace barnabas::schema::json {
 
@@ -47,6 +53,33 @@ const char* Node::name(Keyword keyword) const {
   const bool is_old_tuple = draft < Draft::k2020 && has(kPrefixItems);
   if (keyword == kItems && is_old_tuple) return "additionalItems";
   return keyword_name(keyword, draft);
+}
+
+std::string Node::obstacle(const Rule& rule) const {
+  if (rule.keyword == kUnsupported) return rule.text;
+  if (rule.pattern == nullptr || rule.pattern->status().ok()) return "";
+  return absl::StrCat("\"", name(rule.keyword), "\": ", excerpt(rule.text), ": ",
+                      rule.pattern->status().message());
+}
+
+std::string find_unenforceable(const Graph& graph) {
+  absl::flat_hash_set<const Node*> seen = {graph.root};
+  // Each node, with the innermost property on the way to it.
+  std::vector<std::pair<const Node*, const std::string*>> open = {{graph.root, nullptr}};
+  for (size_t i = 0; i < open.size(); ++i) {
+    const auto [node, property] = open[i];
+    if (node->anchors && seen.insert(node->anchors).second)
+      open.emplace_back(node->anchors, property);
+    for (const Rule& rule : node->rules) {
+      if (std::string cause = node->obstacle(rule); !cause.empty()) {
+        return property ? absl::StrCat("the property \"", excerpt(*property), "\" has ", cause)
+                        : cause;
+      }
+      if (!rule.node || !seen.insert(rule.node).second) continue;
+      open.emplace_back(rule.node, rule.keyword == kProperties ? &rule.text : property);
+    }
+  }
+  return "";
 }
 
 const Node& Node::resolved() const {

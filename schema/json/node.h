@@ -10,10 +10,12 @@
 #include <vector>
 
 #include "schema/json/keywords.h"
-#include "schema/json/pattern.h"
+#include "schema/regex/pattern.h"
 #include "schema/schema.h"
 
 namespace barnabas::schema::json {
+
+using regex::Pattern;
 
 struct Node;
 
@@ -50,6 +52,8 @@ struct Node {
   const Rule* item_rule(size_t index) const;
   // As the schema spells it.
   const char* name(Keyword keyword) const;
+  // Why one of `rules` cannot be evaluated. Empty if it can.
+  std::string obstacle(const Rule& rule) const;
   // The target of $ref if that is the only keyword, or else this node.
   const Node& resolved() const;
 };
@@ -65,6 +69,9 @@ struct Graph {
   std::vector<std::unique_ptr<Pattern>> patterns;
   std::vector<Reference> references;  // `nodes` point into these
 };
+
+// The first keyword that `graph` reaches and that cannot be evaluated, and why. Empty if none.
+std::string find_unenforceable(const Graph& graph);
 
 // All schemas of type kJson derive from this.
 class CompiledSchema : public Schema {

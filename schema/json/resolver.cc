@@ -7,6 +7,7 @@
 
 #include "common/status.h"
 #include "schema/json/location.h"
+#include "schema/json/meta_schemas.h"
 
 namespace barnabas::schema::json {
 namespace {
@@ -99,6 +100,7 @@ absl::Status Resolver::index(const JsonValue& value, Document& document, Resourc
     const JsonValue* recursive = value.find("$recursiveAnchor");
     if (recursive && recursive->is_true()) resource->dynamic_anchors.emplace("", &value);
   }
+  document.has_dynamic_anchors |= !resource->dynamic_anchors.empty();
 
   for (const JsonMember& member : value.members) {
     const Spelling* spelling = find_spelling(member, draft);
@@ -135,12 +137,18 @@ absl::StatusOr<Target> Resolver::resolve(const std::string& reference, const Res
   // Some users name a reference after the whole value of $ref.
   for (const std::string* name : {&address, &reference, &uri}) {
     const auto found = document.references.find(*name);
-    if (found == document.references.end()) continue;
-    if (fragment.empty()) return Target{.graph = &graph_of(*found->second)};
-    ASSIGN_OR_RETURN(const Target root, load(*found->second));
-    return follow(fragment, *root.resource);
+    if (found != document.references.end()) return follow(fragment, *found->second);
+  }
+  if (const Schema* meta = find_meta_schema(uri, document.has_dynamic_anchors)) {
+    return follow(fragment, *meta);
   }
   return absl::InvalidArgumentError("no reference has this name, and URLs are never fetched");
+}
+
+absl::StatusOr<Target> Resolver::follow(const std::string& fragment, const Schema& schema) {
+  if (fragment.empty()) return Target{.graph = &graph_of(schema)};
+  ASSIGN_OR_RETURN(const Target root, load(schema));
+  return follow(fragment, *root.resource);
 }
 
 // A pointer may lead to any part of a reference's text, but its graph has only what it uses itself.

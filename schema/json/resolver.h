@@ -1,4 +1,4 @@
-// Finds the target of a $ref, in a schema's own text or in its references.
+// Finds the target of a $ref, in a schema's own text, its references or a meta-schema.
 
 #pragma once
 
@@ -32,6 +32,7 @@ struct Document {
   const Resource* root = nullptr;
   absl::flat_hash_map<std::string, const Resource*> resources;  // by URI
   absl::flat_hash_map<std::string, const Schema*> references;   // by name and by URI
+  bool has_dynamic_anchors = false;
 };
 
 // A subschema that is not compiled yet, or the compiled root of a reference.
@@ -55,6 +56,7 @@ class Resolver {
   absl::Status index(const JsonValue& value, Document& document, Resource* resource);
   absl::StatusOr<Target> load(const Schema& schema);
   absl::StatusOr<Target> follow(const std::string& fragment, const Resource& resource);
+  absl::StatusOr<Target> follow(const std::string& fragment, const Schema& schema);
   const JsonValue* child(const JsonValue& parent, const std::string& key);
   absl::Status charge(size_t bytes);
 

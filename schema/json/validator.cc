@@ -43,13 +43,19 @@ size_t characters(const std::string& utf8) {
   return std::ranges::count_if(utf8, [](char c) { return (c & 0xC0) != 0x80; });
 }
 
+// A keyword that cannot be evaluated passes, and adds a doubt. So a check has three results: false,
+// true without a new doubt, and true with one. Only the second may make "not" or "oneOf" fail.
 class Validator {
  public:
   Validator(StepBudget& budget, bool explains) : budget_(budget), explains_(explains) {}
 
   bool run(const Node& node, const JsonValue& value) {
     Marks none;
-    return check(node, {value}, none) && !stopped_;
+    if (!check(node, {value}, none) || stopped_) return false;
+    if (doubts_ == 0) return true;
+    stopped_ = true;
+    error_ = absl::UnimplementedError(first_doubt_);
+    return false;
   }
   bool stopped() const { return stopped_; }
   const absl::Status& error() const { return error_; }
@@ -61,11 +67,18 @@ class Validator {
     stopped_ = true;
     return false;
   }
+  bool doubt(const Node& node, const Rule& rule, const Instance& at) {
+    ++doubts_;
+    if (first_doubt_.empty()) {
+      first_doubt_ = "cannot check the value at " + at.path() + " against " + node.obstacle(rule);
+    }
+    return true;
+  }
   bool spend(const Instance& at, size_t steps) {
     if (stopped_) return false;
     return budget_.take(steps) ||
            stop(absl::StatusCode::kResourceExhausted, at,
-                ": the schema takes more steps than a record of this size is allowed");
+                ": the schema takes more steps or memory than a record of this size is allowed");
   }
   template <typename... Parts>
   bool fail(const Node& node, Keyword keyword, const Instance& at, const Parts&... cause) {
@@ -78,9 +91,7 @@ class Validator {
   bool check(const Node& node, const Instance& at, Marks& outer) {
     const bool is_number = at.value.is(JsonValue::Kind::kNumber);
     if (!spend(at, 1 + (is_number ? at.value.text.size() / 8 : 0))) return false;
-    if (const Rule* rule = node.find(kUnsupported)) {
-      return stop(absl::StatusCode::kUnimplemented, at, " against " + rule->text);
-    }
+    if (const Rule* rule = node.find(kUnsupported)) return doubt(node, *rule, at);
     const Types type = type_of(at.value);
     if ((node.types & type) == 0) {
       return explains_ && fail(node, kType, at, "expected ", describe_types(node.types), ", found ",
@@ -96,13 +107,17 @@ class Validator {
     const bool enters = node.anchors && (scope_.empty() || scope_.back() != node.anchors);
     if (enters) scope_.push_back(node.anchors);
     ++depth_;
+    const size_t doubts = doubts_;
     bool ok = spend(at, marks.size() / 4) && check_value(node, at, type) &&
               (type != kArray || check_array(node, at, marks)) &&
               (type != kObject || check_object(node, at, marks)) && check_in_place(node, at, marks);
+    // A keyword in doubt may have evaluated any part.
+    if (doubts_ != doubts) rest = nullptr;
     for (size_t i = 0; ok && rest && i < marks.size(); ++i) {
       ok = marks[i] || check_part(node, *rest, at.part(i), marks);
     }
     --depth_;
+    if (!ok) doubts_ = doubts;
     if (enters) scope_.pop_back();
     for (size_t i = 0; ok && i < outer.size(); ++i) outer[i] = outer[i] || marks[i];
     return ok;
@@ -120,6 +135,16 @@ class Validator {
     return test(node, at, none);
   }
 
+  enum class Answer { kNo, kMaybe, kYes };
+  Answer ask(const Node& node, const Instance& at, Marks& marks) {
+    const size_t doubts = doubts_;
+    return !test(node, at, marks) ? Answer::kNo : doubts_ != doubts ? Answer::kMaybe : Answer::kYes;
+  }
+  Answer ask(const Node& node, const Instance& at) {
+    Marks none;
+    return ask(node, at, none);
+  }
+
   // The schema `false` has no keyword to blame, so the error names the one that leads to it.
   bool apply(const Node& node, const Rule& rule, const Instance& at, Marks& marks) {
     if (rule.node == &kNothing) {
@@ -134,14 +159,13 @@ class Validator {
     return apply(node, rule, part, none);
   }
 
-  bool search(const Node& node, const Rule& rule, const std::string& text, const Instance& at) {
-    if (const absl::Status& status = rule.pattern->status(); !status.ok()) {
-      return stop(absl::StatusCode::kUnimplemented, at,
-                  absl::StrCat(" against \"", node.name(rule.keyword), "\": ", excerpt(rule.text),
-                               ": ", status.message()));
+  Answer search(const Node& node, const Rule& rule, const std::string& text, const Instance& at) {
+    if (!rule.pattern->status().ok()) {
+      doubt(node, rule, at);
+      return spend(at, 1) ? Answer::kMaybe : Answer::kNo;
     }
     const std::optional<bool> found = rule.pattern->search(text, budget_);
-    return spend(at, 0) && *found;
+    return spend(at, 0) && *found ? Answer::kYes : Answer::kNo;
   }
 
   std::optional<std::string> identity(const Instance& at) {
@@ -175,7 +199,7 @@ class Validator {
       }
     }
     if (const Rule* rule = node.find(kPattern); rule && type == kString) {
-      return search(node, *rule, text, at) ||
+      return search(node, *rule, text, at) != Answer::kNo ||
              (explains_ && fail(node, kPattern, at, "expected a match of ", excerpt(rule->text)));
     }
     return true;
@@ -203,18 +227,21 @@ class Validator {
   }
 
   bool check_contains(const Node& node, const Instance& at, Marks& marks) {
-    size_t matches = 0;
+    size_t matches = 0, sure_matches = 0;
     for (size_t i = 0; i < at.size() && !stopped_; ++i) {
-      if (!test(*node.find(kContains)->node, at.part(i))) continue;
+      const Answer answer = ask(*node.find(kContains)->node, at.part(i));
+      if (answer == Answer::kNo) continue;
       ++matches;
+      if (answer == Answer::kYes) ++sure_matches;
       if (node.draft == Draft::k2020) mark(marks, i);
     }
     if (matches == 0 && !node.has(kMinContains))
       return fail(node, kContains, at, "no item matches");
     for (const auto& [keyword, beyond] : {std::pair(kMinContains, -1), {kMaxContains, 1}}) {
       const Rule* limit = node.find(keyword);
-      if (limit && Decimal(std::to_string(matches)).compare(Decimal(limit->text)) == beyond) {
-        return fail(node, keyword, at, matches, " items match, and the limit is ", limit->text);
+      const size_t count = keyword == kMinContains ? matches : sure_matches;
+      if (limit && Decimal(std::to_string(count)).compare(Decimal(limit->text)) == beyond) {
+        return fail(node, keyword, at, count, " items match, and the limit is ", limit->text);
       }
     }
     return true;
@@ -268,10 +295,9 @@ class Validator {
     if (named && !check_part(node, *named, at, marks)) return false;
     bool is_known = named != nullptr;
     for (const Rule& rule : node.all(kPatternProperties)) {
-      if (search(node, rule, key, at)) {
-        is_known = true;
-        if (!check_part(node, rule, at, marks)) return false;
-      }
+      const Answer answer = search(node, rule, key, at);
+      is_known |= answer != Answer::kNo;
+      if (answer == Answer::kYes && !check_part(node, rule, at, marks)) return false;
       if (stopped_) return false;
     }
     const Rule* rest = is_known ? nullptr : node.find(kAdditionalProperties);
@@ -291,13 +317,14 @@ class Validator {
     for (const Keyword keyword : {kAnyOf, kOneOf}) {
       if (node.has(keyword) && !check_alternatives(node, keyword, at, marks)) return false;
     }
-    if (const Rule* rule = node.find(kNot); rule && test(*rule->node, at)) {
+    if (const Rule* rule = node.find(kNot); rule && ask(*rule->node, at) == Answer::kYes) {
       return fail(node, kNot, at, "it matches the forbidden schema");
     }
     const Rule* condition = node.find(kIf);
     if (!condition) return true;
-    const Rule* branch = node.find(test(*condition->node, at, marks) ? kThen : kElse);
-    return !branch || apply(node, *branch, at, marks);
+    const Answer answer = ask(*condition->node, at, marks);
+    const Rule* branch = node.find(answer == Answer::kYes ? kThen : kElse);
+    return answer == Answer::kMaybe || !branch || apply(node, *branch, at, marks);
   }
 
   const Rule& outermost(const Rule& reference) const {
@@ -310,17 +337,24 @@ class Validator {
   bool check_alternatives(const Node& node, Keyword keyword, const Instance& at, Marks& marks) {
     const std::span<const Rule> rules = node.all(keyword);
     const Rule* match = nullptr;
+    bool may_match = false;
+    const size_t doubts = doubts_;
     for (const Rule& rule : rules) {
       if (stopped_) return false;
-      if (!test(*rule.node, at, marks)) continue;
-      if (keyword == kAnyOf && marks.empty()) return true;
+      const Answer answer = ask(*rule.node, at, marks);
+      may_match |= answer != Answer::kNo;
+      if (answer != Answer::kYes) continue;
+      if (keyword == kAnyOf && marks.empty()) {
+        doubts_ = doubts;
+        return true;
+      }
       if (keyword == kOneOf && match) {
         return fail(node, keyword, at, "it matches the alternatives ", match - rules.data(),
                     " and ", &rule - rules.data());
       }
       match = &rule;
     }
-    if (match || !explains_) return match != nullptr;
+    if (may_match || !explains_) return may_match;
     // An optional field is a choice between null and one type. The useful error is in that type.
     const auto has_type = [type = type_of(at.value)](const Rule& rule) {
       return (rule.node->resolved().types & type) != 0;
@@ -334,6 +368,8 @@ class Validator {
   StepBudget& budget_;
   bool explains_;
   bool stopped_ = false;
+  size_t doubts_ = 0;
+  std::string first_doubt_;
   absl::Status error_;
   int depth_ = 0;
   std::vector<const Node*> scope_;  // Node::anchors of the resources entered, outermost first

@@ -13,7 +13,7 @@
 namespace barnabas::schema::json {
 
 // The error names the first place and keyword that fail, and never quotes a value. It is
-// UNIMPLEMENTED if the value reaches a keyword that cannot be evaluated.
+// UNIMPLEMENTED if the verdict depends on a keyword that cannot be evaluated.
 absl::Status validate_value(const Node& schema, const JsonValue& value, StepBudget& budget);
 
 // The verdict alone. Empty if there is none.

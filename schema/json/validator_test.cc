@@ -1,3 +1,4 @@
+#include <absl/strings/str_replace.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -112,19 +113,64 @@ TEST(JsonValidator, ADynamicReferenceFindsTheOutermostAnchor) {
   }
 }
 
-TEST(JsonValidator, NeverPassesWhatItCannotEvaluate) {
+TEST(JsonValidator, NamesWhatItCannotEvaluate) {
   for (const std::string keyword :
-       {"'pattern':'(?=a)'", R"('pattern':'(a)\\1')", "'pattern':'('", "'minLength':'1'",
-        "'$ref':'https://example.com/a'", "'$ref':'#/items/not'", "'$schema':'urn:mine'"}) {
+       {"'pattern':'a++'", "'pattern':'('", "'minLength':'1'", "'$ref':'https://example.com/a'",
+        "'$ref':'#/items/not'", "'$schema':'urn:mine'"}) {
     const SchemaPtr schema = stored_schema("{'items':{'not':{" + keyword + "}}}");
     EXPECT_TRUE(schema->validate("[]").ok());
+    EXPECT_NE(schema->unenforceable_part(), "");
+    EXPECT_TRUE(schema->from_json("[\"b\"]", "").ok());
     const absl::Status status = schema->validate("[\"b\"]");
     EXPECT_TRUE(absl::IsUnimplemented(status)) << status;
     EXPECT_THAT(status.ToString(),
                 HasSubstr("#/0 against " + with_quotes(keyword.substr(0, keyword.find(':')))));
   }
-  EXPECT_TRUE(absl::IsUnimplemented(
-      schema_of("{'patternProperties':{'(?<!a)':{}}}")->validate("{\"a\":1}")));
+  EXPECT_EQ(schema_of("{'definitions':{'unused':{'pattern':'a++'}}}")->unenforceable_part(), "");
+}
+
+TEST(JsonValidator, RefusesOnlyWhatFailsWhateverAnUnknownKeywordSays) {
+  // Each has a value that may be valid, and one that cannot be.
+  const Example examples[] = {
+      {"{'items':[@,{'type':'null'}]}", "['a',null]", "['a',1]"},
+      {"{'not':{'anyOf':[@,{'const':'b'}]}}", "'a'", "'b'"},
+      {"{'oneOf':[@,{'minLength':1},{'minLength':2}]}", "'a'", "'ab'"},
+      {"{'if':@,'then':{'const':'a'},'else':{'const':'b'}}", "'b'", "1"},
+      {in_2020("'contains':@,'maxContains':1"), "['a','b',1]", "['a',1,2]"},
+      {"{'patternProperties':{'a++':false},'additionalProperties':false,'required':['b']}",
+       "{'b':1}", "{'a':1}"},
+      {in_2020("'patternProperties':{'a++':{}},'unevaluatedProperties':false,'maxProperties':1"),
+       "{'a':1}", "{'a':1,'b':1}"},
+  };
+  for (const Example& example : examples) {
+    const SchemaPtr schema =
+        schema_of(absl::StrReplaceAll(example.schema, {{"@", "{'pattern':'a++'}"}}));
+    EXPECT_TRUE(absl::IsUnimplemented(schema->validate(with_quotes(example.valid))))
+        << example.schema;
+    EXPECT_TRUE(absl::IsInvalidArgument(schema->validate(with_quotes(example.invalid))))
+        << example.schema;
+  }
+}
+
+TEST(JsonValidator, KnowsTheMetaSchemas) {
+  for (const std::string draft :
+       {"draft-04", "draft-06", "draft-07", "draft/2019-09", "draft/2020-12"}) {
+    const std::string form = "'form':{'$ref':'http://json-schema.org/" + draft + "/schema#'}";
+    const std::string text = "{'additionalProperties':false,'properties':{" + form;
+    expect_examples({{text + "}}", "{'form':{'not':{'type':['null']}}}",
+                      "{'form':{'not':{'type':'text'}}}", "#/form/not/type"}});
+    EXPECT_THAT(schema_of(text + ",'more':{}}}")->breaks_reading(*schema_of(text + "}}")).value(),
+                testing::IsEmpty());
+  }
+  expect_examples({
+      {"{'$ref':'http://json-schema.org/draft-07/schema#/definitions/nonNegativeInteger'}", "0",
+       "-1"},
+      {"{'$ref':'https://json-schema.org/draft/2020-12/meta/validation'}", "{'not':1}",
+       "{'minItems':-1}"},
+      {in_2020("'$dynamicAnchor':'meta','$ref':'https://json-schema.org/draft/2020-12/"
+               "schema','required':['title']"),
+       "{'title':'','not':{'title':''}}", "{'title':'','not':{}}", "#/not fails 'required'"},
+  });
 }
 
 TEST(JsonValidator, WorkIsBounded) {
@@ -133,10 +179,6 @@ TEST(JsonValidator, WorkIsBounded) {
   }
   EXPECT_TRUE(absl::IsResourceExhausted(schema_of("{'pattern':'a[ab]{999}[ab]{999}c'}")
                                             ->validate('"' + std::string(100'000, 'a') + '"')));
-  const std::string repeats =
-      list_of(9, [](const std::string&, int) { return std::string("a{0,1000}"); });
-  EXPECT_THAT(schema_of("{'pattern':'" + repeats + "'}")->validate("\"a\"").ToString(),
-              HasSubstr("repetition counts"));
   const std::string deep = std::string(128, '[') + std::string(128, ']');
   EXPECT_TRUE(schema_of("{'items':{'anyOf':[{'$ref':'#'}]}}")->validate(deep).ok());
   EXPECT_THAT(

@@ -3,6 +3,7 @@
 
 #include "schema/json/json_schema.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 #include <glog/logging.h>
 
@@ -21,6 +22,8 @@ Seeds json_schema_seeds() {
            R"({"anyOf":[{"enum":[null,"a"]},{"maximum":1e1,"multipleOf":0.5}]})", "4"),
       seed(R"({"pattern":"^(?<a>[\\s\\w-]|\\u00e9)+.$","maxLength":5,"not":{"const":"b"}})",
            R"({"oneOf":[{"type":"null"},{"$ref":"w"}],"minLength":0})", R"("ab")"),
+      seed(R"({"pattern":"^(?!\\.)(?i:(\\p{Letter})\\1)(?:.|\\n){1,3000}(?<!^a*|b{2})$"})",
+           R"({"$ref":"https://json-schema.org/draft/2020-12/schema"})", R"("aAb")"),
       seed(R"({"properties":{"a":{"$ref":"#"}},"required":["b"],"dependencies":{"a":["b"]},)"
            R"("patternProperties":{"^b":{"type":"null"}},"additionalProperties":false})",
            R"({"properties":{"a":{"$ref":"w#/properties/a"}},"propertyNames":{"maxLength":3}})",
@@ -65,7 +68,11 @@ bool run_json_schema(std::string_view input) {
   const schema::SchemaPtr writer = checked_json_schema(parts[0], {});
   if (!writer) return false;
   const absl::Status written = writer->validate(parts[2]);
-  CHECK_EQ(writer->from_json(parts[2], "").status(), written);
+  const absl::Status encoded = writer->from_json(parts[2], "").status();
+  CHECK(encoded == (absl::IsUnimplemented(written) ? absl::OkStatus() : written) ||
+        absl::StrContains(encoded.message(), " twice"))
+      << encoded;
+  CHECK(!absl::IsUnimplemented(written) || !writer->unenforceable_part().empty());
   CHECK(!written.ok() || writer->to_json(parts[2]).value().find('\n') == std::string::npos);
 
   const schema::SchemaPtr reader = checked_json_schema(parts[1], {{"w", writer}});

@@ -7,12 +7,14 @@ SCHEMAS sets the number of schemas for each draft.
 import collections
 import json
 import os
+import random
 import subprocess
 import unittest
 
 import jsonschema
 import referencing
 from generator import DRAFTS, Generator, subschemas
+from jsonschema_specifications import REGISTRY as SPECIFICATIONS
 
 VERDICTS = os.environ.get("VERDICTS", "tests/schema/json/verdicts")
 SCHEMAS = int(os.environ.get("SCHEMAS", "2000"))
@@ -98,6 +100,21 @@ class OracleTest(unittest.TestCase):
                 self.assertEqual(len(found), 0, shortest)
                 for name in ("valid values", "invalid values", "accepted changes", "refused changes"):
                     self.assertGreater(counts[name], SCHEMAS // 2, name)
+
+    def test_the_built_in_meta_schemas(self):
+        rng = random.Random(1)
+        values = [None, True, -1, 0, 1.5, "", "null", "a#b", [], ["a"], ["a", "a"], [{}], {}, {"a": {}}, {"a": ["b"]},
+                  {"a": True}, {"type": 1}]
+        keywords = sorted({name for uri in SPECIFICATIONS for name in SPECIFICATIONS.contents(uri)["properties"]})
+        for uri in sorted(uri for uri in SPECIFICATIONS if "draft-03" not in uri and "assertion" not in uri):
+            schemas = [{keyword: value} for keyword in keywords for value in values]
+            schemas += [{rng.choice(["not", "items", "if"]): schema} for schema in rng.sample(schemas, 200)]
+            case = {"schema": {"$ref": uri}, "references": {}, "values": schemas + values, "readers": []}
+            output = subprocess.run([VERDICTS], input=json.dumps(case), stdout=subprocess.PIPE, text=True, check=True)
+            validator = oracle(SPECIFICATIONS.contents(uri), {})
+            verdicts = zip(case["values"], json.loads(output.stdout)["values"], strict=True)
+            wrong = [value for value, ours in verdicts if validator.is_valid(value) != (ours == "OK")]
+            self.assertEqual(wrong, [], uri)
 
 
 if __name__ == "__main__":
