@@ -12,8 +12,9 @@ namespace {
 // Only the names, types and numbers. libprotobuf's own descriptors of the well-known types would
 // register themselves at the start of every process.
 struct BuiltinFile {
-  std::string_view path;  // its directory is the package
+  std::string_view path;
   std::string_view body;
+  std::string_view package = {};  // empty: the path's directory
 };
 
 constexpr std::string_view kDescriptorPath = "google/protobuf/descriptor.proto";
@@ -29,10 +30,45 @@ constexpr BuiltinFile kBuiltinFiles[] = {
           TARGET_TYPE_ENUM = 6; TARGET_TYPE_ENUM_ENTRY = 7; TARGET_TYPE_SERVICE = 8;
           TARGET_TYPE_METHOD = 9; }
         bool debug_redact = 16; OptionRetention retention = 17;
-        repeated OptionTargetType targets = 19; }
-      message MessageOptions { bool deprecated_legacy_json_field_conflicts = 11; }
-      message EnumOptions { bool deprecated_legacy_json_field_conflicts = 6; }
-      message EnumValueOptions { bool debug_redact = 3; })"},
+        repeated OptionTargetType targets = 19; FeatureSet features = 21; }
+      message MessageOptions {
+        bool deprecated_legacy_json_field_conflicts = 11; FeatureSet features = 12; }
+      message EnumOptions {
+        bool deprecated_legacy_json_field_conflicts = 6; FeatureSet features = 7; }
+      message EnumValueOptions { FeatureSet features = 2; bool debug_redact = 3; }
+      message FileOptions { FeatureSet features = 50; }
+      message FeatureSet {
+        enum FieldPresence { EXPLICIT = 1; IMPLICIT = 2; LEGACY_REQUIRED = 3; }
+        enum EnumType { OPEN = 1; CLOSED = 2; }
+        enum RepeatedFieldEncoding { PACKED = 1; EXPANDED = 2; }
+        enum Utf8Validation { VERIFY = 2; NONE = 3; }
+        enum MessageEncoding { LENGTH_PREFIXED = 1; DELIMITED = 2; }
+        enum JsonFormat { ALLOW = 1; LEGACY_BEST_EFFORT = 2; }
+        FieldPresence field_presence = 1; EnumType enum_type = 2;
+        RepeatedFieldEncoding repeated_field_encoding = 3; Utf8Validation utf8_validation = 4;
+        MessageEncoding message_encoding = 5; JsonFormat json_format = 6;
+        extensions 1000 to 10000; })"},
+    {"google/protobuf/cpp_features.proto", R"(
+      import "google/protobuf/descriptor.proto";
+      extend google.protobuf.FeatureSet { CppFeatures cpp = 1000; }
+      message CppFeatures {
+        enum StringType { VIEW = 1; CORD = 2; STRING = 3; }
+        optional bool legacy_closed_enum = 1; StringType string_type = 2; })",
+     "pb"},
+    {"google/protobuf/java_features.proto", R"(
+      import "google/protobuf/descriptor.proto";
+      extend google.protobuf.FeatureSet { JavaFeatures java = 1001; }
+      message JavaFeatures {
+        enum Utf8Validation { DEFAULT = 1; VERIFY = 2; }
+        optional bool legacy_closed_enum = 1; Utf8Validation utf8_validation = 2; })",
+     "pb"},
+    {"google/protobuf/go_features.proto", R"(
+      import "google/protobuf/descriptor.proto";
+      extend google.protobuf.FeatureSet { GoFeatures go = 1002; }
+      message GoFeatures {
+        enum APILevel { API_OPEN = 1; API_HYBRID = 2; API_OPAQUE = 3; }
+        optional bool legacy_unmarshal_json_enum = 1; APILevel api_level = 2; })",
+     "pb"},
     {"google/protobuf/any.proto", "message Any { string type_url = 1; bytes value = 2; }"},
     {"google/protobuf/api.proto", R"(
       import "google/protobuf/source_context.proto"; import "google/protobuf/type.proto";
@@ -167,16 +203,19 @@ void merge_into_descriptor_proto(pb::FileDescriptorProto& file) {
   const auto additions = file.message_type();
   file.Clear();
   pb::FileDescriptorProto::descriptor()->file()->CopyTo(&file);
-  for (pb::DescriptorProto& message : *file.mutable_message_type()) {
-    for (const pb::DescriptorProto& addition : additions) {
-      if (addition.name() == message.name()) message.MergeFrom(addition);
-    }
+  auto& messages = *file.mutable_message_type();
+  for (const pb::DescriptorProto& addition : additions) {
+    const auto known = std::find_if(messages.begin(), messages.end(), [&](const auto& message) {
+      return message.name() == addition.name();
+    });
+    (known == messages.end() ? *messages.Add() : *known).MergeFrom(addition);
   }
 }
 
 const Types* link_builtin(const BuiltinFile& builtin) {
   std::string package(builtin.path.substr(0, builtin.path.rfind('/')));
   std::ranges::replace(package, '/', '.');
+  if (!builtin.package.empty()) package = builtin.package;
   Source source;
   absl::Status status =
       source.parse("syntax = 'proto3'; package " + package + ";" + std::string(builtin.body));

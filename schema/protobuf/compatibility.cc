@@ -153,6 +153,7 @@ class Comparison {
   const char* type_break(const Field& read, const Field& written, const std::string& path) {
     if (read.message == nullptr && written.message == nullptr) {
       const bool is_alike = encoding_of(read.type) == encoding_of(written.type);
+      if (is_alike) compare_features(read, written, path);
       return is_alike ? nullptr : "FIELD_SCALAR_KIND_CHANGED";
     }
     if (read.type != written.type) return "FIELD_KIND_CHANGED";
@@ -161,6 +162,23 @@ class Comparison {
     }
     enqueue(read.message, written.message, path);
     return nullptr;
+  }
+
+  // Presence and packing do not change what a reader can parse.
+  void compare_features(const Field& read, const Field& written, const std::string& path) {
+    if (read.type == FieldProto::TYPE_STRING && read.utf8 == Utf8::kVerified &&
+        written.utf8 == Utf8::kAnyBytes) {
+      add("FIELD_UTF8_VALIDATION_ADDED", path,
+          "the reader needs UTF-8 in " + field_text(read) + ", but the writer allows any bytes");
+    }
+    // Confluent's rules allow the change from proto3 to proto2.
+    if ((reader_.is_edition || writer_.is_edition) && read.enumeration != nullptr &&
+        written.enumeration != nullptr && read.enumeration->is_closed &&
+        !written.enumeration->is_closed) {
+      add("ENUM_CLOSED", path,
+          "the reader's enum " + read.enumeration->name +
+              " is closed, but the writer can write any number");
+    }
   }
 
   void compare_oneofs(const Message& reader, const Message& writer) {

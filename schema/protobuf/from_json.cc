@@ -1,13 +1,15 @@
 #include <absl/container/flat_hash_set.h>
-#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <absl/strings/numbers.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <absl/time/time.h>
 
+#include <bit>
 #include <map>
 
 #include "common/status.h"
+#include "schema/exact_values.h"
 #include "schema/json_value.h"
 #include "schema/limits.h"
 #include "schema/protobuf/record.h"
@@ -27,34 +29,56 @@ absl::Status mismatch(const Path& path, const std::string& expected, const JsonV
                                  is_string ? excerpt(json.text) : json.text.substr(0, 100)));
 }
 
-std::optional<uint64_t> json_number(const Field& field, const JsonValue& json) {
+template <class Float, class Bits>
+absl::StatusOr<uint64_t> float_bits(const std::string& text, const Path& path) {
+  const absl::StatusOr<Float> value = exact_float<Float>(text);
+  if (value.ok()) return std::bit_cast<Bits>(*value);
+  return path.error(absl::StrCat(excerpt(text), " ", value.status().message()));
+}
+
+absl::StatusOr<uint64_t> json_number(const Field& field, const JsonValue& json, const Path& path) {
   if (field.is_null_value() && json.is(JsonKind::kNull)) return 0;
-  if ((field.type == FieldProto::TYPE_BOOL) != json.is(JsonKind::kBool)) return std::nullopt;
+  const std::string& text = json.text;
   if (field.enumeration != nullptr && json.is(JsonKind::kString)) {
-    const auto named = field.enumeration->numbers.find(json.text);
+    const auto named = field.enumeration->numbers.find(text);
     if (named != field.enumeration->numbers.end()) return int64_t{named->second};
   }
-  const std::string& text = json.text;
-  const bool is_word =
-      json.is(JsonKind::kBool) || text == "NaN" || text == "Infinity" || text == "-Infinity";
-  if (is_word) return parse_number(field.type, text);
-  if (text.find_first_not_of("0123456789+-.eE") != std::string::npos) return std::nullopt;
-  const std::optional<uint64_t> bits = parse_number(field.type, text);
-  const bool is_float =
-      field.type == FieldProto::TYPE_FLOAT || field.type == FieldProto::TYPE_DOUBLE;
-  if (bits && is_float && number_text(field.type, *bits).ends_with("inf")) return std::nullopt;
-  return bits;
+  const bool is_number = is_number_text(text);
+  if (is_number && field.type == FieldProto::TYPE_FLOAT)
+    return float_bits<float, uint32_t>(text, path);
+  if (is_number && field.type == FieldProto::TYPE_DOUBLE)
+    return float_bits<double, uint64_t>(text, path);
+  const bool is_readable =
+      field.type == FieldProto::TYPE_BOOL
+          ? json.is(JsonKind::kBool)
+          : is_number || text == "NaN" || text == "Infinity" || text == "-Infinity";
+  const std::optional<uint64_t> bits = is_readable ? parse_number(field.type, text) : std::nullopt;
+  if (!bits || field.is_outside_enum(*bits)) return mismatch(path, type_text(field), json);
+  return *bits;
+}
+
+// Abseil skips spaces and drops the last bits, so it would take a sentence for base64.
+absl::StatusOr<std::string> json_base64(const JsonValue& json, const Path& path) {
+  std::string text =
+      absl::StrReplaceAll(json.text, {{"-", "+"}, {"_", "/"}, {"\r", ""}, {"\n", ""}});
+  text.resize((text.size() + 3) / 4 * 4, '=');
+  std::string bytes;
+  if (json.is(JsonKind::kString) && absl::Base64Unescape(text, &bytes) &&
+      absl::Base64Escape(bytes) == text) {
+    return bytes;
+  }
+  return mismatch(path, "base64", json);
 }
 
 // Seconds and nanoseconds.
 using Time = std::pair<int64_t, int64_t>;
 
 std::optional<Time> parse_timestamp(const std::string& text) {
-  absl::Time time;
-  if (!absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return std::nullopt;
-  const int64_t seconds = absl::ToUnixSeconds(time);
+  const std::optional<absl::Time> time = exact_time(absl::RFC3339_full, text);
+  if (!time) return std::nullopt;
+  const int64_t seconds = absl::ToUnixSeconds(*time);
   if (seconds < kMinTimestamp || seconds > kMaxTimestamp) return std::nullopt;
-  return Time(seconds, absl::ToInt64Nanoseconds(time - absl::FromUnixSeconds(seconds)));
+  return Time(seconds, absl::ToInt64Nanoseconds(*time - absl::FromUnixSeconds(seconds)));
 }
 
 std::optional<Time> parse_duration(absl::string_view text) {
@@ -138,10 +162,9 @@ class JsonReader {
       ++path.index;
       if (!field.is_packed) {
         RETURN_IF_ERROR(value(field, item, true, path, out));
-      } else if (const std::optional<uint64_t> bits = json_number(field, item)) {
-        put_number(packed, field.type, *bits);
       } else {
-        return mismatch(path, type_text(field), item);
+        ASSIGN_OR_RETURN(const uint64_t bits, json_number(field, item, path));
+        put_number(packed, field.type, bits);
       }
     }
     if (!packed.empty()) put_bytes_field(out, field, packed);
@@ -151,6 +174,7 @@ class JsonReader {
   absl::Status map(const Field& field, const JsonValue& json, Path& path, std::string& out) {
     if (!json.is(JsonKind::kObject)) return mismatch(path, "an object", json);
     const std::vector<Field>& entry = field.message->fields;
+    absl::flat_hash_set<std::string> keys;
     JsonValue key;
     key.kind = entry[0].type == FieldProto::TYPE_BOOL ? JsonKind::kBool : JsonKind::kString;
     for (const JsonMember& member : json.members) {
@@ -158,6 +182,7 @@ class JsonReader {
       path.key = &member.key;
       std::string bytes;
       RETURN_IF_ERROR(value(entry[0], key, true, path, bytes));
+      if (!keys.insert(bytes).second) return path.error("another key has the same value");
       RETURN_IF_ERROR(value(entry[1], member.value, true, path, bytes));
       put_bytes_field(out, field, bytes);
     }
@@ -167,21 +192,22 @@ class JsonReader {
   absl::Status value(const Field& field, const JsonValue& json, bool keeps_zero, const Path& path,
                      std::string& out) {
     if (field.is_number()) {
-      const std::optional<uint64_t> bits = json_number(field, json);
-      if (!bits) return mismatch(path, type_text(field), json);
-      if (keeps_zero || *bits != 0) put_number_field(out, field, *bits);
+      ASSIGN_OR_RETURN(const uint64_t bits, json_number(field, json, path));
+      if (keeps_zero || bits != 0) put_number_field(out, field, bits);
       return absl::OkStatus();
     }
     std::string bytes;
     if (field.message != nullptr) {
       RETURN_IF_ERROR(message(*field.message, json, path, bytes));
+    } else if (field.utf8 == Utf8::kAnyBytes && json.members.size() == 1 &&
+               json.find(kRawBytesKey)) {
+      ASSIGN_OR_RETURN(bytes, json_base64(json.members[0].value, path));
     } else if (!json.is(JsonKind::kString)) {
       return mismatch(path, "a string", json);
     } else if (field.type == FieldProto::TYPE_STRING) {
       bytes = json.text;
-    } else if (!absl::Base64Unescape(json.text, &bytes) &&
-               !absl::WebSafeBase64Unescape(json.text, &bytes)) {
-      return mismatch(path, "base64", json);
+    } else {
+      ASSIGN_OR_RETURN(bytes, json_base64(json, path));
     }
     if (keeps_zero || !bytes.empty()) put_bytes_field(out, field, bytes);
     return absl::OkStatus();
@@ -191,21 +217,27 @@ class JsonReader {
                    std::string& out) {
     if (json.is(JsonKind::kObject) && json.members.empty()) return absl::OkStatus();
     const JsonValue* url = json.find("@type");
-    if (url == nullptr) return mismatch(parent, "an object with \"@type\"", json);
+    if (url == nullptr || !url->is(JsonKind::kString))
+      return mismatch(parent, "an object with \"@type\"", json);
     const Message* packed = types_.find_message(url->text.substr(url->text.rfind('/') + 1));
-    if (packed == nullptr) return parent.error("the schema does not define " + excerpt(url->text));
     const Path path(parent, type.fields[1]);
     std::string bytes;
-    if (packed->json_form == JsonForm::kObject) {
+    const JsonValue* raw = json.members.size() == 2 ? json.find(kRawBytesKey) : nullptr;
+    if (raw != nullptr) {
+      ASSIGN_OR_RETURN(bytes, json_base64(*raw, path));
+    } else if (packed == nullptr) {
+      return parent.error(absl::StrCat("the schema does not define ", excerpt(url->text),
+                                       "; give its payload as \"", kRawBytesKey, "\": BASE64"));
+    } else if (packed->json_form == JsonForm::kObject) {
       RETURN_IF_ERROR(members(*packed, json, true, path, bytes));
     } else if (const JsonValue* content = json.find("value"); content && json.members.size() == 2) {
       RETURN_IF_ERROR(message(*packed, *content, path, bytes));
     } else {
       return parent.error("expected only \"@type\" and \"value\"");
     }
-    put_bytes_field(out, type.fields[0], url->text);
+    if (!url->text.empty()) put_bytes_field(out, type.fields[0], url->text);
     if (!bytes.empty()) put_bytes_field(out, type.fields[1], bytes);
-    return validate_message(types_, *packed, bytes, path);
+    return raw != nullptr ? absl::OkStatus() : validate_message(types_, *packed, bytes, path);
   }
 
   static absl::Status time(const Message& type, const JsonValue& json, const Path& path,
@@ -228,12 +260,7 @@ class JsonReader {
       return mismatch(path, "a field mask like \"id,unitPrice\"", json);
     }
     for (const absl::string_view part : absl::StrSplit(json.text, ',', absl::SkipEmpty())) {
-      std::string name;
-      for (const char c : part) {
-        if (absl::ascii_isupper(c)) name += '_';
-        name += absl::ascii_tolower(c);
-      }
-      put_bytes_field(out, type.fields[0], name);
+      put_bytes_field(out, type.fields[0], snake_case({part.data(), part.size()}));
     }
     return absl::OkStatus();
   }
@@ -251,7 +278,7 @@ absl::StatusOr<std::string> record_from_json(const Types& types, std::string_vie
   }
   std::string payload;
   ASSIGN_OR_RETURN(const Message* message, write_indexes(types, message_name, payload));
-  ASSIGN_OR_RETURN(const JsonValue value, parse_json(json));
+  ASSIGN_OR_RETURN(const JsonValue value, parse_json(json, RepeatedKeys::kRefuse));
   const size_t start = payload.size();
   const Path path(*message);
   RETURN_IF_ERROR(JsonReader(types).message(*message, value, path, payload));

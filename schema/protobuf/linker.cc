@@ -4,6 +4,7 @@
 
 #include "common/status.h"
 #include "common/utf8.h"
+#include "schema/protobuf/features.h"
 #include "schema/protobuf/option_value.h"
 #include "schema/protobuf/rules.h"
 
@@ -45,6 +46,8 @@ class Linker {
   absl::StatusOr<Linked> run(FindImport find_import) && {
     pb::FileDescriptorProto& file = source_.file;
     types_->package = file.package();
+    types_->is_edition = source_.is_edition();
+    if (is_strict_) RETURN_IF_ERROR(check_features(source_));
     RETURN_IF_ERROR(add_imports(find_import));
     for (std::string_view name = file.package(); !name.empty();) {
       RETURN_IF_ERROR(add_symbol(file, {.name = std::string(name), .kind = Symbol::kPackage}));
@@ -70,6 +73,10 @@ class Linker {
   absl::Status refuse_new(const pb::Message& element, const std::string& cause,
                           Part::ErrorLocation part = Part::NAME) const {
     return is_strict_ ? source_.error(element, cause, part) : absl::OkStatus();
+  }
+
+  Features features_of(const auto& element) const {
+    return own_features(source_, element.options().uninterpreted_option()).within(features_);
   }
 
   absl::Status add_imports(FindImport find_import) {
@@ -194,7 +201,15 @@ class Linker {
     }
     std::ranges::sort(message.extension_ranges);
     if (is_strict_) RETURN_IF_ERROR(check_message(source_, proto));
-    return declare_scope(proto, *proto.mutable_nested_type(), message.name, message.nested);
+    // The only feature that a message hands down.
+    const std::optional<bool> outer =
+        std::exchange(features_.has_unique_json_names, features_of(proto).has_unique_json_names);
+    if (is_strict_ && *features_.has_unique_json_names)
+      RETURN_IF_ERROR(check_json_names(source_, proto));
+    RETURN_IF_ERROR(
+        declare_scope(proto, *proto.mutable_nested_type(), message.name, message.nested));
+    features_.has_unique_json_names = outer;
+    return absl::OkStatus();
   }
 
   void set_entry_origins(const pb::DescriptorProto& proto) {
@@ -212,7 +227,7 @@ class Linker {
   absl::Status declare_enum(const pb::EnumDescriptorProto& proto, std::string_view scope) {
     Enum& type = types_->enums.emplace_back();
     type.name = qualify(scope, proto.name());
-    type.is_proto3 = source_.is_proto3();
+    type.is_closed = *features_of(proto).has_closed_enums;
     type.starts_with_zero = !proto.value().empty() && proto.value(0).number() == 0;
     for (const pb::EnumValueDescriptorProto& value : proto.value()) {
       type.numbers.emplace(value.name(), value.number());
@@ -223,7 +238,7 @@ class Linker {
         RETURN_IF_ERROR(add_symbol(value, std::move(symbol)));
       }
     }
-    if (is_strict_) RETURN_IF_ERROR(check_enum(source_, proto));
+    if (is_strict_) RETURN_IF_ERROR(check_enum(source_, proto, type.is_closed));
     return add_symbol(proto, {.name = type.name, .kind = Symbol::kEnum, .enumeration = &type});
   }
 
@@ -247,7 +262,7 @@ class Linker {
     return symbol;
   }
 
-  absl::Status link_field(FieldProto& proto, std::string_view scope, Field& field) {
+  absl::Status link_field(FieldProto& proto, std::string_view scope, bool is_in_map, Field& field) {
     if (proto.has_type_name()) {
       ASSIGN_OR_RETURN(const Symbol* symbol,
                        resolve_type(proto, Part::TYPE, *proto.mutable_type_name(), scope));
@@ -272,12 +287,21 @@ class Linker {
     field.type = proto.type();
     if (proto.has_oneof_index() && !proto.proto3_optional()) field.oneof = proto.oneof_index();
     field.is_repeated = proto.label() == FieldProto::LABEL_REPEATED;
+    const Features features = features_of(proto);
+    if (*features.is_delimited && field.type == FieldProto::TYPE_MESSAGE && !field.is_map() &&
+        !is_in_map) {
+      field.type = FieldProto::TYPE_GROUP;
+    }
+    if (field.type == FieldProto::TYPE_STRING) field.utf8 = *features.utf8;
     field.is_packed = field.is_repeated && field.is_number() &&
-                      bool_option(proto.options(), "packed").value_or(source_.is_proto3());
-    field.has_label = has_label(source_, proto);
-    field.has_presence =
-        field.has_label || field.oneof >= 0 || field.message != nullptr || proto.has_extendee();
-    return is_strict_ ? check_field(source_, proto, field, scope) : absl::OkStatus();
+                      bool_option(proto.options(), "packed").value_or(*features.is_packed);
+    field.has_label = has_label(source_, proto) || (source_.is_edition() && field.oneof < 0);
+    field.has_presence = has_label(source_, proto) || features.presence != Presence::kImplicit ||
+                         field.oneof >= 0 || field.message != nullptr || proto.has_extendee();
+    if (!is_strict_) return absl::OkStatus();
+    if (source_.is_edition() && !is_in_map)
+      RETURN_IF_ERROR(check_edition_field(source_, proto, field));
+    return check_field(source_, proto, field, scope);
   }
 
   absl::Status link_fields(pb::DescriptorProto& proto, Message& message) {
@@ -285,8 +309,9 @@ class Linker {
     message.fields.reserve(proto.field_size());
     for (FieldProto& field_proto : *proto.mutable_field()) {
       Field& field = message.fields.emplace_back();
-      RETURN_IF_ERROR(link_field(field_proto, message.name, field));
-      if (field_proto.label() == FieldProto::LABEL_REQUIRED) {
+      RETURN_IF_ERROR(link_field(field_proto, message.name, message.is_map_entry, field));
+      if (field_proto.label() == FieldProto::LABEL_REQUIRED ||
+          (!field.is_repeated && features_of(field_proto).presence == Presence::kRequired)) {
         field.required_index = message.required_count++;
       }
     }
@@ -301,7 +326,7 @@ class Linker {
   absl::Status link_extension(const Extension& extension) {
     FieldProto& proto = *extension.proto;
     Field& field = *extension.field;
-    RETURN_IF_ERROR(link_field(proto, extension.scope, field));
+    RETURN_IF_ERROR(link_field(proto, extension.scope, false, field));
     field.name = field.json_name = "[" + qualify(extension.scope, proto.name()) + "]";
     ASSIGN_OR_RETURN(
         const Symbol* symbol,
@@ -343,6 +368,7 @@ class Linker {
 
   Source& source_;
   const bool is_strict_;
+  Features features_ = file_features(source_);
   std::unique_ptr<Types> types_ = std::make_unique<Types>();
   Names names_;
   std::vector<std::pair<pb::DescriptorProto*, Message*>> messages_;

@@ -1,5 +1,7 @@
 #include "schema/protobuf/normalize.h"
 
+#include "schema/protobuf/option_value.h"
+
 namespace barnabas::schema::protobuf {
 namespace {
 
@@ -24,6 +26,22 @@ void normalize_fields(pb::RepeatedPtrField<FieldProto>& fields) {
   }
 }
 
+std::string features_text(const FieldProto& field) {
+  std::string text;
+  for (const pb::UninterpretedOption& option : field.options().uninterpreted_option()) {
+    if (is_feature(option))
+      text += option_name(option) + print_option_value(option_value(option).value_or(JsonValue()));
+  }
+  return text;
+}
+
+// The key and the value of `map<key, value>` get the features of their field.
+bool has_features_of(const FieldProto& field, const pb::DescriptorProto& entry) {
+  return std::ranges::all_of(entry.field(), [&](const FieldProto& part) {
+    return features_text(part) == features_text(field);
+  });
+}
+
 // Gives every map the form in which the parser leaves `map<key, value>`. The entries swap positions
 // among themselves, to follow the order of their fields.
 void fold_maps(pb::DescriptorProto& proto, const Message& message) {
@@ -37,7 +55,8 @@ void fold_maps(pb::DescriptorProto& proto, const Message& message) {
     const auto found = entries.find(field.type_name());
     if (found == entries.end() || field.label() != FieldProto::LABEL_REPEATED ||
         field.type() != FieldProto::TYPE_MESSAGE ||
-        last_part(field.type_name()) != map_entry_name(field.name())) {
+        last_part(field.type_name()) != map_entry_name(field.name()) ||
+        !has_features_of(field, proto.nested_type(found->second))) {
       continue;
     }
     positions.push_back(found->second);

@@ -25,6 +25,13 @@ std::string print_option_value(const JsonValue& value);
 // Such as "(confluent.field_meta).doc".
 std::string option_name(const pb::UninterpretedOption& option);
 
+inline constexpr std::string_view kFeaturesOption = "features";
+// Whether it sets one or several of an edition's features.
+inline bool is_feature(const pb::UninterpretedOption& option) {
+  return option.name_size() > 0 && !option.name(0).is_extension() &&
+         option.name(0).name_part() == kFeaturesOption;
+}
+
 std::optional<bool> find_bool_option(const Options& options, std::string_view name);
 std::optional<bool> bool_option(const auto& options, std::string_view name) {
   return find_bool_option(options.uninterpreted_option(), name);

@@ -123,6 +123,25 @@ std::string encode_option(const Linked& linked, const Message& options, const st
   return bytes;
 }
 
+pb::UninterpretedOption named_option(std::initializer_list<std::string> path,
+                                     const JsonValue& value) {
+  pb::UninterpretedOption option;
+  for (const std::string& name : path) {
+    auto& part = *option.add_name();
+    part.set_is_extension(name.starts_with('['));
+    part.set_name_part(part.is_extension() ? name.substr(1, name.size() - 2) : name);
+  }
+  if (value.is(JsonValue::Kind::kString)) {
+    option.set_string_value(value.text);
+  } else if (value.is(JsonValue::Kind::kNumber)) {
+    option.set_identifier_value(value.text);
+  } else {
+    const std::string text = print_option_value(value);
+    option.set_aggregate_value(text.substr(1, text.size() - 2));
+  }
+  return option;
+}
+
 class OptionDecoder {
  public:
   explicit OptionDecoder(const Types& types) : types_(types) {}
@@ -136,17 +155,13 @@ class OptionDecoder {
       const std::string& name = values.field->name;
       if (values.field->number == kUninterpretedOption) continue;
       for (const JsonValue& value : trees(values, 1)) {
-        pb::UninterpretedOption& option = *named.Add();
-        auto& part = *option.add_name();
-        part.set_is_extension(name.starts_with('['));
-        part.set_name_part(part.is_extension() ? name.substr(1, name.size() - 2) : name);
-        if (value.is(JsonValue::Kind::kString)) {
-          option.set_string_value(value.text);
-        } else if (value.is(JsonValue::Kind::kNumber)) {
-          option.set_identifier_value(value.text);
-        } else {
-          const std::string text = print_option_value(value);
-          option.set_aggregate_value(text.substr(1, text.size() - 2));
+        if (name != kFeaturesOption) {
+          *named.Add() = named_option({name}, value);
+          continue;
+        }
+        // People write one option for each feature.
+        for (const auto& [feature, choice] : value.members) {
+          *named.Add() = named_option({name, feature}, choice);
         }
       }
     }
@@ -193,6 +208,7 @@ void encode_options(pb::FileDescriptorProto& file, const Linked& linked) {
   visit_options(file, [&](pb::Message& options, Options& named, const std::string& scope) {
     std::string bytes;
     for (const pb::UninterpretedOption& option : named) {
+      if (is_feature(option) && !linked.types->is_edition) continue;
       bytes += encode_option(linked, type_of_options(options), scope, option);
     }
     named.Clear();

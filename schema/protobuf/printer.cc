@@ -3,6 +3,7 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
+#include <google/protobuf/io/tokenizer.h>
 
 #include "common/utf8.h"
 #include "schema/protobuf/option_value.h"
@@ -86,12 +87,6 @@ std::string field_range_text(const auto& range) {
                     kMaxFieldNumber);
 }
 
-std::string reserved_names(const pb::RepeatedPtrField<std::string>& names) {
-  std::string out;
-  for (const std::string& name : names) absl::StrAppend(&out, "reserved ", quote(name), ";\n");
-  return out;
-}
-
 std::string written_type(const FieldProto& field) {
   return field.has_type_name() ? field.type_name() : scalar_name(field.type());
 }
@@ -112,7 +107,10 @@ class Printer {
   absl::StatusOr<std::string> run() {
     const pb::FileDescriptorProto& file = source_.file;
     std::string out;
-    if (file.has_syntax()) absl::StrAppend(&out, "syntax = ", quote(file.syntax()), ";\n");
+    if (file.has_syntax()) {
+      out = source_.is_edition() ? "edition = \"2023\";\n"
+                                 : "syntax = " + quote(file.syntax()) + ";\n";
+    }
     if (!file.package().empty()) absl::StrAppend(&out, "package ", file.package(), ";\n");
     NestedMessages nested(file.message_type());
     std::vector<Statement> extends = extend_blocks(file.extension(), nested);
@@ -129,6 +127,16 @@ class Printer {
   }
 
  private:
+  std::string reserved_names(const pb::RepeatedPtrField<std::string>& names) const {
+    std::string out;
+    for (const std::string& name : names) {
+      // A descriptor can hold any text. In quotes, it is refused when the result is parsed.
+      const bool is_bare = source_.is_edition() && pb::io::Tokenizer::IsIdentifier(name);
+      absl::StrAppend(&out, "reserved ", is_bare ? name : quote(name), ";\n");
+    }
+    return out;
+  }
+
   std::string imports() const {
     const pb::FileDescriptorProto& file = source_.file;
     absl::flat_hash_map<int, int> kinds;

@@ -22,7 +22,13 @@ class SampleGenerator {
   Sample file() {
     const Sample root = body(0);
     const std::string text = "package a.b; message Root {" + root.text + "}";
-    return {is_proto3_ ? proto3(text) : text, root.json};
+    if (!is_edition_) return {is_proto3_ ? proto3(text) : text, root.json};
+    std::string start = "edition = '2023';";
+    for (const char* feature : {"field_presence = IMPLICIT", "message_encoding = DELIMITED",
+                                "repeated_field_encoding = EXPANDED", "utf8_validation = NONE"}) {
+      if (random_->chance(50)) absl::StrAppend(&start, "option features.", feature, ";");
+    }
+    return {start + text, root.json};
   }
 
  private:
@@ -58,7 +64,7 @@ class SampleGenerator {
                                             random_->chance(20) ? " [deprecated = true];" : ";");
       const Sample shapes[] = {
           {(is_proto3_ ? "" : "required ") + type.text + rest, type.json},
-          {"optional " + type.text + rest, type.json},
+          {(is_edition_ ? "" : "optional ") + type.text + rest, type.json},
           {"repeated " + type.text + rest, "[" + type.json + "," + type.json + "]"},
           {"map<sint32, " + type.text + ">" + rest, "{\"-1\":" + type.json + "}"},
           {absl::StrCat("oneof o", number, " {", type.text, rest, "}"), type.json},
@@ -71,7 +77,8 @@ class SampleGenerator {
   }
 
   const std::unique_ptr<Random> random_;
-  const bool is_proto3_ = random_->chance(50);
+  const bool is_proto3_ = random_->chance(65);
+  const bool is_edition_ = is_proto3_ && random_->chance(50);
 };
 
 TEST(ProtobufProperties, EveryFormOfASchemaIsEquivalent) {
@@ -93,6 +100,29 @@ TEST(ProtobufProperties, EveryFormOfASchemaIsEquivalent) {
                   schema->from_json("{}", name).value_or(""));
       }
     }
+  }
+}
+
+TEST(ProtobufProperties, RandomNumbersAndPayloadsComeBackFromJson) {
+  const SchemaPtr schema = parsed(proto3(R"(import "google/protobuf/any.proto";
+    message A { float f = 1; double d = 2; sfixed64 n = 3; google.protobuf.Any any = 4; })"));
+  const auto random = seeded_random(2);
+  const auto bytes = [&](size_t size) {
+    std::string out;
+    while (out.size() < size) out += static_cast<char>(random->next());
+    return out;
+  };
+  for (int round = 0; round < 2000; ++round) {
+    // The last byte keeps a float from being zero or a NaN.
+    const auto last = [&] {
+      return std::string(1, static_cast<char>((1 + random->below(126)) | random->below(2) << 7));
+    };
+    std::string payload(1, '\0');
+    absl::StrAppend(&payload, "\x0d", bytes(3), last(), "\x11", bytes(7), last(), "\x19", bytes(7),
+                    last());
+    absl::StrAppend(&payload, "\x22\x0b\x0a\x02/B\x12\x05", bytes(5));
+    const std::string json = schema->to_json(payload).value();
+    ASSERT_EQ(schema->from_json(json, "").value_or(""), payload) << json;
   }
 }
 

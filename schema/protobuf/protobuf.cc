@@ -52,7 +52,10 @@ class ProtobufSchema final : public Schema {
     encode_options(source.file, linked);
     // Some clients refuse a file without a name. Confluent's registry uses this one.
     source.file.set_name("default");
-    if (!source.is_proto3()) source.file.clear_syntax();
+    if (source.is_proto2()) source.file.clear_syntax();
+    if (source.is_edition()) {
+      source.file.mutable_unknown_fields()->AddVarint(kEditionField, kEdition2023);
+    }
     return absl::Base64Escape(source.file.SerializePartialAsString());
   }
 
@@ -62,6 +65,8 @@ class ProtobufSchema final : public Schema {
     }
     return find_breaks(*load_types(), *from(writer).load_types());
   }
+
+  std::string unenforceable_part() const override { return find_undefined_type(types()); }
 
   absl::StatusOr<std::string> record_name(std::string_view payload) const override {
     ASSIGN_OR_RETURN(const Message* message, read_indexes(types(), payload));
@@ -138,7 +143,7 @@ absl::StatusOr<Linked> link_with(Source& source, const std::vector<Reference>& r
 absl::StatusOr<std::string> descriptor_text(Source& source,
                                             const std::vector<Reference>& references) {
   RETURN_IF_ERROR(check_descriptor(source));
-  if (!source.is_proto3()) source.file.set_syntax("proto2");
+  if (source.is_proto2()) source.file.set_syntax("proto2");
   // Only for the definitions of options. The rules are checked on the text.
   ASSIGN_OR_RETURN(const Linked linked, link_with(source, references, Strictness::kStored));
   const QuietStrings quiet;

@@ -1,4 +1,4 @@
-// Protobuf schemas, in proto2 or proto3 syntax.
+// Protobuf schemas, in proto2 or proto3 syntax, or of edition 2023.
 
 #pragma once
 
@@ -15,8 +15,9 @@ namespace barnabas::schema {
 // `text` is a .proto file or a base64 FileDescriptorProto. An import resolves to a reference of
 // that name, direct or not, or else to a built-in file.
 //
-// kNew applies protoc's rules, except those on options and JSON names. kStored needs little more
-// than valid syntax: even imports and types may be missing, until a record uses them.
+// kNew applies protoc's rules, except those on custom options and on JSON names outside an edition.
+// kStored needs little more than valid syntax: even imports and types may be missing. A field of a
+// missing type is an unenforceable part.
 absl::StatusOr<SchemaPtr> parse_protobuf(std::string_view text,
                                          const std::vector<Reference>& references,
                                          Strictness strictness);

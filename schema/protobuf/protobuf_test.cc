@@ -129,7 +129,7 @@ TEST(ProtobufParse, AcceptsWhatOnlyProtocRefuses) {
 
 TEST(ProtobufParse, ErrorsHaveACauseAndAPosition) {
   const std::pair<std::string, const char*> cases[] = {
-      {"edition = \"2023\";", "line 1, column 1: editions are not supported"},
+      {"edition = \"2024\";", "line 1, column 1: the only supported edition"},
       {"message A {\n int32 a = 1; }", "line 2, column 2: Expected \"required\""},
       {"message A { optional B b = 1; }", "line 1, column 22: the type \"B\" is not defined"},
       {proto3("message A { map<int32, B> b = 1; }"), "line 2, column 13: the type \"B\""},
@@ -272,7 +272,7 @@ TEST(ProtobufDescriptor, RefusesMalformedOnes) {
   EXPECT_THAT(with_field("number: 1 type_name: '.B'"), IsInvalid("\".B\" is not defined"));
   EXPECT_THAT(parse_status(upload("message_type { name: 'A {} message B' }")),
               IsInvalid("malformed"));
-  EXPECT_THAT(parse_status(upload("syntax: 'editions'")), IsInvalid("\"editions\" is not supp"));
+  EXPECT_THAT(parse_status(upload("syntax: 'editions'")), IsInvalid("or edition 2023"));
 }
 
 }  // namespace

@@ -68,6 +68,12 @@ class Validator {
   Validator(const Types& types, size_t bytes)
       : types_(types), budget_(StepBudget::for_record(bytes)) {}
 
+  absl::Status run(const Message& type, std::string_view bytes, const Path& path) {
+    RETURN_IF_ERROR(message(type, bytes, path));
+    return unchecked_;
+  }
+
+ private:
   absl::Status message(const Message& type, const std::string_view bytes, const Path& path) {
     RETURN_IF_ERROR(path.check_entering(type));
     absl::InlinedVector<bool, 32> has_required(type.required_count);
@@ -87,7 +93,8 @@ class Validator {
       }
       if (error != WireError::kNone) return wire_error(error, inner);
       RETURN_IF_ERROR(value(*field, item, inner));
-      if (field->is_required()) has_required[field->required_index] = true;
+      if (field->is_required() && !field->is_outside_enum(item.bits))
+        has_required[field->required_index] = true;
     }
     if (std::ranges::find(has_required, false) == has_required.end()) return absl::OkStatus();
     const auto missing = std::ranges::find_if(type.fields, [&](const Field& field) {
@@ -96,10 +103,12 @@ class Validator {
     return Path(path, *missing).error("the required field is missing");
   }
 
- private:
   absl::Status value(const Field& field, const Item& item, const Path& path) {
     const WireType expected = wire_type_of(field.type);
-    if (is_packed_list(field, item)) {
+    if (field.message != nullptr && field.message->file == nullptr) {
+      // It may be an enum, so even the wire type is open.
+      if (unchecked_.ok()) unchecked_ = path.check_entering(*field.message);
+    } else if (is_packed_list(field, item)) {
       uint64_t bits = 0;
       for (std::string_view in = item.bytes; !in.empty();) {
         if (!read_number(in, expected, bits)) return wire_error(WireError::kCutOff, path);
@@ -113,7 +122,8 @@ class Validator {
         return path.error("too many nested groups", absl::StatusCode::kResourceExhausted);
       }
       return message(*field.message, item.bytes, path);
-    } else if (field.type == FieldProto::TYPE_STRING && !is_utf8(item.bytes)) {
+    } else if (field.type == FieldProto::TYPE_STRING && field.utf8 != Utf8::kAnyBytes &&
+               !is_utf8(item.bytes)) {
       return path.error("the string is not UTF-8");
     }
     return absl::OkStatus();
@@ -128,6 +138,7 @@ class Validator {
 
   const Types& types_;
   StepBudget budget_;
+  absl::Status unchecked_;
 };
 
 }  // namespace
@@ -142,7 +153,8 @@ absl::Status Path::error(const std::string& cause, absl::StatusCode code) const 
 absl::Status Path::check_entering(const Message& message) const {
   if (depth >= kMaxDepth) return too_deep(*this);
   if (message.file != nullptr) return absl::OkStatus();
-  return error("the schema does not define the type " + excerpt(message.name));
+  return error("the schema does not define the type " + excerpt(message.name),
+               absl::StatusCode::kUnimplemented);
 }
 
 absl::StatusOr<const Message*> read_indexes(const Types& types, std::string_view& payload) {
@@ -186,7 +198,7 @@ absl::StatusOr<const Message*> write_indexes(const Types& types, std::string_vie
 
 absl::Status validate_message(const Types& types, const Message& message, std::string_view bytes,
                               const Path& path) {
-  return Validator(types, bytes.size()).message(message, bytes, path);
+  return Validator(types, bytes.size()).run(message, bytes, path);
 }
 
 }  // namespace barnabas::schema::protobuf

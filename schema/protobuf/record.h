@@ -45,8 +45,13 @@ absl::StatusOr<const Message*> write_indexes(const Types& types, std::string_vie
                                              std::string& out);
 
 // Unknown fields and unknown enum numbers are valid. The content of an Any is not checked.
+// UNIMPLEMENTED: all is valid but for a field of an undefined type.
 absl::Status validate_message(const Types& types, const Message& message, std::string_view bytes,
                               const Path& path);
+
+// Holds base64 where the canonical mapping has no form. An Any of an unknown type is
+// {"@type": URL, "@bytes": BASE64}, and a string that is not UTF-8 is {"@bytes": BASE64}.
+inline constexpr char kRawBytesKey[] = "@bytes";
 
 // The canonical JSON mapping.
 absl::StatusOr<std::string> record_to_json(const Types& types, std::string_view payload);

@@ -87,7 +87,8 @@ TEST(ProtobufRecord, CanonicalJsonSurvivesARoundTrip) {
        R"({"unitPrice":"-Infinity","at":"0001-01-01T00:00:00.120Z","took":"-0.000000005s"})",
        R"({"any":{"@type":"a/shop.Order","any":{"@type":"a/google.protobuf.Duration","value":"1s"}}})",
        R"({"value":{"a":[null,1.5,"x",true,{}]},"mask":"id,next.unitPrice","total":"0"})",
-       R"({"any":{},"value":null})"}) {
+       R"({"id":1,"any":{"@type":"a/other.Paid","@bytes":"CAE="}})",
+       R"({"any":{"@type":"a/shop.Order","@bytes":"/w=="}})", R"({"any":{},"value":null})"}) {
     EXPECT_EQ(schema->to_json(schema->from_json(json, "").value()).value(), json);
   }
 }
@@ -106,12 +107,19 @@ TEST(ProtobufRecord, RefusesJsonThatDoesNotFit) {
       {R"({"lines":[{},{"name":1}]})", "shop.Order.lines[1].name: expected a string, got 1"},
       {R"({"id":2147483648})", "id: expected int32"},
       {R"({"id":1.5})", "id: expected int32"},
-      {R"({"unitPrice":1e39})", "unit_price: expected float"},
+      {R"({"unitPrice":1e39})", "unit_price: \"1e39\" is out of range"},
       {R"({"sides":{"true":"DOWN"}})", "sides[\"true\"]: expected shop.Side"},
       {R"({"gone":1})", "there is no field \"gone\""},
       {R"({"card":"","token":""})", "another field of the oneof \"payment\""},
       {R"({"unitPrice":1,"unit_price":1})", "set twice"},
       {R"({"token":"*"})", "expected base64"},
+      {R"({"token":"some text"})", "token: expected base64"},
+      {R"({"id":1.0000000000000000001})", "id: expected int32"},
+      {R"({"id":1,"id":2})", "sets \"id\" twice"},
+      {R"({"unitPrice":16777217})", "unit_price: \"16777217\" has more digits than a float"},
+      {R"({"unitPrice":1e-50})", "out of range for a float"},
+      {R"({"value":[9007199254740993]})", "more digits than a double"},
+      {R"({"at":"2016-12-31T23:59:60Z"})", "at: expected a time"},
       {R"({"at":"yesterday"})", "expected a time"},
       {R"({"took":"1.5"})", "expected a duration"},
       {R"({"any":{"@type":"a/Gone"}})", "does not define \"a/Gone\""},
@@ -133,11 +141,26 @@ TEST(ProtobufRecord, Proto2HasRequiredFieldsGroupsAndExtensions) {
   EXPECT_THAT(schema->from_json(R"({"g":[{}]})", "").status(), IsInvalid("required field"));
 }
 
-TEST(ProtobufRecord, AnUndefinedTypeFailsOnlyWhenUsed) {
+TEST(ProtobufRecord, OnlyAFieldOfAnUndefinedTypeIsNotChecked) {
   const SchemaPtr schema =
       parsed(proto3("message A { Gone a = 1; int32 b = 2; }"), {}, Strictness::kStored);
   EXPECT_TRUE(schema->validate(hex("00 1001")).ok());
-  EXPECT_THAT(schema->validate(hex("00 0a00")), IsInvalid("A.a: the schema does not define"));
+  EXPECT_EQ(schema->validate(hex("00 0801")),
+            absl::UnimplementedError("A.a: the schema does not define the type \"Gone\""));
+  EXPECT_THAT(schema->validate(hex("00 0a00 1200")), IsInvalid("A.b: has wire type"));
+  EXPECT_EQ(schema->unenforceable_part(), "the field \"a\" has the undefined type \"Gone\"");
+  EXPECT_EQ(order_schema()->unenforceable_part(), "");
+}
+
+TEST(ProtobufRecord, NoValueTurnsIntoAnother) {
+  const SchemaPtr schema = order_schema();
+  EXPECT_THAT(schema->to_json(hex("00 7205 0a03615f31")).status(),
+              IsInvalid("\"a_1\" has no JSON"));
+  EXPECT_THAT(schema->to_json(hex("00 6a09 11000000000000f07f")).status(), IsInvalid("not finite"));
+  EXPECT_THAT(parsed(proto3("message A { map<int32, bool> m = 1; }"))
+                  ->from_json(R"({"m":{"1":true,"1.0":false}})", "")
+                  .status(),
+              IsInvalid("A.m[\"1.0\"]: another key"));
 }
 
 TEST(ProtobufRecord, DepthIsLimited) {

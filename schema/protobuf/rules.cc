@@ -207,10 +207,11 @@ absl::Status check_message(const Source& source, const pb::DescriptorProto& mess
   return absl::OkStatus();
 }
 
-absl::Status check_enum(const Source& source, const pb::EnumDescriptorProto& type) {
+absl::Status check_enum(const Source& source, const pb::EnumDescriptorProto& type, bool is_closed) {
   if (type.value().empty()) return source.error(type, "an enum needs a value");
-  if (source.is_proto3() && type.value(0).number() != 0) {
-    return source.error(type.value(0), "a proto3 enum must start with 0", Part::NUMBER);
+  if (!is_closed && type.value(0).number() != 0) {
+    return source.error(type.value(0), "an open enum, as in proto3, must start with 0",
+                        Part::NUMBER);
   }
   Reservations reserved(source, type);
   RETURN_IF_ERROR(reserved.add_names(type.reserved_name()));
@@ -244,8 +245,8 @@ absl::Status check_field(const Source& source, const FieldProto& proto, const Fi
     if (proto.label() == FieldProto::LABEL_REQUIRED) return refuse("cannot be required in proto3");
     if (proto.has_default_value()) return refuse("cannot have a default in proto3");
     if (field.type == FieldProto::TYPE_GROUP) return refuse("cannot be a group in proto3");
-    if (field.enumeration != nullptr && !field.enumeration->is_proto3) {
-      return refuse("cannot use a proto2 enum in proto3");
+    if (field.enumeration != nullptr && field.enumeration->is_closed) {
+      return refuse("cannot use a closed enum, as of proto2, in proto3");
     }
   }
   if (proto.has_default_value()) {
@@ -288,13 +289,20 @@ absl::Status check_extension(const Source& source, const FieldProto& proto,
 absl::Status check_descriptor(const Source& source) {
   const std::string& syntax = source.file.syntax();
   if (syntax.empty() || syntax == "proto2" || syntax == "proto3") return ShapeCheck(source).run();
-  return source.error(source.file, "the syntax " + excerpt(syntax) +
-                                       " is not supported; use \"proto2\" or \"proto3\"");
+  const pb::UnknownFieldSet& unknown = source.file.unknown_fields();
+  for (int i = 0; source.is_edition() && i < unknown.field_count(); ++i) {
+    const pb::UnknownField& field = unknown.field(i);
+    if (field.number() == kEditionField && field.type() == pb::UnknownField::TYPE_VARINT &&
+        field.varint() == kEdition2023) {
+      return ShapeCheck(source).run();
+    }
+  }
+  return source.error(source.file, "the descriptor is not of proto2, proto3 or edition 2023");
 }
 
 bool has_label(const Source& source, const FieldProto& field) {
   if (field.label() != FieldProto::LABEL_OPTIONAL || field.proto3_optional()) return true;
-  return !source.is_proto3() && !field.has_oneof_index();
+  return source.is_proto2() && !field.has_oneof_index();
 }
 
 }  // namespace barnabas::schema::protobuf

@@ -13,7 +13,7 @@ namespace barnabas::schema::protobuf {
 
 // These apply to new schemas. Each checks one element, without those nested in it.
 absl::Status check_message(const Source& source, const pb::DescriptorProto& message);
-absl::Status check_enum(const Source& source, const pb::EnumDescriptorProto& type);
+absl::Status check_enum(const Source& source, const pb::EnumDescriptorProto& type, bool is_closed);
 absl::Status check_field(const Source& source, const FieldProto& proto, const Field& field,
                          std::string_view scope);
 absl::Status check_extension(const Source& source, const FieldProto& proto,

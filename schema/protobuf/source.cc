@@ -9,6 +9,7 @@
 #include "common/status.h"
 #include "common/utf8.h"
 #include "schema/limits.h"
+#include "schema/protobuf/option_value.h"
 
 namespace barnabas::schema::protobuf {
 namespace {
@@ -157,6 +158,68 @@ absl::Status check_tokens(std::string_view text) {
   return tokens.status;
 }
 
+// The grammar of edition 2023 is that of proto3, except that reserved names have no quotes. Tokens
+// keep their lines and, up to such a name, their columns.
+absl::StatusOr<std::string> edition_as_proto3(std::string_view text) {
+  std::vector<Tokenizer::Token> all;
+  for (Tokens tokens(text); tokens.tokenizer.Next();) all.push_back(tokens.tokenizer.current());
+  const auto text_at = [&](size_t i) {
+    return i < all.size() ? std::string_view(all[i].text) : "";
+  };
+  if (text_at(1) != "=" || (text_at(2) != "\"2023\"" && text_at(2) != "'2023'")) {
+    return error_at(all[0].line, all[0].column, "the only supported edition is \"2023\"");
+  }
+  all[0].text = "syntax";
+  all[2].text = "'proto3'";
+  std::string out;
+  int line = 0, column = 0;
+  bool is_reserving = false;
+  for (size_t i = 0; i < all.size(); ++i) {
+    const Tokenizer::Token& token = all[i];
+    if (token.line > line) {
+      out.append(token.line - line, '\n');
+      line = token.line;
+      column = 0;
+    }
+    if (is_reserving && token.type == Tokenizer::TYPE_STRING) {
+      return error_at(token.line, token.column, "in an edition, a reserved name has no quotes");
+    }
+    const bool is_name = is_reserving && token.type == Tokenizer::TYPE_IDENTIFIER &&
+                         (text_at(i - 1) == "reserved" || text_at(i - 1) == ",");
+    const std::string spelling = is_name ? '"' + token.text + '"' : token.text;
+    const bool was_apart = i > 0 && column > 0 && all[i - 1].end_column < token.column;
+    const int gap = std::max(token.column - column, was_apart ? 1 : 0);
+    out.append(gap, ' ') += spelling;
+    column += gap + static_cast<int>(spelling.size());
+    // A type may be named `reserved` too.
+    if (token.text == "reserved" && !is_name && text_at(i - 1).find_first_of("{};") == 0) {
+      is_reserving = text_at(i + 2) == "," || text_at(i + 2) == ";";
+    }
+    if (token.text == ";" || token.text == "}") is_reserving = false;
+  }
+  return out;
+}
+
+// As protoc does, for the key and the value.
+void copy_map_features(pb::DescriptorProto& message) {
+  absl::flat_hash_map<std::string_view, pb::DescriptorProto*> entries;
+  for (pb::DescriptorProto& nested : *message.mutable_nested_type()) {
+    copy_map_features(nested);
+    if (nested.options().map_entry()) entries.emplace(nested.name(), &nested);
+  }
+  for (const FieldProto& field : message.field()) {
+    const auto entry = entries.find(field.type_name());
+    if (entry == entries.end()) continue;
+    for (const pb::UninterpretedOption& option : field.options().uninterpreted_option()) {
+      if (!is_feature(option)) continue;
+      for (FieldProto& part : *entry->second->mutable_field()) {
+        *part.mutable_options()->add_uninterpreted_option() = option;
+      }
+    }
+    entries.erase(entry);
+  }
+}
+
 }  // namespace
 
 absl::Status Source::parse(std::string_view text) {
@@ -165,15 +228,16 @@ absl::Status Source::parse(std::string_view text) {
   Tokens start(text);
   start.tokenizer.Next();
   const Tokenizer::Token& first = start.tokenizer.current();
-  if (first.text == "edition") {
-    return error_at(first.line, first.column,
-                    "editions are not supported; use syntax \"proto2\" or \"proto3\"");
+  std::string rewritten;
+  const bool has_edition = first.text == "edition";
+  if (has_edition) {
+    ASSIGN_OR_RETURN(rewritten, edition_as_proto3(text));
+    text = rewritten;
   }
   // The parser logs a warning for a file without a syntax.
-  std::string with_syntax;
-  if (first.text != "syntax") {
-    with_syntax = "syntax = \"proto2\";\n" + std::string(text);
-    text = with_syntax;
+  if (!has_edition && first.text != "syntax") {
+    rewritten = "syntax = \"proto2\";\n" + std::string(text);
+    text = rewritten;
     added_lines_ = 1;
   }
   Tokens tokens(text);
@@ -184,6 +248,10 @@ absl::Status Source::parse(std::string_view text) {
   parser.Parse(&tokens.tokenizer, &file);
   delete file.release_source_code_info();
   if (added_lines_ > 0) file.clear_syntax();
+  if (has_edition && tokens.status.ok()) {
+    file.set_syntax(kEditionsSyntax);
+    for (pb::DescriptorProto& message : *file.mutable_message_type()) copy_map_features(message);
+  }
   return tokens.status;
 }
 

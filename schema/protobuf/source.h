@@ -24,6 +24,10 @@ inline constexpr size_t kMaxNameBytes = 512;
 // although proto2 allows them. While one of these exists, it logs only fatal errors, in any thread.
 using QuietStrings = pb::LogSilencer;
 
+inline constexpr char kEditionsSyntax[] = "editions";
+// libprotobuf predates editions, so a descriptor has its edition as this unknown field.
+inline constexpr int kEditionField = 14, kEdition2023 = 1000;
+
 class Source {
  public:
   // The part of an element that an error points at.
@@ -33,7 +37,7 @@ class Source {
   Source(const Source&) = delete;
   Source& operator=(const Source&) = delete;
 
-  // `file` has no syntax if the text declares none.
+  // `file` has no syntax if the text declares none, and kEditionsSyntax for edition 2023.
   absl::Status parse(std::string_view text);
   // False if `text` is not a base64 FileDescriptorProto. Its content is not checked.
   bool decode(std::string_view text);
@@ -47,6 +51,8 @@ class Source {
     origins_[&generated] = &origin;
   }
   bool is_proto3() const { return file.syntax() == "proto3"; }
+  bool is_edition() const { return file.syntax() == kEditionsSyntax; }
+  bool is_proto2() const { return !is_proto3() && !is_edition(); }
 
   pb::FileDescriptorProto file;
 

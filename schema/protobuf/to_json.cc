@@ -1,4 +1,3 @@
-#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_format.h>
 #include <absl/time/time.h>
@@ -6,6 +5,7 @@
 #include <map>
 
 #include "common/status.h"
+#include "common/utf8.h"
 #include "schema/json_value.h"
 #include "schema/limits.h"
 #include "schema/protobuf/record.h"
@@ -50,7 +50,8 @@ class JsonWriter {
       case JsonForm::kOnlyField:
         return field(values_of(fields, type.fields[0]), path);
       case JsonForm::kValue:
-        return field(fields.empty() ? values_of(fields, type.fields[0]) : fields.back(), path);
+        return dynamic_value(fields.empty() ? values_of(fields, type.fields[0]) : fields.back(),
+                             path);
       case JsonForm::kObject:
         break;
     }
@@ -68,6 +69,24 @@ class JsonWriter {
     separate();
     append_json_string(out, key);
     out += ':';
+  }
+
+  void base64(std::string_view bytes) {
+    append_json_string(out, absl::Base64Escape({bytes.data(), bytes.size()}));
+  }
+  // Also closes the object.
+  void raw_bytes(std::string_view bytes) {
+    start_member(kRawBytesKey);
+    base64(bytes);
+    out += '}';
+  }
+
+  absl::Status dynamic_value(const FieldValues& choice, const Path& path) {
+    const size_t start = out.size();
+    RETURN_IF_ERROR(field(choice, path));
+    // "NaN" would be read as a string.
+    if (choice.field->type != FieldProto::TYPE_DOUBLE || out[start] != '"') return absl::OkStatus();
+    return path.error("a Value that is not finite has no JSON form");
   }
 
   // Also closes the object.
@@ -109,8 +128,9 @@ class JsonWriter {
     }
     out += '{';
     for (const auto& [key, mapped] : entries) {
-      start_member(key);
       path.key = &key;
+      if (!is_utf8(key)) return path.error("a key that is not UTF-8 has no JSON form");
+      start_member(key);
       RETURN_IF_ERROR(value(*mapped.field, mapped.items, path));
     }
     out += '}';
@@ -121,11 +141,14 @@ class JsonWriter {
     const Item& item = parts.back();
     if (field.message != nullptr) {
       RETURN_IF_ERROR(message(*field.message, parts, path));
+    } else if (field.utf8 == Utf8::kAnyBytes && !is_utf8(item.bytes)) {
+      out += '{';
+      raw_bytes(item.bytes);
     } else if (field.type == FieldProto::TYPE_STRING) {
       append_json_string(out, item.bytes);
     } else if (field.type == FieldProto::TYPE_BYTES) {
-      append_json_string(out, absl::Base64Escape({item.bytes.data(), item.bytes.size()}));
-    } else if (field.is_null_value()) {
+      base64(item.bytes);
+    } else if (field.is_null_value() && item.bits == 0) {
       out += "null";
     } else if (const std::string* name = enum_value_name(field, item.bits)) {
       append_json_string(out, *name);
@@ -159,11 +182,18 @@ class JsonWriter {
     const std::string_view url = values_of(fields, type.fields[0]).items.back().bytes;
     const Item content = values_of(fields, type.fields[1]).items.back();
     const Message* packed = types_.find_message(url.substr(url.rfind('/') + 1));
-    if (packed == nullptr) return parent.error("the schema does not define " + excerpt(url));
     const Path path(parent, type.fields[1]);
-    RETURN_IF_ERROR(validate_message(types_, *packed, content.bytes, path));
     start_member("@type");
     append_json_string(out, url);
+    // The payload may be of another schema, or of another version of this one.
+    const absl::Status fits = packed == nullptr
+                                  ? absl::NotFoundError("")
+                                  : validate_message(types_, *packed, content.bytes, path);
+    if (absl::IsResourceExhausted(fits)) return fits;
+    if (!fits.ok()) {
+      raw_bytes(content.bytes);
+      return absl::OkStatus();
+    }
     if (packed->json_form == JsonForm::kObject) {
       return members(read_fields(types_, *packed, {&content, 1}), path);
     }
@@ -198,7 +228,8 @@ class JsonWriter {
   absl::Status field_mask(const FieldValues& paths, const Path& path) {
     std::string text;
     for (const Item& item : paths.items) {
-      if (std::ranges::any_of(item.bytes, absl::ascii_isupper)) {
+      if (item.bytes.empty() || item.bytes.find(',') != std::string_view::npos ||
+          snake_case(default_json_name(item.bytes)) != item.bytes) {
         return path.error("the field mask " + excerpt(item.bytes) + " has no JSON form");
       }
       absl::StrAppend(&text, text.empty() ? "" : ",", default_json_name(item.bytes));

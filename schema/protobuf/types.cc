@@ -1,7 +1,10 @@
 #include "schema/protobuf/types.h"
 
+#include <absl/container/flat_hash_set.h>
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_cat.h>
+
+#include "schema/protobuf/source.h"
 
 namespace barnabas::schema::protobuf {
 
@@ -41,6 +44,15 @@ std::string default_json_name(std::string_view field_name) {
   for (const char c : field_name) {
     if (c != '_') name += previous == '_' ? absl::ascii_toupper(c) : c;
     previous = c;
+  }
+  return name;
+}
+
+std::string snake_case(std::string_view json_name) {
+  std::string name;
+  for (const char c : json_name) {
+    if (absl::ascii_isupper(c)) name += '_';
+    name += absl::ascii_tolower(c);
   }
   return name;
 }
@@ -92,12 +104,32 @@ JsonForm json_form_of(const Message& message) {
   std::string fields;
   for (const Field& field : message.fields) {
     absl::StrAppend(&fields, field.number, " ", scalar_name(field.type),
-                    field.is_repeated ? "[] " : " ");
+                    field.is_repeated ? "[] " : " ", field.utf8 == Utf8::kAnyBytes ? "raw " : "");
   }
   for (const WellKnown& known : kWellKnown) {
     if (known.name == message.local_name() && known.fields == fields) return known.form;
   }
   return JsonForm::kObject;
+}
+
+std::string find_undefined_type(const Types& types) {
+  std::vector<const Field*> open;
+  absl::flat_hash_set<const Message*> seen;
+  const auto enter = [&](const Message* message) {
+    if (message == nullptr || !seen.insert(message).second) return;
+    for (const Field& field : message->fields) open.push_back(&field);
+  };
+  for (const Message& message : types.messages) enter(&message);
+  for (const Field& extension : types.own_extensions) open.push_back(&extension);
+  for (size_t i = 0; i < open.size(); ++i) {
+    const Field& field = *open[i];
+    if (field.message != nullptr && field.message->file == nullptr) {
+      return absl::StrCat("the field ", excerpt(field.name), " has the undefined type ",
+                          excerpt(field.message->name));
+    }
+    enter(field.message);
+  }
+  return "";
 }
 
 }  // namespace barnabas::schema::protobuf

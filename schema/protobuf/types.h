@@ -31,28 +31,37 @@ struct Enum {
   std::string name;  // full
   absl::flat_hash_map<std::string, int32_t> numbers;
   absl::flat_hash_map<int32_t, std::string> names;  // the first of several aliases
-  bool is_proto3 = false;
+  bool is_closed = false;  // readers take a number that it lacks for an unknown field
   bool starts_with_zero = false;
 };
+
+// The bytes of a string field. Readers of proto2 take any, but its language asks for UTF-8.
+enum class Utf8 : uint8_t { kVerified, kExpected, kAnyBytes };
 
 struct Field {
   std::string name;  // "[full.name]" for an extension
   std::string json_name;
   int number = 0;
-  FieldType type = FieldProto::TYPE_MESSAGE;
+  FieldType type = FieldProto::TYPE_MESSAGE;  // TYPE_GROUP also for a delimited message
+  Utf8 utf8 = Utf8::kVerified;
   const Message* message = nullptr;  // of a message or a group
   const Enum* enumeration = nullptr;
   int oneof = -1;           // in Message::oneofs
   int required_index = -1;  // among the message's required fields
   bool is_repeated = false;
   bool is_packed = false;
-  bool has_label = false;     // the text says optional, required or repeated
+  bool has_label = false;  // the text says optional, required or repeated, or an edition implies it
   bool has_presence = false;  // a zero differs from no value
 
   bool is_required() const { return required_index >= 0; }
   bool is_map() const;
   bool is_text() const { return type == FieldProto::TYPE_STRING || type == FieldProto::TYPE_BYTES; }
   bool is_number() const { return message == nullptr && !is_text(); }
+  // Whether a reader takes this value of the field for an unknown field.
+  bool is_outside_enum(uint64_t bits) const {
+    return enumeration != nullptr && enumeration->is_closed &&
+           !enumeration->names.contains(static_cast<int32_t>(bits));
+  }
   bool is_null_value() const {
     return enumeration != nullptr && enumeration->name == "google.protobuf.NullValue";
   }
@@ -104,6 +113,7 @@ struct Import {
 // Elements point at each other and into imported files, which must outlive this one.
 struct Types {
   std::string package;
+  bool is_edition = false;
   std::vector<Import> imports;
   std::vector<const Types*> files;  // this one, and all that it imports, directly or not
   std::vector<const Message*> top_level;
@@ -144,11 +154,15 @@ std::string qualify(std::string_view scope, std::string_view name);
 std::string_view last_part(std::string_view name);
 // "unit_price" gives "unitPrice".
 std::string default_json_name(std::string_view field_name);
+// The reverse.
+std::string snake_case(std::string_view json_name);
 // "unit_price" gives "UnitPriceEntry".
 std::string map_entry_name(std::string_view field_name);
 // As a schema spells it, such as "sint32" or "map<string, shop.Item>".
 std::string type_text(const Field& field);
 std::string scalar_name(FieldType type);
 JsonForm json_form_of(const Message& message);
+// The first field that a record can reach and whose type is not defined. Empty if there is none.
+std::string find_undefined_type(const Types& types);
 
 }  // namespace barnabas::schema::protobuf

@@ -10,6 +10,7 @@
 #include <map>
 
 #include "common/varint.h"
+#include "schema/exact_values.h"
 #include "schema/limits.h"
 
 namespace barnabas::schema::protobuf {
@@ -75,6 +76,18 @@ bool is_zero(const Field& field, const Item& item) {
   return (is_narrow ? static_cast<uint32_t>(item.bits) : item.bits) == 0;
 }
 
+// A map's entry is unknown as a whole if its value is.
+bool is_unknown_value(const Field& field, const Item& item) {
+  if (!field.is_map()) return field.is_outside_enum(item.bits);
+  const Field& mapped = field.message->fields[1];
+  Item part;
+  for (std::string_view in = item.bytes;
+       mapped.enumeration != nullptr && read_item(in, part, 0) == WireError::kNone;) {
+    if (part.number == mapped.number && mapped.is_outside_enum(part.bits)) return true;
+  }
+  return false;
+}
+
 template <typename Float>
 std::string float_text(Float value) {
   if (std::isnan(value)) return "nan";
@@ -88,21 +101,8 @@ std::string float_text(Float value) {
 }
 
 template <typename Integer>
-std::optional<Integer> parse_integer(const std::string& text) {
-  Integer value = 0;
-  if (absl::SimpleAtoi(text, &value)) return value;
-  // A double holds every integer below 2^53 exactly.
-  double real = 0;
-  if (!absl::SimpleAtod(text, &real) || !(std::abs(real) < 0x1p53) || real != std::trunc(real) ||
-      !std::in_range<Integer>(static_cast<int64_t>(real))) {
-    return std::nullopt;
-  }
-  return static_cast<Integer>(static_cast<int64_t>(real));
-}
-
-template <typename Integer>
 std::optional<uint64_t> integer_bits(const std::string& text, bool is_zigzag = false) {
-  const std::optional<Integer> value = parse_integer<Integer>(text);
+  const std::optional<Integer> value = exact_integer<Integer>(text);
   if (!value) return std::nullopt;
   return is_zigzag ? zigzag(static_cast<int64_t>(*value)) : static_cast<uint64_t>(*value);
 }
@@ -157,6 +157,7 @@ std::vector<FieldValues> read_fields(const Types& types, const Message& message,
       if (field == nullptr) continue;
       const bool is_packed = is_packed_list(*field, item);
       if (is_packed ? item.bytes.empty() : item.wire_type != wire_type_of(field->type)) continue;
+      if (!is_packed && is_unknown_value(*field, item)) continue;
       if (field->oneof >= 0) {
         const int previous = std::exchange(oneof_choices[field->oneof], item.number);
         if (previous != item.number) fields.erase(previous);
@@ -186,7 +187,7 @@ void for_each_value(const FieldValues& values,
     }
     Item element{.wire_type = wire_type_of(values.field->type)};
     for (std::string_view in = item.bytes; read_number(in, element.wire_type, element.bits);) {
-      if (!visit({&element, 1})) return;
+      if (!values.field->is_outside_enum(element.bits) && !visit({&element, 1})) return;
     }
   }
 }

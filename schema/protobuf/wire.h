@@ -42,7 +42,8 @@ struct FieldValues {
 };
 
 // The fields that are set in a message, by number. As in every Protobuf library, `parts` are merged
-// and the last member of a oneof wins. Skips unknown fields and anything malformed.
+// and the last member of a oneof wins. Skips unknown fields, numbers that a closed enum lacks, and
+// anything malformed.
 std::vector<FieldValues> read_fields(const Types& types, const Message& message,
                                      std::span<const Item> parts);
 // Visits each element of a repeated field, or the value of another, until `visit` returns false.

@@ -37,6 +37,12 @@ constexpr std::pair<std::string_view, std::string_view> kProtobufSamples[] = {
         message A { Any a = 1; Duration d = 2; Value v = 3; Timestamp t = 4; FieldMask m = 5; })",
      R"({"a":{"@type":"/google.protobuf.x.A","d":"-1.5s"},"v":{"k":[null,1,"s",true]},
          "t":"2030-01-31T12:00:00.5Z","m":"a,bC"})"},
+    {R"(edition = "2023"; import "google/protobuf/any.proto";
+        option features = { field_presence: IMPLICIT message_encoding: DELIMITED };
+        enum E { option features.enum_type = CLOSED; X = 1; reserved Y, Z; }
+        message A { A a = 1; E e = 2 [features.field_presence = EXPLICIT]; google.protobuf.Any y = 3;
+          map<string, string> m = 4 [features.utf8_validation = NONE]; })",
+     R"({"a":{},"e":1,"y":{"@type":"/B","@bytes":"CAE="},"m":{"k":{"@bytes":"/w=="}}})"},
 };
 
 Seeds protobuf_seeds() {

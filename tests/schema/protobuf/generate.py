@@ -181,6 +181,28 @@ def fill_well_known(rng, message):
     return True
 
 
+def edition_file(rng):
+    """A file of edition 2023 with features anywhere, so it is often invalid."""
+    features = {"field_presence": ["EXPLICIT", "IMPLICIT", "LEGACY_REQUIRED"], "enum_type": ["OPEN", "CLOSED"],
+                "repeated_field_encoding": ["PACKED", "EXPANDED"], "utf8_validation": ["VERIFY", "NONE"],
+                "message_encoding": ["LENGTH_PREFIXED", "DELIMITED"], "json_format": ["ALLOW", "LEGACY_BEST_EFFORT"]}
+
+    def some(chance, layout):
+        return "".join(layout % f"features.{name} = {rng.choice(features[name])}"
+                       for name in rng.sample(list(features), 3 if "option" in layout else 1) if rng.random() < chance)
+
+    def field(number):
+        kind = rng.choice(["sint32", "double", "string", "bytes", "E", "N"])
+        shape = rng.choice(["%s f_%d = %d%s;"] * 2 + [
+            "repeated %s f_%d = %d%s;", f"oneof o{number} {{ %s f_%d = %d%s; }}", "map<string, %s> f_%d = %d%s;"])
+        return shape % (kind, number, number, some(0.3, " [%s]"))
+
+    fields = "\n".join(field(number) for number in range(1, 5))
+    return (f'edition = "2023"; {some(0.6, "option %s;")}\n'
+            f"message M {{ {some(0.03, 'option %s;')} reserved old, older;\n{fields} }}\n"
+            f"message N {{ int32 n = 1; }} enum E {{ {some(0.1, 'option %s;')} A = 0; B = 1; }}\n")
+
+
 def fill(rng, message, depth=0, text_only=False):
     """Sets random fields. With `text_only`, bytes are UTF-8."""
     message.SetInParent()

@@ -2,6 +2,8 @@
 
 import base64
 import collections
+import copy
+import itertools
 import json
 import os
 import random
@@ -11,9 +13,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from generate import REFERENCES, SchemaGenerator, fill, mutate
+from generate import REFERENCES, SchemaGenerator, edition_file, fill, mutate
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 from google.protobuf.message import DecodeError
+from grpc_tools import protoc
 
 SEEDS = range(int(os.environ.get("SEEDS", "150")))
 DRIVER = os.environ.get("DRIVER", "tests/schema/protobuf/driver")
@@ -212,8 +215,28 @@ class OracleTest(unittest.TestCase):
                             self.assertTrue(reasons, f"{error}\n{text}")
                         self.counts[reasons[0]] += 1
 
+    def editions(self):
+        """As schemas(), with the newer protoc of grpcio-tools. We must refuse what that refuses."""
+        for seed in SEEDS:
+            rng = random.Random(seed)
+            while True:
+                text = edition_file(rng)
+                (self.directory / "main.proto").write_text(text)
+                is_valid = protoc.main(
+                    ["protoc", f"-I{self.directory}", f"-o{self.directory / 'out'}", "main.proto"]) == 0
+                response = self.ask(text)
+                self.assertEqual("error" not in response, is_valid, f"{response}\n{text}")
+                if is_valid:
+                    break
+            files = list(descriptor_pb2.FileDescriptorSet.FromString((self.directory / "out").read_bytes()).file)
+            uploaded = self.ask(base64.b64encode(files[0].SerializeToString()).decode())
+            for form in (response, uploaded):
+                served = descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(form["descriptor"]))
+                self.assertEqual(unify(served), unify(copy.deepcopy(files[0])), text)
+            yield seed, rng, text, files
+
     def test_records_agree_in_both_directions(self):
-        for seed, rng, text, files in self.schemas():
+        for seed, rng, text, files in itertools.chain(self.schemas(), self.editions()):
             file = load(files)
             samples = list(records(rng, file))
             theirs = [json_format.MessageToJson(message, descriptor_pool=file.pool) for message, _ in samples]
@@ -259,14 +282,15 @@ class OracleTest(unittest.TestCase):
                         self.assertRegex(decoded["error"], "has wire type|not UTF-8|required field")
                         self.counts["stricter"] += 1
                     elif decoded["valid"] and not is_valid:
-                        # Python drops a number that a proto2 enum lacks, and creates a map's missing value.
+                        # Python creates a map's missing value.
                         self.assertTrue(message.FindInitializationErrors(), text)
                         self.counts["laxer"] += 1
                     else:
                         self.counts["valid" if is_valid else "invalid"] += 1
                     size = message.ByteSize() if is_valid else 0
                     message.DiscardUnknownFields()
-                    if is_valid and "json" in decoded and message.ByteSize() == size and b"example" not in body:
+                    has_canonical_json = "@bytes" not in decoded.get("json", "@bytes") and b"example" not in body
+                    if is_valid and has_canonical_json and message.ByteSize() == size:
                         self.assertEqual(outline(json.loads(decoded["json"])), outline(json.loads(canonical(message))))
 
     def test_old_records_parse_after_an_accepted_change(self):
