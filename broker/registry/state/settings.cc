@@ -21,6 +21,7 @@ constexpr const char* kModeNames[] = {"READWRITE", "READONLY", "READONLY_OVERRID
 constexpr std::pair<const char*, JsonValue::Kind> kConfigFields[] = {
     {"alias", JsonValue::Kind::kString},
     {"normalize", JsonValue::Kind::kBool},
+    {"validateNewSchemas", JsonValue::Kind::kBool},
     {"compatibilityGroup", JsonValue::Kind::kString},
     {"defaultMetadata", JsonValue::Kind::kObject},
     {"overrideMetadata", JsonValue::Kind::kObject},

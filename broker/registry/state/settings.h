@@ -48,6 +48,7 @@ class Config {
 
   const Level& level() const;  // BACKWARD if absent
   bool normalizes() const { return get("normalize") == "true"; }
+  bool validates_new_schemas() const { return get("validateNewSchemas") != "false"; }
   // The subject that requests for this one are meant for.
   std::string alias() const { return get("alias"); }
   // Versions are compared only if they agree in this metadata property.
