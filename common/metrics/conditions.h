@@ -61,6 +61,7 @@ enum class Condition : uint8_t {
   kSchemasReadOnly,
   kSchemasAtRisk,
   kSchemasLost,
+  kSchemasNotEnforced,
   kMirrorFailing,
   kMirrorStopped,
   kMirrorUnverified,
@@ -211,6 +212,10 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"schemas_lost", Severity::kDegraded,
      "records may carry ids that are unknown, or that other schemas will get",
      "barnabas schema import restores an export; then restart this broker. See "
+     "docs/guide/schemas.md"},
+    {"schemas_not_enforced", Severity::kWarning,
+     "strict validation passes records without checking that part of their schema",
+     "register a version without it, move the producers to that, and delete the old version. See "
      "docs/guide/schemas.md"},
     {"mirror_failing", Severity::kWarning,
      "the copy falls behind its source, or lacks a part of it",
