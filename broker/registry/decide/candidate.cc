@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include "broker/registry/decide/configure.h"
 #include "broker/registry/state/names.h"
 #include "common/status.h"
+#include "schema/formats/formats.h"
 #include "schema/limits.h"
 
 namespace barnabas::registry {
@@ -70,6 +72,42 @@ absl::Status canonicalize_text(Loader& loader, bool normalize, Candidate& candid
   return check_limit("bytes in a schema", definition.text->size(), schema::kMaxSchemaBytes);
 }
 
+// Removes the violations that a version of `subject` has too, starting with the newest.
+void drop_precedents(const Environment& env, Loader& loader, const std::string& subject,
+                     std::set<std::string>& violations) {
+  const size_t stop_at = loader.parsed_bytes() + env.limits.reprinted_bytes;
+  const Versions& versions = env.store.versions(subject);
+  for (auto at = versions.rbegin(); at != versions.rend(); ++at) {
+    if (violations.empty() || loader.parsed_bytes() >= stop_at) return;
+    const absl::StatusOr<Parsed> earlier = loader.load(at->second);
+    if (!earlier.ok()) continue;
+    const auto known = schema::violations_of(*earlier->schema);
+    if (!known.ok()) continue;
+    for (const std::string& violation : *known) violations.erase(violation);
+  }
+}
+
+// A subject from a laxer registry must be able to evolve with the names and defaults that it has.
+absl::StatusOr<Parsed> parse_by_precedent(const Environment& env, Loader& loader,
+                                          const Candidate& candidate) {
+  constexpr char kRemedy[] = " (the subject's config validateNewSchemas=false accepts this)";
+  absl::StatusOr<Parsed> strict =
+      loader.parse(candidate.subject, candidate.sent, schema::Strictness::kNew);
+  if (strict.ok() || error_of(strict.status()) != Error::kInvalidSchema) return strict;
+  absl::StatusOr<Parsed> lax =
+      loader.parse(candidate.subject, candidate.sent, schema::Strictness::kStored);
+  if (!lax.ok()) return strict;
+  auto violations = schema::violations_of(*lax->schema);
+  if (!violations.ok()) return strict;
+  const size_t all = violations->size();
+  drop_precedents(env, loader, candidate.subject, *violations);
+  if (violations->empty()) return lax;
+  // Only this error has the path to the field, but it may be about an accepted name.
+  if (violations->size() == all)
+    return refuse(Error::kInvalidSchema, strict.status().message(), kRemedy);
+  return invalid_schema(*violations->begin(), kRemedy);
+}
+
 }  // namespace
 
 absl::StatusOr<Candidate> make_candidate(const Environment& env, Loader& loader,
@@ -120,9 +158,16 @@ absl::StatusOr<Parsed> parse_as_new(const Environment& env, Loader& loader,
                             ", which is deleted");
     }
   }
-  return loader.parse(
-      candidate.subject, candidate.sent,
-      candidate.has_known_text ? schema::Strictness::kStored : schema::Strictness::kNew);
+  const bool is_lax = candidate.has_known_text || !candidate.config.validates_new_schemas();
+  ASSIGN_OR_RETURN(Parsed parsed, is_lax ? loader.parse(candidate.subject, candidate.sent,
+                                                        schema::Strictness::kStored)
+                                         : parse_by_precedent(env, loader, candidate));
+  const std::string part = candidate.has_known_text ? "" : parsed.schema->unenforceable_part();
+  if (!part.empty() && env.is_strictly_validated(candidate.subject)) {
+    return invalid_schema("a topic with schema.validation.level=strict uses ",
+                          quote(candidate.subject), ", and could not enforce it: ", part);
+  }
+  return parsed;
 }
 
 bool is_reprint(Loader& loader, const Version& version, const Definition& definition) {

@@ -42,7 +42,8 @@ struct Candidate {
 // Parses leniently, so that a producer still finds a schema that we would refuse today.
 absl::StatusOr<Candidate> make_candidate(const Environment& env, Loader& loader,
                                          const std::string& subject, const Submission& submission);
-// Parses with the rules for a new version.
+// Parses with the rules for a new version. It may break them as the subject's versions do, or in
+// any way with validateNewSchemas=false. A strictly validated subject takes no unenforceable part.
 absl::StatusOr<Parsed> parse_as_new(const Environment& env, Loader& loader,
                                     const Candidate& candidate);
 

@@ -22,6 +22,10 @@ struct Environment {
   Limits limits = {};
   // Whether the client may read a subject. Listings omit the others, and references to them fail.
   std::function<bool(const std::string& subject)> is_visible = [](const auto&) { return true; };
+  // Whether a topic decodes its records against a subject. It may take time for each such topic.
+  std::function<bool(const std::string& subject)> is_strictly_validated = [](const auto&) {
+    return false;
+  };
   // Asked before each parse and comparison, so that the caller can enforce a deadline.
   std::function<bool()> is_cancelled = [] { return false; };
 };

@@ -48,22 +48,26 @@ Records first_batch_of(Records records, size_t max_bytes) {
 
 }  // namespace
 
-Calls::Calls(const LogParts& parts, Guards guards, SharedStore& store, Count& stale_responses,
-             std::unique_ptr<Random> random)
+Calls::Calls(const LogParts& parts, Guards guards, SharedStore& store, const TopicRules& rules,
+             Count& stale_responses, std::unique_ptr<Random> random)
     : loop_(parts.loop),
       guards_(guards),
       store_(store),
+      rules_(rules),
       stale_responses_(stale_responses),
       follower_(std::make_shared<Follower>(parts, store, std::move(random))),
       ownership_(std::make_shared<Ownership>(parts, *follower_)),
-      runner_(std::make_shared<FairRunner>(parts.loop, FairRunner::Pace::kAllOfTheLoop)) {}
+      runner_(std::make_shared<FairRunner>(parts.loop, FairRunner::Pace::kAllOfTheLoop)),
+      enforcement_(parts, *follower_, store, rules) {}
 
 void Calls::start(bool writes) {
   follower_->start();
+  enforcement_.start();
   if (writes) ownership_->watch();
 }
 
 void Calls::stop() {
+  enforcement_.stop();
   ownership_->stop();
   follower_->stop();
 }
@@ -156,6 +160,9 @@ void Calls::decide(Call& call) {
   const Instant end = std::min(call.deadline, loop_.now() + kMaxExecutionTime);
   Environment env{store_.here(), cache_, limits()};
   env.is_cancelled = [this, end] { return loop_.now() >= end; };
+  env.is_strictly_validated = [this](const std::string& subject) {
+    return StrictSubjects(store_.here(), rules_.all()).contains(subject);
+  };
   call.operation->subject = call.subject;
   call.outcome = env.is_cancelled() ? failure(timed_out())
                                     : execute_as(call.caller, guards_, env, *call.operation);

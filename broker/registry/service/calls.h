@@ -15,6 +15,7 @@
 
 #include "broker/registry/log/follower.h"
 #include "broker/registry/service/call.h"
+#include "broker/registry/service/enforcement_watch.h"
 #include "broker/registry/service/ownership.h"
 #include "common/limits/fair_runner.h"
 #include "common/metrics/histogram.h"
@@ -28,8 +29,8 @@ class Calls : public std::enable_shared_from_this<Calls> {
   static constexpr Duration kLeaderWait = std::chrono::seconds(2);
   static constexpr Duration kAcquireInterval = std::chrono::milliseconds(50);
 
-  Calls(const LogParts& parts, Guards guards, SharedStore& store, Count& stale_responses,
-        std::unique_ptr<Random> random);
+  Calls(const LogParts& parts, Guards guards, SharedStore& store, const TopicRules& rules,
+        Count& stale_responses, std::unique_ptr<Random> random);
 
   // `writes`: this broker has a listener, and does not only validate records.
   void start(bool writes);
@@ -61,10 +62,12 @@ class Calls : public std::enable_shared_from_this<Calls> {
   Executor& loop_;
   const Guards guards_;
   SharedStore& store_;
+  const TopicRules& rules_;
   Count& stale_responses_;
   const std::shared_ptr<Follower> follower_;
   const std::shared_ptr<Ownership> ownership_;
   const std::shared_ptr<FairRunner> runner_;
+  EnforcementWatch enforcement_;
   SchemaCache cache_;
   std::deque<CallPtr> writes_;
   std::optional<uint64_t> repaired_load_;  // Position::load

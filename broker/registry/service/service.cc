@@ -39,7 +39,7 @@ void Service::activate_if_needed() {
       LogParts{parts_.self, parts_.inter_broker_listener, parts_.settings.replication,
                parts_.skips_bad_records, parts_.session, parts_.dialer, leader_, parts_.conditions,
                loop},
-      parts_.guards, schemas_->store, stale_responses_, random_->fork("follower"));
+      parts_.guards, schemas_->store, rules_, stale_responses_, random_->fork("follower"));
   loop.post([calls = std::weak_ptr(calls_), listens] {
     if (const auto alive = calls.lock()) alive->start(listens);
   });
@@ -201,6 +201,9 @@ void Service::collect(Exposition& into) const {
   into.counter("barnabas_schema_refused_batches_total",
                "Batches that schema validation has refused",
                static_cast<double>(schemas_->refused_batches.value()));
+  into.counter("barnabas_schema_unchecked_batches_total",
+               "Batches that passed validation although a part of their schema cannot be enforced",
+               static_cast<double>(schemas_->unchecked_batches.value()));
 }
 
 }  // namespace barnabas::registry

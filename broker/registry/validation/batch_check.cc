@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <cstring>
 #include <limits>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "broker/registry/state/names.h"
 #include "common/probe.h"
 #include "common/utf8.h"
+#include "metadata/schema_subjects.h"
 
 namespace barnabas::registry {
 namespace {
@@ -18,10 +20,8 @@ using metadata::SubjectStrategy;
 constexpr size_t kMaxProblemBytes = 600;
 
 // Why the subject does not have the schema; empty if it does.
-std::string absence_from(const Store& store, const VersionSet& versions, std::string subject) {
-  if (const Config* config = store.config(subject); config != nullptr && !config->alias().empty()) {
-    subject = qualify(context_of(subject), config->alias());
-  }
+std::string absence_from(const Store& store, const VersionSet& versions, const std::string& name) {
+  const std::string subject = aliased(store, name);
   const Version first{subject, std::numeric_limits<int32_t>::min()};
   bool was_deleted = false;
   for (auto at = versions.lower_bound(&first); at != versions.end() && (*at)->subject == subject;
@@ -50,7 +50,9 @@ BatchCheck::BatchCheck(std::shared_ptr<const ValidatedTopic> topic,
       value_{"value", "__value_schema_id", topic_->rules.value} {}
 
 BatchCheck::~BatchCheck() {
-  if (has_refused_ && !is_undecided()) schemas_->refused_batches.add(1);
+  if (is_undecided()) return;
+  if (has_refused_) schemas_->refused_batches.add(1);
+  if (has_skipped_ && !has_refused_) schemas_->unchecked_batches.add(1);
 }
 
 std::optional<std::string> BatchCheck::problem(const kafka::RecordView& record) {
@@ -127,10 +129,7 @@ BatchCheck::Verdict BatchCheck::judge(const Part& part, const Framed& framed) {
     needs_parse_ = known->wants_parse = true;
     return std::nullopt;
   }
-  if (!known->parsed->ok()) {
-    return absl::StrCat("has ", mark.describe(),
-                        ", which cannot be used: ", known->parsed->status().message());
-  }
+  if (!known->parsed->ok()) return judge_unparsed(part, mark, *known);
   const schema::Schema& schema = *(*known->parsed)->schema;
   std::string joined;
   if (framed.indexes.has_value() && schema.type() == schema::SchemaType::kProtobuf) {
@@ -150,6 +149,28 @@ BatchCheck::Verdict BatchCheck::judge(const Part& part, const Framed& framed) {
   }
   if (is_undecided()) return std::nullopt;  // the next walk decodes it
   return decode(schema, mark, payload);
+}
+
+// The record may well be good, so it passes if its schema can be one of the topic's. Without a
+// record name, only the start of the subject is known.
+BatchCheck::Verdict BatchCheck::judge_unparsed(const Part& part, const SchemaMark& mark,
+                                               const Known& known) {
+  const auto is_of_topic = [&](const Version* version) {
+    return !version->is_deleted() && context_of(version->subject) == topic_->rules.context &&
+           metadata::may_end_in_record_name(version->subject) &&
+           (part.strategy == SubjectStrategy::kRecordName ||
+            local_name(version->subject).starts_with(topic_->name + "-"));
+  };
+  const auto has_subject = [&](const Store& store) {
+    return std::ranges::any_of(versions_of(store, mark), is_of_topic);
+  };
+  if (known.is_over_limit ||
+      (part.strategy != SubjectStrategy::kTopicName && !schemas_->store.read(has_subject))) {
+    return unless_stale(absl::StrCat("has ", mark.describe(),
+                                     ", which cannot be used: ", known.parsed->status().message()));
+  }
+  has_skipped_ = true;
+  return "";
 }
 
 BatchCheck::Verdict BatchCheck::judge_subject(const SchemaMark& mark, Known& known,
@@ -173,9 +194,10 @@ BatchCheck::Verdict BatchCheck::decode(const schema::Schema& schema, const Schem
     return absl::StrCat("has ", payload.size(), " bytes, and strict validation takes ", limit);
   }
   const absl::Status status = schema.validate(payload);
-  if (status.ok()) return "";
+  has_skipped_ |= absl::IsUnimplemented(status);
+  if (status.ok() || absl::IsUnimplemented(status)) return "";
   return absl::StrCat(
-      absl::IsUnimplemented(status) ? "cannot be checked against " : "does not fit ",
+      absl::IsResourceExhausted(status) ? "cannot be checked against " : "does not fit ",
       mark.describe(), ": ", status.message());
 }
 
@@ -227,6 +249,7 @@ void BatchCheck::complete() {
     if (parsed_bytes_ <= kMaxSchemaBytes) {
       keep_parsed(known, schemas_->parsed.parse(store, **versions.begin()));
     } else {
+      known.is_over_limit = true;
       known.parsed = absl::ResourceExhaustedError(
           absl::StrCat("the schemas of one batch may have ", kMaxSchemaBytes, " bytes"));
     }

@@ -3,7 +3,8 @@
 //   walk the records --undecided--> sync, if needs_sync() --> complete() --> walk them again
 //
 // It refuses a record for what the store lacks only after a sync, because the schema may have been
-// registered through another broker a moment ago (S51). One thread uses it at a time.
+// registered through another broker a moment ago (S51). It passes what a schema's unenforceable
+// part would have to check, and enforcement.h reports that schema. One thread uses it at a time.
 
 #pragma once
 
@@ -27,6 +28,7 @@ struct Schemas {
   SharedStore store;
   ParsedSchemas parsed;
   Count refused_batches;
+  Count unchecked_batches;  // accepted with a part that could not be checked
 };
 
 class BatchCheck final : public kafka::RecordCheck {
@@ -71,6 +73,7 @@ class BatchCheck final : public kafka::RecordCheck {
   struct Known {
     bool exists = false;
     bool wants_parse = false;
+    bool is_over_limit = false;  // of the batch, so it was not parsed
     std::optional<absl::StatusOr<Parsed>> parsed = {};
     std::map<std::string, Verdict> by_subject = {};
   };
@@ -80,9 +83,9 @@ class BatchCheck final : public kafka::RecordCheck {
   std::optional<std::string> problem_of(const kafka::RecordView& record);
   std::string problem_of(Part& part, const kafka::RecordView& record, std::string_view data);
   Verdict judge(const Part& part, const Framed& framed);
+  Verdict judge_unparsed(const Part& part, const SchemaMark& mark, const Known& known);
   Verdict judge_subject(const SchemaMark& mark, Known& known, const std::string& subject);
-  static Verdict decode(const schema::Schema& schema, const SchemaMark& mark,
-                        std::string_view payload);
+  Verdict decode(const schema::Schema& schema, const SchemaMark& mark, std::string_view payload);
   Verdict unless_stale(std::string problem);
   const VersionSet& versions_of(const Store& store, const SchemaMark& mark) const;
   Known* look_up(const SchemaMark& mark);
@@ -102,6 +105,7 @@ class BatchCheck final : public kafka::RecordCheck {
   bool needs_sync_ = false, needs_parse_ = false, is_turn_over_ = false;
   bool is_out_of_time_ = false;  // in this walk
   bool has_refused_ = false;
+  bool has_skipped_ = false;
 };
 
 }  // namespace barnabas::registry

@@ -180,11 +180,24 @@ TEST_F(BatchCheckTest, RecordNamesSelectTheSubject) {
             "0: the value has schema id 1, which is not in subject 't-R';");
 }
 
-TEST_F(BatchCheckTest, AStoredSchemaThatDoesNotParsePassesNoRecordStrictly) {
+TEST_F(BatchCheckTest, AStoredSchemaThatDoesNotParseIsCheckedOnlyByItsId) {
   registry.append({schema_record("t-value", 1, {1, {.text = std::make_shared<std::string>("{")}})});
   EXPECT_EQ(check({{with_id(1)}}), "");
   rules.is_strict = true;
+  EXPECT_EQ(check({{with_id(1)}}), "");
+  EXPECT_EQ(schemas->unchecked_batches.value(), 1);
+  rules.value = SubjectStrategy::kTopicRecordName;
   EXPECT_THAT(check({{with_id(1)}}), HasSubstr("cannot be used"));
+  registry.append({schema_record("t-R", 1, {1, {.text = std::make_shared<std::string>("{")}})});
+  EXPECT_EQ(check({{with_id(1)}}), "");
+}
+
+TEST_F(BatchCheckTest, AnUnenforceablePartPassesAndTheRestIsChecked) {
+  rules.is_strict = true;
+  add("t-value", schema_body(R"({"pattern":"a++","maxLength":1})", R"("schemaType":"JSON")"));
+  EXPECT_EQ(check({{with_id(1, R"("b")")}}), "");
+  EXPECT_THAT(check({{with_id(1, R"("b")")}, {with_id(1, R"("aa")")}}), HasSubstr("maxLength"));
+  EXPECT_EQ(schemas->unchecked_batches.value(), 1);
 }
 
 TEST_F(BatchCheckTest, AnyBatchGetsAVerdictAndOnlyIdsOfTheSubjectPass) {

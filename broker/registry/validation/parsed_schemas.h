@@ -26,11 +26,11 @@ class ParsedSchemas {
   // Call it on the loop that changes `store`.
   absl::StatusOr<Parsed> parse(const Store& store, const Version& version);
 
- private:
   // A text's address is unique while the key holds it. The GUID covers the references.
   using Key = std::tuple<std::shared_ptr<const std::string>, int32_t, std::string, std::string>;
   static Key key_of(const Version& version);
 
+ private:
   SchemaCache cache_;
   mutable Mutex mutex_;
   std::map<Key, absl::StatusOr<Parsed>> parsed_ GUARDED_BY(mutex_);
