@@ -118,10 +118,16 @@ Json breaks_json(const std::vector<SchemaBreak>& breaks) {
   return list;
 }
 
-Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch) {
+schema::Strictness strictness_after(const SchemaVersion& older, const FetchVersion& fetch) {
+  using enum schema::Strictness;
+  return load_schema(older, fetch, kNew).ok() ? kNew : kStored;
+}
+
+Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch,
+                               schema::Strictness strictness) {
   const bool is_stored = version.version > 0;
-  const auto loaded = load_schema(
-      version, fetch, is_stored ? schema::Strictness::kStored : schema::Strictness::kNew);
+  const auto loaded =
+      load_schema(version, fetch, is_stored ? schema::Strictness::kStored : strictness);
   if (!loaded.ok()) return loaded.problem();
   return NamedSchema{is_stored ? absl::StrCat("version ", version.version) : "the new schema",
                      loaded.value().parsed};
@@ -131,7 +137,8 @@ Result<SchemaChanges> compare_versions(SchemaVersion older, SchemaVersion newer,
                                        const FetchVersion& fetch) {
   const auto before = load_named(older, fetch);
   if (!before.ok()) return before.problem();
-  const auto after = load_named(newer, fetch);
+  const auto after = newer.version > 0 ? load_named(newer, fetch)
+                                       : load_named(newer, fetch, strictness_after(older, fetch));
   if (!after.ok()) return after.problem();
   // Printed alike, the two differ in no comment or spelling that a registry would drop.
   older.text = before.value().parsed->text();

@@ -38,8 +38,11 @@ struct SchemaChanges {
   std::vector<SchemaBreak> breaks;  // in both directions
 };
 
-// "version 2", or "the new schema" for one that is not registered.
-Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch);
+// The rules for a successor of `older`. If that breaks them itself, its registry is the judge.
+schema::Strictness strictness_after(const SchemaVersion& older, const FetchVersion& fetch);
+// "version 2", or "the new schema" for one that is not registered. Only that has `strictness`.
+Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch,
+                               schema::Strictness strictness = schema::Strictness::kNew);
 Result<SchemaChanges> compare_versions(SchemaVersion older, SchemaVersion newer,
                                        const FetchVersion& fetch);
 Json changes_json(const SchemaChanges& changes);

@@ -5,6 +5,7 @@
 
 #include "client/registry/requests.h"
 #include "common/status.h"
+#include "schema/formats/formats.h"
 
 namespace barnabas::client {
 namespace {
@@ -120,8 +121,10 @@ Result<SchemaEncoder> SchemaEncoder::create(RegistryClient& registry, const Vers
   return encoder;
 }
 
-absl::StatusOr<std::string> SchemaEncoder::encode(std::string_view json) const {
-  ASSIGN_OR_RETURN(const std::string payload, schema_->from_json(json, message_));
+absl::StatusOr<std::string> SchemaEncoder::encode(std::string_view json,
+                                                  schema::JsonDialect dialect) const {
+  ASSIGN_OR_RETURN(const std::string payload,
+                   schema::encode_record(*schema_, json, message_, dialect));
   return prefix_ + payload;
 }
 

@@ -88,7 +88,9 @@ class SchemaEncoder {
                                       std::string message);
 
   // With the id in front. An error names the field.
-  absl::StatusOr<std::string> encode(std::string_view json) const;
+  absl::StatusOr<std::string> encode(
+      std::string_view json, schema::JsonDialect dialect = schema::JsonDialect::kReadable) const;
+  const schema::Schema& parsed() const { return *schema_; }
   const std::string& name() const { return name_; }  // "orders-value:3"
 
  private:

@@ -224,6 +224,11 @@ Result<std::vector<int32_t>> delete_versions(RegistryClient& registry, const Ver
 }
 
 std::string ScopeSettings::level() const { return string_field(config, "compatibilityLevel"); }
+bool ScopeSettings::validates_new_schemas() const {
+  const auto found = config.find("validateNewSchemas");
+  return found == config.end() || *found != false;
+}
+
 std::string ScopeSettings::alias() const { return string_field(config, "alias"); }
 
 Result<ScopeSettings> get_settings(RegistryClient& registry, const std::string& scope,

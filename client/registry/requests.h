@@ -61,6 +61,7 @@ struct ScopeSettings {
 
   std::string level() const;
   std::string alias() const;
+  bool validates_new_schemas() const;
 };
 enum class Inherited { kNo, kYes };
 Result<ScopeSettings> get_settings(RegistryClient& registry, const std::string& scope,

@@ -13,7 +13,7 @@ namespace barnabas::cli {
 
 class RecordSchemas {
  public:
-  // Declares --schema, --key-schema, --message, --key-message and --registry.
+  // Declares --schema, --key-schema, --message, --key-message, --avro-json and --registry.
   void declare(Command& command);
   bool has_key_schema() const { return !key_.name.subject.empty(); }
   bool has_value_schema() const { return !value_.name.subject.empty(); }
@@ -29,10 +29,11 @@ class RecordSchemas {
     std::string message;
     std::optional<client::SchemaEncoder> encoder;
 
-    absl::Status encode(const char* label, std::string& bytes) const;
+    absl::Status encode(const char* label, bool is_avro_json, std::string& bytes) const;
   };
 
   Part key_, value_;
+  bool is_avro_json_ = false;
   const std::string* registry_ = nullptr;  // the flag's value
 };
 

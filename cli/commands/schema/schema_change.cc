@@ -16,6 +16,7 @@ struct ScopeChange {
   std::string scope;
   std::string level;
   std::string mode;
+  std::string validates;  // "true", "false" or empty
   bool force = false;
 };
 
@@ -31,19 +32,23 @@ std::optional<Problem> inherit_level(RegistryClient& registry, const std::string
 }
 
 std::optional<Problem> change_scope(RegistryClient& registry, const ScopeChange& change) {
-  const auto set_level = [&]() -> std::optional<Problem> {
+  const auto set_config = [&]() -> std::optional<Problem> {
+    if (!change.validates.empty()) {
+      const Json config{{"validateNewSchemas", change.validates == "true"}};
+      if (auto problem = client::set_config(registry, change.scope, config)) return problem;
+    }
     if (change.level.empty()) return std::nullopt;
     if (change.level == kInherit) return inherit_level(registry, change.scope);
     return client::set_config(registry, change.scope, {{"compatibilityLevel", change.level}});
   };
-  // The level cannot change while the scope is read-only.
+  // The config cannot change while the scope is read-only.
   const bool locks = change.mode.starts_with("READONLY");
-  if (auto problem = locks ? set_level() : std::nullopt) return problem;
+  if (auto problem = locks ? set_config() : std::nullopt) return problem;
   if (!change.mode.empty()) {
     const std::string mode = change.mode == kInherit ? "" : change.mode;
     if (auto problem = client::set_mode(registry, change.scope, mode, change.force)) return problem;
   }
-  return locks ? std::nullopt : set_level();
+  return locks ? std::nullopt : set_config();
 }
 
 int print_scope(const Output& output, RegistryClient& registry, const std::string& scope) {
@@ -53,15 +58,18 @@ int print_scope(const Output& output, RegistryClient& registry, const std::strin
   if (!effective.ok()) return output.fail(effective.problem());
   const bool inherits_level = own.value().level().empty(), inherits_mode = own.value().mode.empty();
   const std::string level = effective.value().level(), mode = effective.value().mode;
+  const bool is_lax = !effective.value().validates_new_schemas();
   return output.succeed(
       {{"subject", scope},
        {"compatibility", level},
        {"compatibility_inherited", inherits_level},
        {"mode", mode},
-       {"mode_inherited", inherits_mode}},
+       {"mode_inherited", inherits_mode},
+       {"validate_new_schemas", !is_lax}},
       escape_text(absl::StrCat(scope.empty() ? "the registry" : scope, "   compatibility ", level,
                                inherits_level ? " (inherited)" : "", "   mode ", mode,
-                               inherits_mode ? " (inherited)" : "")));
+                               inherits_mode ? " (inherited)" : "",
+                               is_lax ? "   new schemas are not validated" : "")));
 }
 
 }  // namespace
@@ -128,6 +136,10 @@ void define_schema_config(Command& command) {
   command.option("--compatibility", change.level, "Set the compatibility level").one_of(levels);
   command.option("--mode", change.mode, "Set the mode")
       .one_of({"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", kInherit});
+  command
+      .option("--validate-new-schemas", change.validates,
+              "With false, accept invalid names, defaults and keywords in new versions")
+      .one_of({"true", "false"});
   command.option("--force", change.force, "Allow --mode IMPORT where schemas exist");
   command.validate([&](const Input&) -> std::optional<Problem> {
     change.scope = scope.value_or("");

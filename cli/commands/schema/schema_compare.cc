@@ -76,7 +76,12 @@ Result<CheckOutcome> check_files(const SchemaCheckOptions& options) {
   }
   const auto older = parse_file(options.against, options.file.type, references, kStored);
   if (!older.ok()) return older.problem();
-  const auto newer = parse_file(options.path, options.file.type, references, kNew);
+  // The successor of a schema from a laxer registry has the same names.
+  const bool is_lax = !schema::parse_schema(older.value().parsed->type(),
+                                            older.value().parsed->text(), references, kNew)
+                           .ok();
+  const auto newer =
+      parse_file(options.path, options.file.type, references, is_lax ? kStored : kNew);
   if (!newer.ok()) return newer.problem();
   CheckOutcome outcome{options.level.empty() ? "BACKWARD" : options.level};
   outcome.breaks = client::find_breaks(older.value(), newer.value(), outcome.level);
@@ -89,9 +94,16 @@ Result<CheckOutcome> check_files(const SchemaCheckOptions& options) {
 Result<std::vector<SchemaBreak>> explain_breaks(RegistryClient& registry,
                                                 const SchemaVersion& candidate,
                                                 std::vector<int32_t> numbers,
-                                                const std::string& level) {
+                                                const client::ScopeSettings& settings) {
+  const std::string level = settings.level();
   const client::FetchVersion fetch = client::versions_of(registry);
-  const auto newer = client::load_named(candidate, fetch);
+  auto strictness =
+      settings.validates_new_schemas() ? schema::Strictness::kNew : schema::Strictness::kStored;
+  if (strictness == schema::Strictness::kNew && !numbers.empty()) {
+    const auto latest = fetch(candidate.subject, numbers.back());
+    if (latest.ok()) strictness = client::strictness_after(latest.value(), fetch);
+  }
+  const auto newer = client::load_named(candidate, fetch, strictness);
   if (!newer.ok()) return newer.problem();
   std::vector<SchemaBreak> breaks;
   for (; !numbers.empty() && breaks.empty(); numbers.pop_back()) {
@@ -132,7 +144,7 @@ Result<CheckOutcome> check_subject(const Context& context, const std::string& re
     if (outcome.verdict.is_compatible) return outcome;
     if (version.has_value()) numbers = std::vector{*version};
   }
-  auto breaks = explain_breaks(registry, candidate.value(), numbers.value(), outcome.level);
+  auto breaks = explain_breaks(registry, candidate.value(), numbers.value(), settings.value());
   if (!breaks.ok()) return in_file(breaks.problem(), options.path);
   outcome.breaks = std::move(breaks.value());
   return outcome;
