@@ -6,6 +6,7 @@
 #include "cli/commands/config/config_flags.h"
 #include "cli/commands/config/config_verbs.h"
 #include "cli/commands/config/record_loss.h"
+#include "cli/commands/schema/enforcement_warning.h"
 #include "cli/commands/table.h"
 #include "cli/output/tally.h"
 #include "client/kafka_admin/wire_cluster.h"
@@ -30,6 +31,17 @@ ConfigOptions as_changes(const TopicAlterOptions& options) {
   changes.unset = options.unset;
   changes.validate_only = options.validate_only;
   return changes;
+}
+
+// Returns `exit`, which is that of the change.
+int checking_schemas(const Context& context, const ConfigOptions& options, int exit) {
+  if (exit != 0 || options.validate_only || !sets_schema_validation(options.changes)) return exit;
+  std::vector<std::string> topics;
+  for (const ConfigTarget& target : options.targets) {
+    if (target.kind == ConfigTarget::Kind::kTopic) topics.push_back(target.name);
+  }
+  warn_of_unenforceable_schemas(context, topics);
+  return exit;
 }
 
 }  // namespace
@@ -105,7 +117,8 @@ void define_topic_alter(Command& command) {
     return loss_by_settings(context.client, as_changes(options));
   });
   command.run = [&](const Context& context) {
-    return topic_alter(context.client, context.output, options);
+    return checking_schemas(context, as_changes(options),
+                            topic_alter(context.client, context.output, options));
   };
 }
 
@@ -123,7 +136,8 @@ void define_config_set(Command& command) {
       [&](const Context& context) { return loss_by_settings(context.client, options); });
   command.run = [&](const Context& context) {
     client::WireCluster brokers = connect_to_nodes(context);
-    return config_set(context.client, context.output, options, &brokers);
+    return checking_schemas(context, options,
+                            config_set(context.client, context.output, options, &brokers));
   };
 }
 

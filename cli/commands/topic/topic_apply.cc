@@ -4,8 +4,10 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <set>
 
 #include "cli/commands/config/config_verbs.h"
+#include "cli/commands/schema/enforcement_warning.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_plan.h"
 #include "cli/commands/topic/topic_verbs.h"
@@ -182,6 +184,18 @@ std::string loss_by_changes(AdminClient& client, const std::vector<TopicChange>&
   return absl::StrJoin(losses, "; it ");
 }
 
+std::vector<std::string> changed_validating_topics(const TopicFile& file,
+                                                   const std::vector<TopicChange>& changes) {
+  std::set<std::string_view> changed;
+  for (const TopicChange& change : changes) changed.insert(change.topic);
+  std::vector<std::string> topics;
+  for (const TopicSpec& topic : file.topics) {
+    if (changed.contains(topic.name) && sets_schema_validation(topic.configs))
+      topics.push_back(topic.name);
+  }
+  return topics;
+}
+
 int topic_apply(const Context& context, const ApplyOptions& options) {
   const Output& output = context.output;
   const auto text = read_text_file(options.file == "-" ? "/dev/stdin" : options.file);
@@ -214,7 +228,9 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
       const auto refusal = confirm(output, "delete " + counted(deletions, "topic", "topics"));
       if (refusal.has_value()) return output.fail(*refusal);
     }
-    return apply_changes(context, changes);
+    const int exit = apply_changes(context, changes);
+    if (exit == 0) warn_of_unenforceable_schemas(context, changed_validating_topics(file, changes));
+    return exit;
   });
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cli/commands/config/config_verbs.h"
+#include "cli/commands/schema/enforcement_warning.h"
 #include "cli/commands/table.h"
 #include "cli/commands/topic/topic_verbs.h"
 #include "cli/output/record_layout.h"
@@ -137,7 +138,11 @@ void define_topic_create(Command& command) {
     return std::nullopt;
   });
   command.run = [&](const Context& context) {
-    return topic_create(context.client, context.output, options);
+    const int exit = topic_create(context.client, context.output, options);
+    if (exit == 0 && !options.validate_only && sets_schema_validation(options.configs)) {
+      warn_of_unenforceable_schemas(context, options.names);
+    }
+    return exit;
   };
 }
 
