@@ -45,7 +45,7 @@ PRODUCT = {
     "metadata": _hot("metadata controller/decide/rules"),
     "controller": _hot("""
         controller/plan controller/decide/topics controller/decide controller/state controller/brokers
-        controller/moves controller/sessions
+        controller/health controller/moves controller/sessions
     """),
     # Brokers link this one too.
     "admin_requests": _cold("controller/access controller/rpc"),
@@ -71,7 +71,7 @@ PRODUCT = {
     "broker": _hot("""
         broker/directories broker/guard broker/session broker/quota broker/clients broker/registry/state
         broker/registry/validation broker/mirror/core broker/mirror/source broker/mirror broker/network
-        broker/metrics
+        broker/metrics broker/health
     """),
     "broker_admin": _cold("""
         broker/registry/decide broker/registry/rest broker/registry/log broker/registry/service broker/api/cluster
@@ -151,7 +151,7 @@ TESTS = {
     "controller_tests": _tests("""
         controller/access controller/admin controller/brokers controller/decide controller/events controller/mirrors
         controller/moves controller/plan controller/recovery controller/rpc controller/server controller/sessions
-        controller/state metadata
+        controller/state controller/health metadata
     """),
     # CI builds this one under ASan. A test that needs //broker/testing would add the whole broker.
     "partition_tests": _tests("""
@@ -171,6 +171,7 @@ TESTS = {
         broker/clients broker/config broker/directories broker/guard broker/metrics broker/mirror/core
         broker/network broker/peer broker/quota broker/registry/log broker/registry/rest broker/registry/service
         broker/registry/state broker/registry/validation broker/scrub broker/server broker/session broker/tier
+        broker/health
     """),
     "cli_tests": _tests("""
         cli cli/commands cli/commands/bench cli/commands/moves cli/commands/topic cli/kafka_tools
