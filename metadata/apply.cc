@@ -137,6 +137,8 @@ class Applier {
       broker.in_controlled_shutdown = record.in_controlled_shutdown();
       broker.draining = record.draining();
       broker.wrong_clock = record.wrong_clock();
+      for (const proto::Sickness& sickness : record.sickness()) change_sickness(sickness, broker);
+      broker.demotions = record.demotions();
     } else {
       const BrokerImage* before = image_.broker(broker.id);
       if (before != nullptr) {
@@ -145,6 +147,8 @@ class Applier {
         broker.served = before->served;
         broker.draining = before->draining;
         broker.wrong_clock = before->wrong_clock;
+        broker.sickness = before->sickness;
+        broker.demotions = before->demotions;
         broker.decommissioning = before->decommissioning;
         broker.decommission_throttle = before->decommission_throttle;
       }
@@ -185,6 +189,8 @@ class Applier {
     }
     if (record.has_draining()) changed.draining = record.draining();
     if (record.has_wrong_clock()) changed.wrong_clock = record.wrong_clock();
+    if (record.has_sickness()) change_sickness(record.sickness(), changed);
+    if (record.has_demotions()) changed.demotions = record.demotions();
     if (record.has_decommission()) {
       changed.decommissioning = record.decommission().active();
       changed.decommission_throttle = record.decommission().throttle();

@@ -16,7 +16,8 @@ struct SharedKey {
 };
 
 constexpr SharedKey kSharedKeys[] = {
-    {"acks.durability", Safest::kFirstInAlphabet},  // durable before replicated
+    {"acks.durability", Safest::kFirstInAlphabet},         // durable before replicated
+    {"broker.demotion.enable", Safest::kFirstInAlphabet},  // false before true
     {"default.replication.factor", Safest::kHighest},
     {"log.flush.interval.messages", Safest::kLowest},  // 1 implies durable
     {"min.insync.replicas", Safest::kHighest},

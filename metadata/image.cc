@@ -26,6 +26,23 @@ bool BrokerImage::has_directory(const Uuid& directory) const {
   return std::ranges::find(directories, directory) != directories.end();
 }
 
+bool BrokerImage::has_demotion() const {
+  return std::ranges::any_of(sickness, [](const auto& entry) { return entry.second.demoted; });
+}
+
+bool BrokerImage::is_demoted(const Uuid& directory) const {
+  const auto is_enforced = [this](const Uuid& key) {
+    const auto found = sickness.find(key);
+    return found != sickness.end() && (found->second.demoted || draining);
+  };
+  return is_enforced(Uuid()) || is_enforced(directory);
+}
+
+bool BrokerImage::is_cut_off() const {
+  const auto whole = sickness.find(Uuid());
+  return whole != sickness.end() && whole->second.cause == SicknessCause::kCutOff;
+}
+
 BrokerEpoch BrokerImage::served_by(const Uuid& directory) const {
   const auto absent = absent_directories.find(directory);
   return absent == absent_directories.end() ? served : absent->second;

@@ -35,6 +35,7 @@
 #include "metadata/mirror_link.h"
 #include "metadata/partition_image.h"
 #include "metadata/partition_list.h"
+#include "metadata/sickness.h"
 #include "security/acl/acl.h"
 
 namespace barnabas::acl {
@@ -84,6 +85,10 @@ struct BrokerImage {
   bool cordoned = false;  // no directory takes new replicas
   // Directories that failed or were missing, and have not served since, each with its own `served`.
   std::map<Uuid, BrokerEpoch> absent_directories = {};
+  // By log directory. The zero id stands for the whole broker, and for the disk of a broker that
+  // has only one.
+  std::map<Uuid, Sickness> sickness = {};
+  int32_t demotions = 0;  // recent ones: each doubles the next Sickness::proof
 
   bool has_directory(const Uuid& directory) const;
   // Whether this broker's replica is in a directory that has failed or is missing (S47).
@@ -98,6 +103,14 @@ struct BrokerImage {
   BrokerEpoch served_by(const Uuid& directory) const;
   bool may_lead() const { return !fenced && !in_controlled_shutdown; }
   bool avoids_leading() const { return draining || wrong_clock; }
+  // Whether the controller has demoted this broker or one of its log directories.
+  bool has_demotion() const;
+  // Whether this broker's replica is demoted. A drain enforces a sickness that is only reported.
+  bool is_demoted(const PartitionImage& partition) const {
+    return !sickness.empty() && is_demoted(partition.directory_of(id));
+  }
+  bool is_demoted(const Uuid& directory) const;
+  bool is_cut_off() const;
   bool may_be_in_sync() const { return (!fenced || returning) && !in_controlled_shutdown; }
   friend bool operator==(const BrokerImage&, const BrokerImage&) = default;
 };

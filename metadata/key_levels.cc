@@ -12,6 +12,7 @@
 #include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
 #include "metadata/runtime_keys.h"
+#include "metadata/sickness.h"
 #include "metadata/topic_settings.h"
 
 namespace barnabas::metadata {
@@ -32,6 +33,7 @@ constexpr std::string_view kKafka44Keys[] = {"max.decompressed.message.bytes",
 Level level_of_key(std::string_view key) {
   if (key.starts_with("confluent.") || key.starts_with("schema.")) return Level::kSchemaRegistry;
   if (key == TopicSettings::deletion_protection_row.name) return Level::kDeletionGuards;
+  if (key == DemotionSettings::enabled_row.name) return Level::kDemotions;
   if (key == ShareGroupSettings::kOrdering.name ||
       key == ShareGroupSettings::delivery_delay_row.name) {
     return Level::kOrderedShares;

@@ -240,6 +240,30 @@ void set_grace(const proto::Grace& grace, TrashedTopic& trashed) {
   trashed.clock_confirmed = grace.clock_confirmed();
 }
 
+proto::Sickness sickness_record(const Uuid& directory, const Sickness& sickness) {
+  proto::Sickness record;
+  record.set_directory(directory.bytes());
+  record.set_cause(static_cast<proto::Sickness::Cause>(sickness.cause));
+  record.set_evidence(sickness.evidence);
+  record.set_demoted(sickness.demoted);
+  record.set_proof_ms(sickness.proof.count());
+  return record;
+}
+
+Sickness sickness_of(const proto::Sickness& record) {
+  return {static_cast<SicknessCause>(record.cause()), record.evidence(), record.demoted(),
+          std::chrono::milliseconds(record.proof_ms())};
+}
+
+void change_sickness(const proto::Sickness& record, BrokerImage& broker) {
+  const Uuid directory = uuid_of(record.directory());
+  if (record.ended()) {
+    broker.sickness.erase(directory);
+  } else {
+    broker.sickness[directory] = sickness_of(record);
+  }
+}
+
 proto::RegisterBroker broker_record(const BrokerImage& broker) {
   proto::RegisterBroker record;
   record.set_id(broker.id.value());
@@ -262,6 +286,10 @@ proto::RegisterBroker broker_record(const BrokerImage& broker) {
   record.set_returning(broker.returning);
   record.set_draining(broker.draining);
   record.set_wrong_clock(broker.wrong_clock);
+  for (const auto& [directory, sickness] : broker.sickness) {
+    *record.add_sickness() = sickness_record(directory, sickness);
+  }
+  record.set_demotions(broker.demotions);
   if (broker.decommissioning) {
     record.mutable_decommission()->set_active(true);
     record.mutable_decommission()->set_throttle(broker.decommission_throttle);

@@ -34,6 +34,11 @@ proto::Topic trashed_topic_record(const TrashedTopic& trashed);
 TrashedTopic trashed_topic_of(const proto::Topic& record);
 void set_grace(const proto::Grace& grace, TrashedTopic& trashed);
 
+proto::Sickness sickness_record(const Uuid& directory, const Sickness& sickness);
+Sickness sickness_of(const proto::Sickness& record);
+// Adds, replaces or removes one entry of `broker.sickness`.
+void change_sickness(const proto::Sickness& record, BrokerImage& broker);
+
 proto::RegisterBroker broker_record(const BrokerImage& broker);
 // `index` is the broker's epoch where the record does not name one.
 BrokerImage broker_of(const proto::RegisterBroker& record, LogIndex index);
