@@ -19,12 +19,13 @@ struct DirectoryLoad {
   bool cordoned;
   int64_t room;  // once its replicas have caught up
   int64_t reserve;
+  bool demoted;
   int64_t replicas = 0;
 
   bool takes(int64_t bytes) const { return !cordoned && room - reserve >= bytes; }
   // Most new replicas are empty, so room alone would put a whole topic on one disk.
   auto rank(int64_t bytes) const {
-    return std::tuple(!cordoned, takes(bytes), room >= bytes,
+    return std::tuple(!cordoned, takes(bytes), room >= bytes, !demoted,
                       std::max<int64_t>(room, 0) / (replicas + 1), -replicas);
   }
   void add(int64_t bytes) {
@@ -41,7 +42,8 @@ std::vector<DirectoryLoad> online_directories(const metadata::BrokerImage& broke
     const Uuid id = Uuid::from_bytes(directory.id()).value_or(Uuid());
     if (directory.failed() || !broker.has_directory(id)) continue;
     out.push_back({id, directory.cordoned(), std::max<int64_t>(directory.room_bytes(), 0),
-                   usage.reserve_of(std::max<int64_t>(directory.total_bytes(), 0))});
+                   usage.reserve_of(std::max<int64_t>(directory.total_bytes(), 0)),
+                   broker.is_demoted(id)});
   }
   return out;
 }

@@ -158,6 +158,12 @@ class Proposals {
       return set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
                        "The change would break an invariant of the partition.");
     }
+    // The leader counts the proposed members until the partition changes or it gets a refusal.
+    for (const BrokerId member : *intent.in_sync) {
+      if (change || now.is_in_sync(member)) continue;
+      return set_error(answer.mutable_error(), ErrorCode::kIneligibleReplica,
+                       absl::StrCat("Broker ", member.value(), " is demoted."));
+    }
     *answer.mutable_state() = metadata::partition_record(id, change ? changed(now, *change) : now);
     if (change) *out_.decision.add_records()->mutable_partition_change() = *change;
   }

@@ -27,6 +27,8 @@ std::string why_not_preferred(const Image& image, const PartitionImage& partitio
     why = "is fenced";
   } else if (broker->in_controlled_shutdown) {
     why = "is shutting down";
+  } else if (broker->is_demoted(partition)) {
+    why = "is demoted";
   } else if (broker->draining && partition.is_in_sync(preferred)) {
     why = "is drained";
   } else if (broker->wrong_clock && partition.is_in_sync(preferred)) {

@@ -7,6 +7,7 @@
 #include "common/probe.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "metadata/feature_levels.h"
+#include "metadata/records.h"
 
 namespace barnabas::controller {
 
@@ -137,6 +138,21 @@ proto::Decision decide_directory_states(const Image& image, Incarnation who,
   if (after.directories != broker->directories) {
     sweep_partitions_of(image, {broker}, eligibility_of(after), limits, decision);
   }
+  return decision;
+}
+
+proto::Decision decide_sickness(const Image& image, const proto::BrokerChange& change,
+                                const Limits& limits) {
+  proto::Decision decision;
+  const BrokerImage* broker = find(image, {BrokerId{change.id()}, BrokerEpoch{change.epoch()}});
+  if (broker == nullptr || !metadata::is_finalized(image, metadata::Level::kDemotions)) {
+    return decision;
+  }
+  *decision.add_records()->mutable_broker_change() = change;
+  if (!change.has_sickness()) return decision;
+  BrokerImage after = *broker;
+  metadata::change_sickness(change.sickness(), after);
+  sweep_partitions_of(image, {broker}, eligibility_of(after), limits, decision);
   return decision;
 }
 

@@ -12,7 +12,8 @@ bool prefers_another_leader(const metadata::Image& image, const PartitionImage& 
   if (partition.leader == preferred || !partition.is_in_sync(preferred)) return false;
   if (partition.is_unconfirmed(preferred)) return false;
   const BrokerEligibility eligibility = eligibility_in(image)(preferred);
-  return eligibility.may_lead && !eligibility.draining;
+  return eligibility.may_lead && !eligibility.draining &&
+         !eligibility.broker->is_demoted(partition);
 }
 
 bool prefers_another_leader(const metadata::Image& image, const TopicPartition& id) {

@@ -4,6 +4,7 @@
 
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/configs.h"
+#include "metadata/records.h"
 
 namespace barnabas::controller {
 
@@ -21,23 +22,24 @@ int32_t leads_after(const Image& image, BrokerId id, const proto::Decision& deci
   }
   for (const proto::Record& record : decision.records()) {
     const proto::PartitionChange& change = record.partition_change();
-    if (record.has_partition_change() && change.has_leader() && change.leader() != id.value()) {
+    if (!change.has_leader() || change.leader() == id.value()) continue;
+    if (image.partition(metadata::partition_id(change.topic_id(), change.index()))->leader == id) {
       --leads;
     }
   }
   return leads;
 }
 
+// `broker` is as the decision leaves it. Its demoted replicas also leave the ISRs.
 void move_leaderships_away(const Image& image, const BrokerImage& broker, const Limits& limits,
                            proto::Decision& decision) {
   const auto eligibility = [&](BrokerId other) {
-    BrokerEligibility of = eligibility_in(image)(other);
-    if (other == broker.id) of.draining = true;
-    return of;
+    return other == broker.id ? eligibility_of(broker) : eligibility_in(image)(other);
   };
   PartitionSweep sweep(image, eligibility, limits.max_changes, decision);
   for (const TopicPartition& held : image.partitions_of(broker.id)) {
-    if (image.partition(held)->leader == broker.id && !sweep.add(held, {})) break;
+    const metadata::PartitionImage& state = *image.partition(held);
+    if ((state.leader == broker.id || broker.is_demoted(state)) && !sweep.add(held, {})) break;
   }
   if (sweep.complete()) return;
   decision.mutable_unfinished()->set_fence_broker(broker.id.value());
@@ -54,7 +56,9 @@ proto::Decision decide_clock_state(const Image& image, const BrokerImage& broker
   change->set_id(broker.id.value());
   change->set_epoch(broker.epoch.value());
   change->set_wrong_clock(is_wrong);
-  if (is_wrong) move_leaderships_away(image, broker, limits, decision);
+  BrokerImage after = broker;
+  after.wrong_clock = is_wrong;
+  if (is_wrong) move_leaderships_away(image, after, limits, decision);
   return decision;
 }
 
@@ -74,7 +78,9 @@ DecidedOrRefused<proto::DrainBrokerAnswer> decide_drain_broker(
     change->set_epoch(broker->epoch.value());
     change->set_draining(drain);
   }
-  if (drain) move_leaderships_away(image, *broker, limits, out.decision);
+  BrokerImage after = *broker;
+  after.draining = drain;
+  if (drain) move_leaderships_away(image, after, limits, out.decision);
   out.answer.set_still_leading(leads_after(image, id, out.decision));
   return out;
 }

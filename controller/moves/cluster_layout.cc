@@ -55,6 +55,7 @@ const char* why_excluded(const BrokerImage* broker) {
   if (broker->decommissioning) return "decommissioning";
   if (!broker->may_lead()) return "not running";
   if (broker->cordoned) return "cordoned";
+  if (broker->has_demotion()) return "demoted";
   return broker->draining ? "drained" : "";
 }
 
@@ -80,7 +81,9 @@ ClusterLayout cluster_layout(const Image& image, const StorageUsage& usage,
   const bool balance = purpose == Purpose::kBalance;
   std::map<BrokerId, plan::Broker> brokers;
   for (const auto& [id, broker] : image.brokers()) {
-    const bool frozen = !broker.may_lead() || broker.cordoned || (balance && broker.draining);
+    const bool frozen = !broker.may_lead() || broker.cordoned ||
+                        (balance && (broker.draining || broker.has_demotion())) ||
+                        broker.is_demoted(Uuid());
     const plan::Role role = frozen ? plan::Role::kFrozen : plan::Role::kActive;
     brokers[id] = {id, broker.rack, leaving.contains(id) ? plan::Role::kLeaving : role,
                    room_for_plans(usage.disk(id)), largest_for_plans(usage.disk(id))};

@@ -98,7 +98,10 @@ proto::Decision decide_continuous_balance(const Image& image, const StorageUsage
                                           int64_t throttle, const Limits& limits) {
   proto::Decision decision;
   for (const auto& [id, broker] : image.brokers()) {
-    if (!broker.may_lead() || broker.avoids_leading() || broker.decommissioning) return decision;
+    if (!broker.may_lead() || broker.avoids_leading() || broker.decommissioning ||
+        !broker.sickness.empty()) {
+      return decision;
+    }
   }
   if (check_moves_enabled(image).failed() || check_sizes_known(image, usage, {}).failed()) {
     return decision;

@@ -129,11 +129,15 @@ std::string why_blocked(const Image& image, const StorageUsage& usage, const Top
   const PartitionImage& partition = *image.partition(id);
   if (partition.leader == kNoBroker) return kNoLeader;
   const auto is_running = may_lead_in(image);
+  const auto is_demoted = [&](BrokerId replica) {
+    return is_running(replica) && image.broker(replica)->is_demoted(partition);
+  };
   bool copying = false;
   for (const BrokerId replica : new_replicas(partition)) {
     if (partition.is_in_sync(replica)) continue;
     copying = true;
     if (!is_running(replica)) return absl::StrCat("broker ", replica.value(), " is not running");
+    if (is_demoted(replica)) return absl::StrCat("broker ", replica.value(), " is demoted");
     const int64_t needed = partition.is_moving() ? 0 : usage.partition_bytes(id, partition);
     const StorageUsage::Disk disk = usage.disk(replica);
     if (std::min(room_for_starts(disk), largest_for_starts(disk)) < needed) {
@@ -143,9 +147,9 @@ std::string why_blocked(const Image& image, const StorageUsage& usage, const Top
   if (copying) return "";
   // All new replicas are in sync, so the move waits for existing replicas in its target.
   for (const BrokerId replica : partition.target) {
-    if (partition.is_in_sync(replica) || is_running(replica)) continue;
+    if (partition.is_in_sync(replica) || (is_running(replica) && !is_demoted(replica))) continue;
     return absl::StrCat("too few replicas would be in sync while broker ", replica.value(),
-                        " is not running");
+                        is_demoted(replica) ? " is demoted" : " is not running");
   }
   return "";
 }
@@ -160,7 +164,8 @@ std::string why_stranded(const Image& image, const StorageUsage& usage, const To
   int64_t running = 0;
   int64_t with_room = 0;
   for (const auto& [other, broker] : image.brokers()) {
-    if (!broker.may_lead() || leaving.contains(other) || absl::c_linear_search(replicas, other)) {
+    if (!broker.may_lead() || broker.is_demoted(Uuid()) || leaving.contains(other) ||
+        absl::c_linear_search(replicas, other)) {
       continue;
     }
     ++running;

@@ -34,6 +34,7 @@ class Builder {
     if (intent_.recovered) next_.recovering = false;
     update_unconfirmed();
     elect();
+    spare_demoted();
     keep_eligible();
     if (next_.leader != now_.leader || unclean_ || replaces_log_under_leader())
       next_.leader_epoch = now_.leader_epoch.next();
@@ -56,8 +57,18 @@ class Builder {
     return broker != intent_.distrusted && eligibility_of(rules_, next_, broker).may_lead;
   }
   bool may_lead(BrokerId broker) const { return runs(broker) && !next_.is_unconfirmed(broker); }
-  bool may_lead_and_not_draining(BrokerId broker) const {
-    return may_lead(broker) && !rules_.eligibility(broker).draining;
+  bool is_demoted(BrokerId broker) const { return eligibility_of(rules_, next_, broker).demoted; }
+  bool is_healthy(BrokerId broker) const { return may_lead(broker) && !is_demoted(broker); }
+
+  // Among the replicas that may lead, an election takes the least reluctant.
+  enum class Reluctance { kNone, kDraining, kDemoted };
+  Reluctance reluctance(BrokerId broker) const {
+    const BrokerEligibility eligibility = eligibility_of(rules_, next_, broker);
+    if (eligibility.demoted) return Reluctance::kDemoted;
+    return eligibility.draining ? Reluctance::kDraining : Reluctance::kNone;
+  }
+  bool is_willing(BrokerId broker) const {
+    return may_lead(broker) && reluctance(broker) == Reluctance::kNone;
   }
 
   template <class Predicate>
@@ -71,8 +82,8 @@ class Builder {
     BrokerId reluctant = kNoBroker;
     for (BrokerId broker : next_.replicas) {
       if (!contains(among, broker) || !may_lead(broker)) continue;
-      if (may_lead_and_not_draining(broker)) return broker;
-      if (reluctant == kNoBroker) reluctant = broker;
+      if (is_willing(broker)) return broker;
+      if (reluctant == kNoBroker || reluctance(broker) < reluctance(reluctant)) reluctant = broker;
     }
     return reluctant;
   }
@@ -210,7 +221,7 @@ class Builder {
   void elect() {
     const BrokerId preferred = next_.replicas.front();
     const auto serves = [&](BrokerId broker) {
-      return contains(next_.in_sync, broker) && may_lead_and_not_draining(broker);
+      return contains(next_.in_sync, broker) && is_willing(broker);
     };
     if (intent_.prefer && serves(preferred)) {
       next_.leader = preferred;
@@ -218,7 +229,8 @@ class Builder {
       next_.leader = now_.leader;
     } else if (const BrokerId member = first_that_may_lead(next_.in_sync); member != kNoBroker) {
       const bool stay = contains(next_.in_sync, now_.leader) && may_lead(now_.leader);
-      next_.leader = stay && !may_lead_and_not_draining(member) ? now_.leader : member;
+      next_.leader = stay && reluctance(now_.leader) <= reluctance(member) ? now_.leader : member;
+      give_way_to_lost_followers();
     } else if (const BrokerId heir = first_that_may_lead(now_.eligible); heir != kNoBroker) {
       reached("controller: an eligible replica leads");
       lead_with_in_sync(heir);
@@ -235,6 +247,34 @@ class Builder {
     } else {
       elect_uncleanly();
     }
+  }
+
+  // S101. A leader that is cut off may have dropped its followers before it was demoted. They can
+  // never catch up with it, but those in the ELR hold every committed record.
+  void give_way_to_lost_followers() {
+    const BrokerEligibility leader = eligibility_of(rules_, next_, next_.leader);
+    if (!leader.demoted || !leader.broker->is_cut_off() ||
+        std::ssize(next_.in_sync) >= rules_.min_in_sync) {
+      return;
+    }
+    const Brokers healthy = in_preference([this](BrokerId broker) { return is_healthy(broker); });
+    BrokerId heir = first_that_may_lead(now_.eligible);
+    INJECTED_BUG("controller: a demoted leader gives way to any replica",
+                 heir = first_that_may_lead(healthy));
+    if (!contains(healthy, heir) || std::ssize(healthy) < rules_.min_in_sync) return;
+    lead_with_in_sync(heir);
+  }
+
+  // S100. The leader is never among them: the election prefers any healthy member.
+  void spare_demoted() {
+    const auto demoted = [this](BrokerId broker) { return is_demoted(broker); };
+    if (std::ranges::none_of(next_.in_sync, demoted)) return;
+    auto healthy = static_cast<size_t>(
+        std::ranges::count_if(next_.in_sync, [this](BrokerId id) { return is_healthy(id); }));
+    INJECTED_BUG("controller: a demoted replica leaves an ISR that needs it",
+                 if (healthy > 0) healthy = next_.replicas.size());
+    if (!metadata::can_spare_demoted(healthy, static_cast<size_t>(rules_.min_in_sync))) return;
+    std::erase_if(next_.in_sync, demoted);
   }
 
   void elect_uncleanly() {
@@ -330,7 +370,7 @@ PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas
 }
 
 // Builder changes nothing if the leader may lead and is not draining, the ELR is empty, and the ISR
-// is in replica order and has only brokers that may be in it.
+// is in replica order and has only brokers that may be in it and are not demoted.
 bool needs_no_repair(const PartitionImage& now, const PartitionRules& rules) {
   if (now.is_moving() || now.durability_wanted != rules.durability_wanted) return false;
   if (now.durability_wanted == Durability::kReplicated &&
@@ -344,7 +384,7 @@ bool needs_no_repair(const PartitionImage& now, const PartitionRules& rules) {
        replica != now.replicas.end() && member != now.in_sync.end(); ++replica) {
     if (*replica != *member) continue;
     const BrokerEligibility eligibility = eligibility_of(rules, now, *member);
-    if (!eligibility.may_be_in_sync) return false;
+    if (!eligibility.may_be_in_sync || eligibility.demoted) return false;
     if (*member == now.leader) led = eligibility.may_lead && !eligibility.draining;
     ++member;
   }

@@ -1,6 +1,6 @@
 // The one place that computes a partition's leader, ISR and ELR (eligible leader replicas).
 //
-// It enforces four safety rules:
+// It enforces five safety rules:
 //   - Only ISR members lead. If none can, an ELR member joins the ISR and leads. Both sets hold
 //     every record up to the high watermark, which does not advance while the ISR is smaller than
 //     min ISR (KIP-966, S19).
@@ -8,6 +8,8 @@
 //   - The leader epoch increases whenever the leader changes, also to no leader (S9).
 //   - A member that restarted uncleanly is unconfirmed. It leads only after a leader or a log
 //     comparison has confirmed it (S30, best_copy.h), or when no other member is left.
+//   - A demoted replica (metadata/sickness.h) leaves the ISR only if min ISR, and at least two,
+//     healthy members remain (S100).
 //
 //   in ISR --leaves, ISR stays >= min ISR--> plain replica
 //          --leaves, ISR falls < min ISR---> in ELR --ISR is >= min ISR again--> plain replica
@@ -36,7 +38,8 @@ struct BrokerEligibility {
   bool may_lead = false;
   bool may_be_in_sync = false;  // true with may_lead, and for a broker about to be unfenced
   bool draining = false;        // leads only if no other replica can
-  const metadata::BrokerImage* broker = nullptr;  // for its offline directories
+  const metadata::BrokerImage* broker = nullptr;  // for its offline and demoted directories
+  bool demoted = false;                           // of one replica: see eligibility_of()
 };
 using EligibilityLookup = absl::FunctionRef<BrokerEligibility(BrokerId)>;
 
@@ -51,8 +54,10 @@ struct PartitionRules {
 // The eligibility of one replica. In an offline directory it is as on a fenced broker (S47).
 inline BrokerEligibility eligibility_of(const PartitionRules& rules,
                                         const metadata::PartitionImage& partition, BrokerId id) {
-  const BrokerEligibility out = rules.eligibility(id);
-  return out.broker != nullptr && out.broker->is_offline(partition) ? BrokerEligibility() : out;
+  BrokerEligibility out = rules.eligibility(id);
+  if (out.broker == nullptr) return out;
+  out.demoted = out.broker->is_demoted(partition);
+  return out.broker->is_offline(partition) ? BrokerEligibility() : out;
 }
 PartitionRules rules_of(const metadata::TopicSettings& settings, size_t replicas,
                         EligibilityLookup eligibility);

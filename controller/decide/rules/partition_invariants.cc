@@ -114,6 +114,23 @@ Violation removal_violation(const PartitionImage& before, const PartitionImage& 
   return nullptr;
 }
 
+// A member that runs, and that the leader has not dropped, can leave only because it is demoted.
+Violation demotion_violation(const PartitionImage& before, const PartitionImage& after,
+                             const PartitionRules& rules, const PartitionIntent& intent) {
+  if (after.lineage != before.lineage || after.replicas != before.replicas ||
+      std::ssize(after.in_sync) >= std::max(rules.min_in_sync, 2)) {
+    return nullptr;
+  }
+  for (const BrokerId id : intent.in_sync ? *intent.in_sync : before.in_sync) {
+    if (after.is_in_sync(id) || id == intent.distrusted) continue;
+    const BrokerEligibility eligibility = eligibility_of(rules, after, id);
+    if (eligibility.demoted && eligibility.may_be_in_sync) {
+      return "a demoted replica leaves an ISR that needs it (S100)";
+    }
+  }
+  return nullptr;
+}
+
 Violation transition_violation(const PartitionImage& before, const PartitionImage& after,
                                const PartitionRules& rules, const PartitionIntent& intent) {
   const bool unclean = after.lineage != before.lineage;
@@ -149,6 +166,8 @@ Violation transition_violation(const PartitionImage& before, const PartitionImag
       after.leader_epoch == before.leader_epoch) {
     return "a log is replaced within a leader epoch (S49)";
   }
+  if (const Violation violation = demotion_violation(before, after, rules, intent))
+    return violation;
   return removal_violation(before, after, rules);
 }
 

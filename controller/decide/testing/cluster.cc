@@ -3,7 +3,9 @@
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
+#include "controller/decide/alter_partition.h"
 #include "controller/decide/best_copy.h"
+#include "controller/decide/features.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/partition_sweep.h"
@@ -98,6 +100,38 @@ void Cluster::fence(int32_t broker) {
 
 void Cluster::shut_down(int32_t broker) {
   commit(decide_controlled_shutdown(image_, {BrokerId{broker}, epoch(broker)}, limits));
+}
+
+void Cluster::finalize() { commit(decide_bootstrap(image_, {})); }
+
+void Cluster::set_sickness(int32_t broker, const std::optional<metadata::Sickness>& sickness) {
+  proto::BrokerChange change;
+  change.set_id(broker);
+  change.set_epoch(epoch(broker).value());
+  *change.mutable_sickness() =
+      metadata::sickness_record(Uuid(), sickness.value_or(metadata::Sickness()));
+  change.mutable_sickness()->set_ended(!sickness.has_value());
+  commit(decide_sickness(image_, change, limits));
+}
+
+ErrorCode Cluster::propose(const std::string& topic, int32_t index,
+                           const std::vector<BrokerId>& members) {
+  const PartitionImage& now = partition(topic, index);
+  proto::AlterPartitions command;
+  command.set_epoch(epoch(now.leader.value()).value());
+  proto::AlterPartition& asked = *command.add_partitions();
+  asked.set_topic_id(id(topic).topic.bytes());
+  asked.set_index(index);
+  asked.set_leader_epoch(now.leader_epoch.value());
+  asked.set_partition_epoch(now.partition_epoch.value());
+  for (const BrokerId member : members) {
+    proto::InSyncMember& entry = *asked.add_in_sync();
+    entry.set_broker(member.value());
+    entry.set_epoch(epoch(member.value()).value());
+  }
+  const auto decided = decide_alter_partitions(image_, now.leader, command, limits);
+  commit(decided.decision);
+  return code_of(decided.answer.partitions(0).error());
 }
 
 void Cluster::start(int32_t broker, const Start& how) {

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -50,6 +51,15 @@ class Cluster {
   void unfence(int32_t broker);
   void fence(int32_t broker);
   void shut_down(int32_t broker);
+  // Finalizes the newest metadata.version.
+  void finalize();
+  // These two need finalize(). nullopt ends the sickness of the whole broker.
+  void set_sickness(int32_t broker, const std::optional<metadata::Sickness>& sickness);
+  void demote(int32_t broker, metadata::SicknessCause cause = metadata::SicknessCause::kSlowDisk) {
+    set_sickness(broker, metadata::Sickness{.cause = cause, .demoted = true});
+  }
+  // The leader of the partition proposes this ISR.
+  ErrorCode propose(const std::string& topic, int32_t index, const std::vector<BrokerId>& members);
   // Registers and unfences the broker.
   void start(int32_t broker, const Start& how);
   void start(int32_t broker) { start(broker, Start{}); }

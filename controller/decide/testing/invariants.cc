@@ -30,8 +30,12 @@ std::string broken_step(const Image& image, const std::string& topic, const Part
   }
   const bool unclean = after.lineage != before.lineage;
   // The change that admits the last replica that a move waits for also completes the move.
-  const bool admitted = before.leader != kNoBroker && before.is_moving() &&
-                        before.has_replica(after.leader) && !after.has_replica(before.leader);
+  const bool completed = before.leader != kNoBroker && before.is_moving() &&
+                         before.has_replica(after.leader) && !after.has_replica(before.leader);
+  // A demoted leader hands over in the change that admits a healthy replica.
+  const metadata::BrokerImage* const old_leader = image.broker(before.leader);
+  const bool admitted = completed || (old_leader != nullptr && old_leader->may_lead() &&
+                                      old_leader->is_demoted(before));
   if (after.leader != before.leader && after.leader != kNoBroker && !unclean && !admitted &&
       !before.is_in_sync(after.leader) && !contains(before.eligible, after.leader)) {
     return "I34: an unclean election that was not recorded";

@@ -4,6 +4,8 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <functional>
+#include <utility>
 
 #include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
@@ -57,10 +59,13 @@ Failure brokers_for(const Image& image, int32_t replication_factor,
                     std::vector<PlacementBroker>& out) {
   bool any_live = false;
   bool any_cordoned = false;
+  const auto is_healthy = [](const BrokerImage& broker) {
+    return broker.may_lead() && !broker.is_demoted(Uuid());
+  };
   for (const auto& [id, broker] : image.brokers()) {
     any_cordoned |= broker.cordoned;
     if (broker.decommissioning || broker.cordoned) continue;
-    out.push_back({id, broker.rack, broker.may_lead()});
+    out.push_back({id, broker.rack, is_healthy(broker)});
     any_live |= broker.may_lead();
   }
   if (static_cast<size_t>(replication_factor) > out.size()) {
@@ -74,6 +79,9 @@ Failure brokers_for(const Image& image, int32_t replication_factor,
   if (!any_live) {
     return {ErrorCode::kInvalidReplicationFactor,
             "No broker can lead now: all are fenced or shutting down."};
+  }
+  if (std::ranges::none_of(out, &PlacementBroker::live)) {
+    for (PlacementBroker& one : out) one.live = image.broker(one.id)->may_lead();
   }
   return {};
 }
@@ -90,17 +98,22 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
       partition.directories.push_back(broker.directory_of_new_replica());
       (broker.may_lead() ? partition.in_sync : partition.eligible).push_back(replica);
     }
+    const int32_t min_in_sync =
+        metadata::effective_min_in_sync(settings, partition.replicas.size());
     if (!metadata::is_finalized(image, metadata::Level::kVerifiedData) ||
-        std::ssize(partition.in_sync) >=
-            metadata::effective_min_in_sync(settings, partition.replicas.size())) {
+        std::ssize(partition.in_sync) >= min_in_sync) {
       partition.eligible.clear();
     }
     CHECK(!partition.in_sync.empty()) << "no replica of new partition " << index << " may lead";
-    const auto undrained =
-        std::find_if(partition.in_sync.begin(), partition.in_sync.end(),
-                     [&](BrokerId id) { return !image.broker(id)->avoids_leading(); });
-    partition.leader =
-        undrained == partition.in_sync.end() ? partition.in_sync.front() : *undrained;
+    const auto is_demoted = [&](BrokerId id) { return image.broker(id)->is_demoted(partition); };
+    const auto healthy = std::ranges::count_if(partition.in_sync, std::not_fn(is_demoted));
+    if (metadata::can_spare_demoted(static_cast<size_t>(healthy),
+                                    static_cast<size_t>(min_in_sync))) {
+      std::erase_if(partition.in_sync, is_demoted);
+    }
+    partition.leader = std::ranges::min(partition.in_sync, {}, [&](BrokerId id) {
+      return std::pair(is_demoted(id), image.broker(id)->avoids_leading());
+    });
     partition.durability = settings.durability;
     partition.durability_wanted = settings.durability;
     if (settings.tiered) partition.tier = tier_of_new_partition(image, topic);
