@@ -74,6 +74,12 @@ void ReplicaManager::tick() {
 
 void ReplicaManager::update(const metadata::Image& image, const Shell& here) {
   const metadata::PartitionImage& state = *image.partition(here->id());
+  std::vector<BrokerId> demoted;
+  for (const BrokerId replica : state.replicas) {
+    const metadata::BrokerImage* broker = image.broker(replica);
+    if (broker != nullptr && broker->is_demoted(state)) demoted.push_back(replica);
+  }
+  here->set_demoted(std::move(demoted));
   here->update(state, own_epoch_, epochs_);
   leaders_.follow(here, state, throttles_.update(image, here->id(), state));
 }

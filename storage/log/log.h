@@ -164,6 +164,8 @@ class Log {
   Offset end() const { return end_; }
   Offset durable_end() const { return flush_.durable_end(); }
   Offset file_synced_end() const { return flush_.file_synced_end(); }
+  // Until a flush round has covered it, an append waits for a sync.
+  bool has_unsynced_truncation() const { return files_.truncation_pending(); }
   uint64_t size_bytes() const { return segments_.bytes(); }
   const std::string& directory() const { return home_.directory; }
   const RecoveryReport& recovery() const { return report_; }

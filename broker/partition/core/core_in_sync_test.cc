@@ -27,6 +27,30 @@ TEST(CoreInSync, S14_AReplicaJoinsByItsDurableEndNotByItsLogEnd) {
   EXPECT_EQ(members(replica.report(kC, 100)), (std::vector<BrokerId>{kSelf, kB, kC}));
 }
 
+TEST(CoreInSync, S100_ADemotedReplicaIsProposedOnlyWhileTheIsrNeedsIt) {
+  CoreReplica replica;
+  replica.state.in_sync = {kSelf, kB};
+  replica.core.set_demoted({kC});
+  replica.lead();
+  replica.append(10);
+  replica.flush();
+  EXPECT_FALSE(replica.has(kC, 10).propose.has_value());
+  replica.has(kB, 10);
+  EXPECT_EQ(replica.mark(), 10);
+  replica.state.in_sync = {kSelf};
+  EXPECT_EQ(members(replica.commit()), (std::vector<BrokerId>{kSelf, kC}));
+}
+
+TEST(CoreInSync, ARestoredReplicaIsProposedAtOnce) {
+  CoreReplica replica;
+  replica.state.in_sync = {kSelf, kB};
+  replica.core.set_demoted({kC});
+  replica.lead();
+  EXPECT_FALSE(replica.has(kC, 0).propose.has_value());
+  replica.core.set_demoted({});
+  EXPECT_EQ(members(replica.commit()), (std::vector<BrokerId>{kSelf, kB, kC}));
+}
+
 TEST(CoreInSync, S30_ARestartedMemberIsConfirmedOnlyWithEveryCommittedRecord) {
   CoreReplica replica;
   replica.lead();

@@ -389,7 +389,17 @@ void PartitionCore::advance_high_watermark(const LogView& log, Effects& effects)
 
 bool PartitionCore::may_join(const FollowerProgress& follower, const LogView& log,
                              Instant now) const {
-  return !in_sync_.in_maximal(follower.broker()) && has_caught_up(follower, log, now);
+  return !in_sync_.in_maximal(follower.broker()) && !is_spared(follower.broker()) &&
+         has_caught_up(follower, log, now);
+}
+
+// S100. The controller would refuse this replica, and until then acks=all would wait for it.
+bool PartitionCore::is_spared(BrokerId replica) const {
+  if (!is_demoted(replica)) return false;
+  const auto healthy = std::ranges::count_if(state_.in_sync, [this](BrokerId member) {
+    return !is_demoted(member) && !state_.is_unconfirmed(member);
+  });
+  return metadata::can_spare_demoted(static_cast<size_t>(healthy), min_in_sync());
 }
 
 // S30: a member that restarted uncleanly must meet the same conditions as a joining replica.

@@ -23,9 +23,11 @@
 #include <absl/container/inlined_vector.h>
 #include <absl/types/span.h>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/partition/core/follower_progress.h"
@@ -78,6 +80,8 @@ class PartitionCore {
   void commit(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
               const std::map<BrokerId, BrokerEpoch>& epochs, const LogView& log, Instant now,
               Effects& effects);
+  // The demoted replicas (metadata/sickness.h). Call before commit(), which acts on them.
+  void set_demoted(std::vector<BrokerId> replicas) { demoted_ = std::move(replicas); }
   void set_min_in_sync(int32_t replicas, const LogView& log, Instant now, Effects& effects);
   void tick(const LogView& log, Instant now, Effects& effects);
   // False while tick() cannot have an effect, however much time passes.
@@ -139,6 +143,7 @@ class PartitionCore {
   // caller then fences the replica. Until then, the high watermark stays where it last was valid.
   const char* check_invariants(const LogView& log);
   void fence(std::string trouble, Effects& effects);
+  bool is_demoted(BrokerId replica) const { return std::ranges::count(demoted_, replica) > 0; }
   Role role() const { return role_; }
   bool leading() const { return role_ == Role::kLeading; }
   BrokerId leader() const { return leader_; }
@@ -176,6 +181,7 @@ class PartitionCore {
   bool is_valid_proposal(const InSyncProposal& proposal);
   void propose_isr_changes(const LogView& log, Instant now, Effects& effects);
   bool may_join(const FollowerProgress& follower, const LogView& log, Instant now) const;
+  bool is_spared(BrokerId replica) const;
   bool may_advance_high_watermark() const;
   bool has_caught_up(const FollowerProgress& follower, const LogView& log, Instant now) const;
   bool may_confirm(const FollowerProgress& follower, const LogView& log, Instant now) const;
@@ -195,6 +201,7 @@ class PartitionCore {
   LeaderEpoch leader_epoch_ = kNoLeaderEpoch;
   BrokerEpoch own_epoch_ = kNoBrokerEpoch;
   absl::InlinedVector<std::pair<BrokerId, BrokerEpoch>, 3> epochs_;  // of the registered replicas
+  std::vector<BrokerId> demoted_;
   int32_t min_in_sync_setting_ = 1;
   InSync in_sync_;
 

@@ -127,6 +127,11 @@ std::optional<FetchPosition> FollowerSync::fetch_position(BrokerId leader) const
   // S20: a write to a full page cache would block the loop. The flush wakes the fetcher again.
   if (flush_.unflushed_bytes() > replica_.environment().unflushed_bytes_max) return std::nullopt;
   if (yields_to_producers()) return std::nullopt;
+  // The append would wait for the slow disk under the lock, and so hold up the metadata loop.
+  if (has_cut_ && log().has_unsynced_truncation() &&
+      core_.is_demoted(replica_.environment().self)) {
+    return std::nullopt;
+  }
   if (producers_.lacks_batches_below() != kNoOffset) return std::nullopt;  // S42
   const FollowerFacts own = facts();
   FetchPosition position{core_.leader_epoch(),  own.end,
@@ -253,6 +258,7 @@ absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
   // point at 100, a truncation to 80 and a crash would look like the loss of 20 synced records.
   RETURN_IF_ERROR(recovery_point_.lower_for_truncation(to));
   const Offset old_end = log().end();
+  has_cut_ = false;
   if (absl::Status status = log().truncate(to); !status.ok()) {
     if (log().end() < old_end) core_.truncated(log().end());  // it failed after the cut
     return status;
@@ -261,7 +267,7 @@ absl::Status FollowerSync::cut(Offset to, Outcome& outcome) {
   core_.truncated(log().end());
   reported_.reset();
   producers_.log_truncated();
-  outcome.dirty = true;
+  outcome.dirty = has_cut_ = true;
   INJECTED_BUG("partition: remembers what producers wrote and truncation took",
                return absl::OkStatus());
   return producers_.rebuild();

@@ -101,6 +101,7 @@ class FollowerSync {
   bool compaction_in_doubt_ = false;
   bool maybe_added_again_ = false;
   bool restart_is_due_ = false;
+  bool has_cut_ = false;  // the last truncation has asked for a flush
 };
 
 }  // namespace barnabas::partition

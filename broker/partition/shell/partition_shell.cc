@@ -52,6 +52,11 @@ PartitionShell::PartitionShell(PartitionEnvironment environment, metadata::Topic
 
 // ---- Metadata ----
 
+void PartitionShell::set_demoted(std::vector<BrokerId> replicas) {
+  MutexLock lock(parts_.mutex);
+  parts_.replica.core().set_demoted(std::move(replicas));
+}
+
 void PartitionShell::update(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
                             const std::map<BrokerId, BrokerEpoch>& epochs) {
   ReplicaStep step(parts_);

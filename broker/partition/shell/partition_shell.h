@@ -28,6 +28,9 @@ class PartitionShell final : public Partition, public Follower {
       std::unique_ptr<storage::Log> log, Offset high_watermark, std::optional<Lineage> lineage,
       metadata::TopicSettings settings);
 
+  // See PartitionCore::set_demoted().
+  void set_demoted(std::vector<BrokerId> replicas);
+
   // ---- Partition ----
   void update(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
               const std::map<BrokerId, BrokerEpoch>& epochs) override;

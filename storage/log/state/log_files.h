@@ -40,6 +40,7 @@ class LogFiles {
 
   // ---- Syncs ----
   bool dirty() const { return !dirty_files_.empty() || directory_dirty_ || parent_dirty_; }
+  bool truncation_pending() const { return truncation_pending_; }
   bool only_records_changed() const {
     return !directory_dirty_ && !parent_dirty_ && !truncation_pending_;
   }
