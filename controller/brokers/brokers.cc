@@ -52,6 +52,7 @@ void Brokers::passive() {
   usage_ = {};
   mirrors_.clear();
   elections_ = {};
+  demotions_.passive();
   stop_after_.clear();
   returning_since_.clear();
   for (auto& [broker, waiting] : std::exchange(waiting_, {})) waiting.done(std::nullopt);
@@ -209,6 +210,7 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
   }
   applied_[who] = LogIndex{heartbeat.applied()};
   usage_.report(who.broker, heartbeat);
+  demotions_.heartbeat(who, heartbeat);
   about_[who] = {heartbeat.uptime_ms(),
                  heartbeat.disk_free_bytes(),
                  heartbeat.disk_total_bytes(),

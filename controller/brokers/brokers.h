@@ -27,6 +27,7 @@
 #include "controller/decide/best_copy.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/decided.h"
+#include "controller/health/demotions.h"
 #include "controller/mirrors/reports.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
@@ -40,6 +41,7 @@ class Brokers {
     Duration probe_again = std::chrono::milliseconds(100);
     // How long a restarted broker may hold back its partitions' high watermarks before it is ready.
     Duration return_limit = std::chrono::seconds(10);
+    HealthOptions health = {};
   };
   Brokers(Ledger& ledger, Executor& loop, Transport& transport, const Limits& limits,
           Options options);
@@ -128,6 +130,7 @@ class Brokers {
   StorageUsage usage_;
   MirrorReports mirrors_{loop_.clock()};
   BestCopyElections elections_;
+  Demotions demotions_{ledger_, loop_, limits_, options_.health};
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // from heartbeats
   std::map<Incarnation, About> about_;          // from heartbeats
