@@ -12,6 +12,7 @@
 #include "broker/clients/telemetry.h"
 #include "broker/directories/reports.h"
 #include "broker/group/coordinator.h"
+#include "broker/health/health_monitor.h"
 #include "broker/mirror/service.h"
 #include "broker/quota/quotas.h"
 #include "broker/registry/service/service.h"
@@ -304,6 +305,20 @@ void add_replicas(BrokerParts& broker) {
   });
 }
 
+void add_health(BrokerParts& broker) {
+  auto& monitor = broker.list.make<health::HealthMonitor>(
+      broker.config.node, broker.config.inter_broker_listener, broker.dialer, *broker.log_dirs,
+      broker.seams.metadata_loop);
+  broker.list.add({
+      .image_changed =
+          [&](const ImageChange& change) {
+            if (change.is_usable) monitor.image_changed(change.image, change.delta);
+          },
+      .heartbeat = [&](proto::Heartbeat& out) { monitor.add_to(out); },
+      .stop = [&] { monitor.stop(); },
+  });
+}
+
 template <class Coordinator>
 auto follow_image(Coordinator& coordinator) {
   return [&coordinator](const ImageChange& change) {
@@ -495,6 +510,7 @@ absl::Status make_parts(BrokerParts& broker) {
   add_tiering(broker);
   // Apart from their directories: replicas call the session and tiering until they are destroyed.
   add_replicas(broker);
+  add_health(broker);
   add_groups(broker);
   add_registry(broker);
   add_quotas(broker);
