@@ -59,7 +59,7 @@ Service::Service(const metadata::ShareSettings& settings, api::Services& service
       admin_([this](const Executor& loop) { return links_of(loop); }),
       sweeps_(*loops.back()),
       random_(random.fork("share partitions in use")) {
-  const transaction::PeerContext peers{services.session, dialer, listener};
+  const transaction::PeerContext peers{services.session, dialer, listener, services.options.self};
   for (Executor* loop : api::handler_loops(services, loops)) {
     const auto stream = random.fork(absl::StrCat("share links ", links_.size()));
     links_.push_back(std::make_shared<Links>(services, coordinator_, peers, *loop, *stream));

@@ -101,6 +101,7 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
 
   struct Peer {
     BrokerEpoch epoch = kNoBrokerEpoch;
+    int32_t demotions = 0;  // of both ends
     std::deque<Queued> queue;
     std::vector<std::unique_ptr<Lane>> lanes;
   };
@@ -133,20 +134,26 @@ class PeerChannel : public std::enable_shared_from_this<PeerChannel<Call>> {
     if (peer.queue.empty() && std::ranges::all_of(peer.lanes, idle)) return false;
     std::optional<Endpoint> endpoint;
     BrokerEpoch epoch = kNoBrokerEpoch;
+    int32_t demotions = 0;
     context_.session.with_image([&](const metadata::Image& image) {
       const metadata::BrokerImage* broker = image.broker(id);
       if (broker == nullptr || broker->fenced) return;
       endpoint = partition::endpoint_of(*broker, context_.listener);
       epoch = broker->epoch;
+      const metadata::BrokerImage* own = image.broker(context_.self);
+      demotions = broker->demotions + (own == nullptr ? 0 : own->demotions);
     });
     const bool restarted = std::exchange(peer.epoch, epoch) != epoch;
+    // The link may be cut, and the open calls probably belong to another broker now.
+    const bool demoted = std::exchange(peer.demotions, demotions) < demotions;
     const Instant now = loop_.now();
     bool unreachable = !endpoint.has_value();
     std::vector<Call> lost;
     std::erase_if(peer.lanes, [&](const std::unique_ptr<Lane>& lane) {
-      const bool late = (!lane->opened || !lane->calls.empty()) && lane->deadline <= now;
-      if (!lane->lost && !late && !restarted) return false;
-      unreachable |= !lane->opened && !restarted;
+      const bool waits = !lane->opened || !lane->calls.empty();
+      const bool late = waits && lane->deadline <= now;
+      if (!lane->lost && !late && !restarted && !demoted) return false;
+      unreachable |= (!lane->opened || (waits && demoted)) && !restarted;
       for (Call& call : lane->calls) lost.push_back(std::move(call));
       return true;
     });

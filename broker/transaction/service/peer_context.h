@@ -16,6 +16,7 @@ struct PeerContext {
   const broker::ControllerSession& session;
   peer::Dialer dialer;
   std::string listener;  // the name of the inter-broker listener
+  BrokerId self;
 };
 
 }  // namespace barnabas::transaction

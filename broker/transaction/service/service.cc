@@ -87,7 +87,7 @@ Service::Service(const metadata::TransactionSettings& settings, api::Services& s
                  const peer::Dialer& dialer, const std::string& listener,
                  const std::vector<Executor*>& loops, Random& random)
     : services_(services), max_partitions_(static_cast<size_t>(settings.max_partitions)) {
-  const PeerContext peers{services.session, dialer, listener};
+  const PeerContext peers{services.session, dialer, listener, services.options.self};
   for (Executor* loop : api::handler_loops(services, loops)) {
     const auto stream = random.fork(absl::StrCat("transaction links ", loops_.size()));
     loops_.push_back(std::make_shared<LoopParts>(services, peers, *loop, *stream));
