@@ -11,6 +11,7 @@
 #include "client/health/conditions.h"
 #include "client/health/damage.h"
 #include "client/health/elections.h"
+#include "client/health/sickness.h"
 #include "client/text/message_json.h"
 #include "client/text/words.h"
 #include "kafka/errors.h"
@@ -65,6 +66,9 @@ Health judge(const proto::DescribeClusterAnswer& cluster, const proto::DescribeQ
                                            " is full: the partitions that it leads reject writes "
                                            "until space is freed (log.dirs.free.min.bytes)"));
     }
+  }
+  for (const auto& [advice, stops_writes] : advise_sickness(cluster)) {
+    reason(kStatusDegraded, absl::StrCat(advice.met, "; ", advice.cause, "; ", advice.fix));
   }
   for (const Advice& damage : advise_damage(cluster)) {
     reason(kStatusDegraded, absl::StrCat(damage.met, "; ", damage.cause, "; ", damage.fix));

@@ -143,6 +143,19 @@ std::string shown(const metadata::ListenerAddress& listener, const BrokerImage& 
   return absl::StrCat(listener.name, "://", to_string(at));
 }
 
+void describe_sickness(const metadata::BrokerImage& broker, proto::BrokerHealth& health) {
+  health.set_demotions(broker.demotions);
+  for (const auto& [directory, sickness] : broker.sickness) {
+    proto::BrokerHealth::Finding& finding = *health.add_findings();
+    finding.set_cause(metadata::name_of(sickness.cause));
+    finding.set_evidence(sickness.evidence);
+    finding.set_demoted(broker.is_demoted(directory));
+    if (!directory.is_none()) finding.set_directory(directory.text());
+    finding.set_proof_ms(sickness.proof.count());
+    if (finding.demoted()) health.set_demoted(true);
+  }
+}
+
 }  // namespace
 
 bool is_topics_page_token(const Image& image, const std::string& token,
@@ -244,6 +257,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
     view->set_state(state_of(broker, seen.has_value()));
     view->set_rack(broker.rack);
     view->set_draining(broker.draining);
+    if (!broker.sickness.empty()) describe_sickness(broker, *view->mutable_health());
     if (broker.decommissioning) view->set_decommissioning(true);
     view->set_software(broker.software);
     for (const auto& listener : broker.listeners) view->add_listeners(shown(listener, broker));

@@ -17,6 +17,20 @@ constexpr int kMaxBlockingPartitionsListed = 100;
 constexpr Duration kResponsiveWithin = std::chrono::seconds(1);
 constexpr int64_t kMaxVoterLagEntries = 1000;
 
+// A leader that is cut off and has dropped its followers takes no acks=all writes. Once it stops,
+// an ELR member leads and the other replicas catch up.
+bool is_better_without_leader(const metadata::PartitionImage& partition,
+                              const metadata::BrokerImage& broker, int32_t min_isr,
+                              const std::set<BrokerId>& others) {
+  const auto is_ready = [&](BrokerId id) {
+    return others.contains(id) && !partition.is_unconfirmed(id);
+  };
+  return partition.leader == broker.id && broker.is_cut_off() &&
+         std::ssize(partition.in_sync) < min_isr &&
+         std::ranges::any_of(partition.eligible, is_ready) &&
+         std::ranges::count_if(partition.replicas, is_ready) >= min_isr;
+}
+
 }  // namespace
 
 void check_broker_restart(const metadata::Image& image, BrokerId broker,
@@ -28,6 +42,7 @@ void check_broker_restart(const metadata::Image& image, BrokerId broker,
     if (id != broker && other.may_lead() && is_responsive(id)) others.insert(id);
   }
   int32_t unavoidable = 0;
+  std::set<int32_t> demoted;  // and missing from a blocking partition's ISR
   const metadata::TopicImage* topic = nullptr;
   metadata::TopicSettings settings;
   image.for_each_partition_of(
@@ -45,12 +60,17 @@ void check_broker_restart(const metadata::Image& image, BrokerId broker,
         const size_t factor = partition.replication_factor();
         const int32_t min_isr = metadata::effective_min_in_sync(settings, factor);
         if (std::ssize(remaining) >= min_isr) return;
+        if (is_better_without_leader(partition, *image.broker(broker), min_isr, others)) return;
         const int32_t required = std::min(min_isr, static_cast<int32_t>(factor) - 1);
         if (std::ssize(remaining) >= required) {
           ++unavoidable;
           return;
         }
         answer.set_blocking_partitions(answer.blocking_partitions() + 1);
+        for (const BrokerId replica : partition.replicas) {
+          if (!others.contains(replica) || partition.is_in_sync(replica)) continue;
+          if (image.broker(replica)->is_demoted(partition)) demoted.insert(replica.value());
+        }
         if (answer.partitions_size() == kMaxBlockingPartitionsListed) return;
         proto::BlockingPartition& blocking = *answer.add_partitions();
         blocking.set_topic(topic->name);
@@ -63,6 +83,11 @@ void check_broker_restart(const metadata::Image& image, BrokerId broker,
                                     " partition(s) would fall below min.insync.replicas without "
                                     "broker ",
                                     broker.value()));
+  }
+  if (!demoted.empty()) {
+    answer.add_reasons(absl::StrCat("broker ", absl::StrJoin(demoted, ", "),
+                                    " is demoted: repair or restart it first, or let it rejoin "
+                                    "with broker.demotion.enable=false"));
   }
   if (unavoidable > 0) {
     answer.add_warnings(absl::StrCat(

@@ -37,6 +37,29 @@ TEST(MayRestart, PartitionsWithoutASpareReplicaWarnOnceTheirPeersAreInSync) {
   EXPECT_EQ(broker_verdict(cluster, 1).partitions(0).topic(), "tight");
 }
 
+TEST(MayRestart, ADemotedBrokerMayRestartAndTheOthersWaitForIt) {
+  Cluster cluster;
+  cluster.finalize();
+  for (const int32_t broker : {1, 2, 3}) cluster.start(broker);
+  cluster.create("t", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+  cluster.demote(1);
+  EXPECT_EQ(broker_verdict(cluster, 1).ByteSizeLong(), 0u);
+  ASSERT_EQ(broker_verdict(cluster, 2).reasons_size(), 2);
+  EXPECT_TRUE(broker_verdict(cluster, 2).reasons(1).starts_with("broker 1 is demoted"));
+}
+
+TEST(MayRestart, ALeaderThatIsCutOffMayRestartIfItsFollowersCanTakeOver) {
+  Cluster cluster;
+  cluster.finalize();
+  for (const int32_t broker : {1, 2, 3}) cluster.start(broker);
+  cluster.create("t", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+  cluster.propose("t", 0, brokers({1}));
+  EXPECT_EQ(broker_verdict(cluster, 1).blocking_partitions(), 1);
+  cluster.set_sickness(1, metadata::Sickness{.cause = metadata::SicknessCause::kCutOff});
+  EXPECT_EQ(broker_verdict(cluster, 1).blocking_partitions(), 0);
+  EXPECT_EQ(broker_verdict(cluster, 1, /*silent=*/3).blocking_partitions(), 1);
+}
+
 TEST(MayRestart, AControllerWaitsForAMajorityThatIsCaughtUp) {
   raft::Status quorum;
   quorum.leader = ControllerId{1};

@@ -84,7 +84,17 @@ class RecordDescriber {
     if (change.has_decommission()) {
       add(change.decommission().active() ? "decommission_started" : "decommission_cancelled");
     }
+    if (change.has_sickness()) describe(change.sickness());
     for (proto::Event& event : events_) event.set_broker(change.id());
+  }
+
+  void describe(const proto::Sickness& sickness) {
+    const char* type = sickness.demoted() ? "broker_demoted" : "broker_sick";
+    const Uuid directory = metadata::uuid_of(sickness.directory());
+    add(sickness.ended() ? "broker_restored" : type,
+        absl::StrCat(metadata::name_of(metadata::sickness_of(sickness).cause), ": ",
+                     sickness.evidence(),
+                     directory.is_none() ? "" : " (log directory " + directory.text() + ")"));
   }
 
   void describe(const proto::PartitionChange& change) {
@@ -145,6 +155,7 @@ const std::set<std::string>& event_types() {
         "isr_changed",      "leader_changed",         "leader_lost",          "partition_created",
         "quota_changed",    "replicas_changed",       "topic_created",        "topic_deleted",
         "topic_purged",     "topic_undeleted",        "unclean_election",     kControllerElected};
+    types.insert({"broker_demoted", "broker_restored", "broker_sick"});
     for (int i = 0; i < Record::descriptor()->field_count(); ++i) {
       const google::protobuf::FieldDescriptor& kind = *Record::descriptor()->field(i);
       if (kind.number() == Record::kTenureFieldNumber) continue;  // shown as kControllerElected

@@ -32,6 +32,15 @@ void show_cluster(const ClusterFacts& cluster, Exposition& into) {
              cluster.deleted_topics);
   into.gauge("barnabas_metadata_index", "Last applied entry of the metadata log",
              cluster.metadata_index);
+  for (const auto& [id, health] : cluster.health) {
+    const Labels labels = {{"broker", std::to_string(id.value())}};
+    into.gauge("barnabas_broker_sick",
+               "1: the broker or one of its log directories is slow, full, cut off or flapping",
+               health.is_sick, labels);
+    into.gauge("barnabas_broker_demoted",
+               "1: the controller has demoted the broker or one of its log directories",
+               health.is_demoted, labels);
+  }
 }
 
 void show_moves(const proto::ListReassignmentsAnswer& moves, Exposition& into) {
@@ -76,6 +85,7 @@ ClusterFacts collect_cluster_facts(const metadata::Image& image) {
   }
   for (const auto& [id, broker] : image.brokers()) {
     ++(broker.fenced ? out.brokers_fenced : out.brokers_alive);
+    out.health[id] = {!broker.sickness.empty(), broker.has_demotion()};
   }
   return out;
 }

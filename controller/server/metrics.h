@@ -28,6 +28,11 @@ struct ClusterFacts {
   bool recovery_pending = false;
   int64_t waiting_elections = 0;
   int64_t deleted_topics = 0;  // in the trash
+  struct Health {
+    bool is_sick = false;
+    bool is_demoted = false;
+  };
+  std::map<BrokerId, Health> health = {};
 };
 
 // Scans the whole image. Call it with a copy, off the controller's loop.

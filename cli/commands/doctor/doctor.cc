@@ -36,6 +36,7 @@
 #include "client/health/damage.h"
 #include "client/health/elections.h"
 #include "client/health/health.h"
+#include "client/health/sickness.h"
 #include "client/kafka_admin/wire_cluster.h"
 #include "common/transport.h"
 #include "kafka/api_table.h"
@@ -240,7 +241,7 @@ class Doctor {
                  absl::StrCat(unreachable, " of ", counted(std::ssize(view.nodes), "node", "nodes"),
                               " cannot be reached from here at their advertised addresses"));
     }
-    if (!works || view.nodes.empty()) {
+    if (!works || view.nodes.empty() || are_writes_stopped_) {
       return end(code(ExitCode::kPrecondition), "reachable, but not able to work");
     }
     if (!intact) return end(code(ExitCode::kPrecondition), "some records are damaged");
@@ -402,6 +403,10 @@ class Doctor {
     if (waiting.has_value()) report_.fail("elections", "", *waiting);
     const std::vector<Advice> damage = client::advise_damage(cluster);
     for (const Advice& advice : damage) report_.fail("damage", "", advice);
+    for (const auto& [advice, stops_writes] : client::advise_sickness(cluster)) {
+      stops_writes ? report_.fail("health", "", advice) : report_.warn("health", advice);
+      are_writes_stopped_ |= stops_writes;
+    }
     examine_nodes_and_topics(admin, cluster);
     return damage.empty() && !waiting.has_value() && !imports.has_value();
   }
@@ -429,6 +434,7 @@ class Doctor {
   Endpoint given_;
   std::vector<std::string> controllers_;
   ShadowedLines shadowed_;
+  bool are_writes_stopped_ = false;  // by a sick broker
   std::map<int32_t, client::BrokerAccess> access_;
 };
 

@@ -19,6 +19,7 @@ namespace {
 constexpr Milliseconds kLook{50};
 constexpr Milliseconds kStill{500};  // without progress: see what does not move
 constexpr Milliseconds kWord{2000};
+constexpr Milliseconds kDroppedFollowers{5000};
 constexpr Milliseconds kLateHeartbeat{3000};  // the controller counts a late broker as missing
 
 // A reason why a node cannot be stopped yet.
@@ -30,6 +31,7 @@ struct Stuck {
 struct Look {
   int32_t leaders = -1;    // -1: no such broker
   std::set<int32_t> able;  // brokers that may become leaders
+  std::set<int32_t> demoted;
 };
 
 Result<Look> look(AdminClient& client, int32_t node, const std::string& tried) {
@@ -39,6 +41,7 @@ Result<Look> look(AdminClient& client, int32_t node, const std::string& tried) {
   for (const proto::BrokerView& broker : answer.value().brokers()) {
     if (broker.id() == node) found.leaders = broker.leaders();
     if (broker.state() == "running" && !broker.draining()) found.able.insert(broker.id());
+    if (broker.health().demoted()) found.demoted.insert(broker.id());
   }
   return found;
 }
@@ -48,6 +51,7 @@ std::string reason_of(const proto::PartitionView& partition, const Look& cluster
   if (partition.replicas_size() == 1) return "this is its only replica";
   std::vector<int32_t> behind;
   std::vector<int32_t> unable;  // in sync, but stopped or drained themselves
+  std::vector<int32_t> demoted;
   for (const int32_t replica : partition.replicas()) {
     if (replica == node) continue;
     const auto& in_sync = partition.in_sync();
@@ -55,6 +59,8 @@ std::string reason_of(const proto::PartitionView& partition, const Look& cluster
       behind.push_back(replica);
     } else if (cluster.able.count(replica) == 0) {
       unable.push_back(replica);
+    } else if (cluster.demoted.contains(replica)) {
+      demoted.push_back(replica);
     } else {
       return "";
     }
@@ -64,6 +70,10 @@ std::string reason_of(const proto::PartitionView& partition, const Look& cluster
   if (!unable.empty()) {
     absl::StrAppend(&out, out.empty() ? "" : "; ", "draining or not running: broker ",
                     absl::StrJoin(unable, ", "));
+  }
+  if (!demoted.empty()) {
+    absl::StrAppend(&out, out.empty() ? "" : "; ", "demoted: broker ",
+                    absl::StrJoin(demoted, ", "));
   }
   return out;
 }
@@ -251,7 +261,10 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
       if (needs.value().empty()) {
         return confirm_drained(client, output, options, patience, start + timeout);
       }
-      if (late || now - moved >= kStill) return end_needed(output, options, needs.value());
+      // A demoted broker leaves an ISR once the followers that it had dropped have caught up.
+      const Milliseconds still =
+          seen.value().demoted.contains(options.node) ? kDroppedFollowers : kStill;
+      if (late || now - moved >= still) return end_needed(output, options, needs.value());
     } else if (late || now - moved >= kStill) {
       auto stays = what_stays(client, options.node, seen.value(), tried);
       if (!stays.ok()) return output.fail(stays.problem());

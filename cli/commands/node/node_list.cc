@@ -11,6 +11,15 @@
 #include "client/text/message_json.h"
 
 namespace barnabas::cli {
+namespace {
+
+const char* node_note(const proto::BrokerView& broker) {
+  if (broker.decommissioning()) return "decommissioning";
+  if (broker.has_health()) return broker.health().demoted() ? "demoted" : "sick";
+  return broker.draining() ? "draining" : "";
+}
+
+}  // namespace
 
 int node_list(AdminClient& client, const Output& output) {
   auto answer = client.describe_cluster("list nodes");
@@ -50,7 +59,7 @@ int node_list(AdminClient& client, const Output& output) {
          output.wide() ? absl::StrCat(broker.epoch()) : "",
          output.wide() ? absl::StrCat(broker.metadata_index()) : "",
          broker.since_heartbeat_ms() < 0 ? "-" : text_of(Milliseconds(broker.since_heartbeat_ms())),
-         broker.decommissioning() ? "decommissioning" : (broker.draining() ? "draining" : "")});
+         node_note(broker)});
   }
   output.print(table);
   return 0;

@@ -20,6 +20,7 @@ import { notice, stateBadge } from "./widgets.js";
  * @property {Int64} disk_total_bytes
  * @property {boolean} draining
  * @property {boolean} [decommissioning]
+ * @property {{demoted: boolean}} [health] only if the broker or a log directory is sick
  */
 /**
  * @typedef {object} Cluster
@@ -143,6 +144,7 @@ export function verdictBanner({ verdict, reasons, warnings = [], quorum, cluster
 /** @param {Broker} broker */
 export function brokerState(broker) {
   if (broker.state !== "running") return stateBadge(broker.state);
+  if (broker.health) return stateBadge(broker.health.demoted ? "demoted" : "sick");
   return stateBadge(
     broker.decommissioning ? "decommissioning" : broker.draining ? "drained" : "running",
   );
