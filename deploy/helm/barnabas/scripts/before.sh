@@ -38,6 +38,14 @@ has_failed_rollout() {
   jq -e "map(select(.ready | not) | IN(.revision; ${revisions}[])) | any and all" <<<"$pods" >/dev/null
 }
 
+# A rollout begins with the highest broker, and goes on only once that one is back in every ISR.
+is_fit_for_rollout() {
+  barnabas status && return
+  { barnabas status --format json || true; } | jq -e '(.cluster.brokers // [] | max_by(.id)) as $first |
+    $first.health.demoted and all(.reasons[];
+      test("^(the disk of )?broker \($first.id) ") or endswith("a replica that is not in sync"))' >/dev/null
+}
+
 check_settings
 check_volumes
 pods=$(of_nodes pods | jq -c 'map(select(.metadata.deletionTimestamp == null) | {
@@ -68,7 +76,7 @@ if jq -e 'all(.ready)' <<<"$pods" >/dev/null; then
 fi
 # Kubernetes would restart a further pod even while another one is down.
 if [[ $(wanted .upgrade.force) != true ]] && ! { [[ ${1-} == rollback ]] && has_failed_rollout; }; then
-  within 30 barnabas status || die "the cluster is not healthy. Repair it, or upgrade with upgrade.force=true"
+  within 30 is_fit_for_rollout || die "the cluster is not healthy. Repair it, or upgrade with upgrade.force=true"
 fi
 replicas=$(get "$apps/statefulsets/$RELEASE-broker" | jq '.spec.replicas // 0')
 if ((replicas > brokers || recorded > brokers)); then remove_extra_brokers; fi
