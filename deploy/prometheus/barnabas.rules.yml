@@ -93,8 +93,30 @@ groups:
           runbook: docs/guide/runbooks.md#a-disk-is-slow
           summary: "a sync on {{ $labels.instance }} takes up to {{ $value }} s"
           description: >-
-            acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
-            iostat -x, and the IOPS limit of the volume.
+            acks=all waits for this disk unless it is demoted. Check the device with iostat -x, and
+            the IOPS limit of the volume.
+
+      - alert: BrokerDemoted
+        # A relapsing broker is healthy in between.
+        expr: max by (broker) (max_over_time(barnabas_broker_demoted[2m])) > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/guide/runbooks.md#a-broker-is-demoted-or-sick
+          summary: "broker {{ $labels.broker }} or one of its log directories is demoted"
+          description: >-
+            Writes go on with one replica less. barnabas status shows the cause and the evidence.
+
+      - alert: BrokerSick
+        expr: max by (broker) (barnabas_broker_sick - barnabas_broker_demoted) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          runbook: docs/guide/runbooks.md#a-broker-is-demoted-or-sick
+          summary: "broker {{ $labels.broker }} is sick, and the controller has not demoted it"
+          description: >-
+            acks=all may be slow or stopped. barnabas status shows the cause, and barnabas node drain
+            demotes the broker.
 
       - alert: RecordsDamaged
         expr: barnabas_damaged_ranges > 0

@@ -216,7 +216,8 @@ class Metrics(Watched):
         rules = yaml.safe_load(read("deploy", "prometheus", "barnabas.rules.yml"))["groups"][0]["rules"]
         alerts = [rule["alert"] for rule in rules]
         self.assertEqual(sorted(alerts), [
-            "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
+            "AuditLogFailing", "AuthorizerMissing", "BrokerDemoted", "BrokerSick",
+            "CertificateExpiring", "CertificateReloadFailing",
             "ClientTableFull", "ClientTelemetryLost",
             "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupDoesNotCommit", "GroupMembersTooSlow", "GroupRebalanceStuck",

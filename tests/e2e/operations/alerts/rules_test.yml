@@ -244,8 +244,45 @@ tests:
               runbook: docs/guide/runbooks.md#a-disk-is-slow
               summary: "a sync on slow takes up to 0.6 s"
               description: >-
-                acks=all waits for this disk, and its replicas may leave the ISR. Check the device with
-                iostat -x, and the IOPS limit of the volume.
+                acks=all waits for this disk unless it is demoted. Check the device with iostat -x, and
+                the IOPS limit of the volume.
+
+  - name: broker 1 keeps relapsing, 2 is only reported, and 3 is demoted once
+    interval: 1m
+    input_series:
+      - series: barnabas_broker_sick{instance="c1",broker="1"}
+        values: 1 0 1 0 1 0 1 0
+      - series: barnabas_broker_demoted{instance="c1",broker="1"}
+        values: 1 0 1 0 1 0 1 0
+      - series: barnabas_broker_sick{instance="c1",broker="2"}
+        values: 1x7
+      - series: barnabas_broker_demoted{instance="c1",broker="2"}
+        values: 0x7
+      - series: barnabas_broker_sick{instance="c1",broker="3"}
+        values: 0 0 1 0x4
+      - series: barnabas_broker_demoted{instance="c1",broker="3"}
+        values: 0 0 1 0x4
+    alert_rule_test:
+      - { eval_time: 2m, alertname: BrokerDemoted, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: BrokerDemoted
+        exp_alerts:
+          - exp_labels: { severity: warning, broker: "1" }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#a-broker-is-demoted-or-sick
+              summary: "broker 1 or one of its log directories is demoted"
+              description: >-
+                Writes go on with one replica less. barnabas status shows the cause and the evidence.
+      - eval_time: 5m
+        alertname: BrokerSick
+        exp_alerts:
+          - exp_labels: { severity: critical, broker: "2" }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#a-broker-is-demoted-or-sick
+              summary: "broker 2 is sick, and the controller has not demoted it"
+              description: >-
+                acks=all may be slow or stopped. barnabas status shows the cause, and barnabas node drain
+                demotes the broker.
 
   - name: one broker repairs its damage, one cannot
     interval: 1m
