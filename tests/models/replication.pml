@@ -11,11 +11,16 @@
    those that promised as eligible, elects from both; a new incarnation ends every leadership of the
    old one (S9) and stays in sync if it may be trusted (S10).
 
+   With DEMOTIONS, a leader may drop any follower, and the controller may demote any replica at any
+   time (S100, S101). The last leader that was demoted runs on: until it learns of that, it appends
+   and acknowledges the records that its old in-sync set has on disk.
+
    One step of the model is one atomic step of one process. Metadata reaches replicas in any order.
 
    Holds, at these bounds:
      -DRECORDS=1 -DEPOCHS=3 -DCRASHES=3
      -DRECORDS=2 -DEPOCHS=3 -DCRASHES=1
+     -DRECORDS=1 -DEPOCHS=3 -DCRASHES=1 -DDEMOTIONS=1
 
    Must fail, each rule taken away by its define, at the first bounds:
      ACK_BEFORE_FSYNC   the high watermark counts log ends, not durable ends
@@ -24,7 +29,9 @@
      JOIN_BEFORE_EPOCH  a replica is admitted without having reached the start of the epoch (S14)
      TRUNCATE_TO_HW     followers cut to the high watermark that they know
      THIN_ISR           the high watermark moves below MIN_ISR (S19)
-     SAME_EPOCH         a leader that comes back goes on in its epoch (S9)                       */
+     SAME_EPOCH         a leader that comes back goes on in its epoch (S9)
+     SPARE_ANY          a demoted replica always leaves the set (S100)   -DCRASHES=1 -DDEMOTIONS=1
+     ANY_HEIR           a demoted leader gives way to any replica (S101) -DCRASHES=1 -DDEMOTIONS=1 */
 
 #ifndef RECORDS
 #define RECORDS 2
@@ -34,6 +41,9 @@
 #endif
 #ifndef CRASHES
 #define CRASHES 3
+#endif
+#ifndef DEMOTIONS
+#define DEMOTIONS 0
 #endif
 #define REPLICAS 3
 #define MIN_ISR 2
@@ -70,6 +80,10 @@ byte sent_epoch[REPLICAS];
 byte sent_end[REPLICAS];
 byte sent_record[REPLICAS];  /* the one before the end */
 
+/* A leader that was demoted and does not know it yet, and its in-sync set. */
+byte deposed = NOBODY;
+byte deposed_set = 0;
+
 /* The ghost: what was acknowledged. */
 byte acked[RECORDS];
 byte acks = 0;
@@ -101,6 +115,20 @@ byte i, j, n;
   (sent_epoch[r] == epoch && \
    (sent_end[r] == 0 || \
     (sent_end[r] <= end[leader] && LOG(leader, sent_end[r] - 1) == sent_record[r])))
+#endif
+
+#define OTHERS(set, r) ((set) & up & ~BIT(r))
+
+#ifdef SPARE_ANY
+#define SPARES(r) true
+#else
+#define SPARES(r) (SIZE(OTHERS(in_sync, r)) >= MIN_ISR)
+#endif
+
+#ifdef ANY_HEIR
+#define HEIRS 7
+#else
+#define HEIRS eligible
 #endif
 
 #define LEADS(r) (leader == (r) && HAS(up, r) && knows[r] == epoch)
@@ -167,8 +195,13 @@ inline drop_report(r) {
   sent_record[r] = 0
 }
 
+inline resign(r) {
+  if :: deposed == r -> deposed = NOBODY; deposed_set = 0 :: else fi
+}
+
 inline learn(r) {
   HAS(up, r) && knows[r] != epoch && leader != NOBODY ->
+  resign(r);
   knows[r] = epoch;
   drop_report(r);
   if
@@ -294,6 +327,7 @@ inline admit(r) {
 inline crash(r) {
   HAS(up, r) && crashes < CRASHES ->
   crashes++;
+  resign(r);
   up = up & ~BIT(r);
   n = durable[r];
   do
@@ -341,6 +375,59 @@ inline register(r) {
 #endif
 }
 
+/* A leader drops a follower that runs. */
+inline drop(r) {
+  leader != NOBODY && leader != r && LEADS(leader) && HAS(in_sync & up, r) ->
+  in_sync = in_sync & ~BIT(r);
+  if :: SIZE(in_sync) < MIN_ISR -> eligible = eligible | BIT(r) :: else fi
+}
+
+inline depose(r) {
+  deposed = (knows[r] == epoch -> r : NOBODY);
+  deposed_set = (knows[r] == epoch -> in_sync : 0);
+  epoch++
+}
+
+/* A demoted leader hands over to a member. */
+inline hand_over(r) {
+  leader == r && HAS(up, r) && epoch < EPOCHS && OTHERS(in_sync, r) != 0 ->
+  depose(r);
+  elect_from(OTHERS(in_sync, r))
+}
+
+/* S101: it has dropped its followers, and gives way to an eligible one. */
+inline give_way(r) {
+  leader == r && HAS(up, r) && epoch < EPOCHS && SIZE(in_sync) < MIN_ISR &&
+      OTHERS(HEIRS, r) != 0 ->
+  depose(r);
+  elect_from(OTHERS(HEIRS, r));
+  in_sync = in_sync | BIT(leader);
+  eligible = (SIZE(in_sync) >= MIN_ISR -> 0 : eligible & ~BIT(leader))
+}
+
+/* S100: a demoted follower leaves the in-sync set, and does not become eligible. */
+inline spare(r) {
+  leader != NOBODY && leader != r && HAS(in_sync, r) && SPARES(r) ->
+  in_sync = in_sync & ~BIT(r);
+  assert(SIZE(in_sync) >= MIN_ISR)
+}
+
+inline append_deposed(r) {
+  deposed == r && end[r] < RECORDS ->
+  LOG(r, end[r]) = knows[r];
+  end[r]++
+}
+
+#define KEEPS(m, r) (!HAS(deposed_set, m) || (durable[m] > acks && LOG(m, acks) == LOG(r, acks)))
+
+inline acknowledge_deposed(r) {
+  deposed == r && SIZE(deposed_set) >= MIN_ISR && acks < end[r] &&
+      KEEPS(0, r) && KEEPS(1, r) && KEEPS(2, r) ->
+  acked[acks] = LOG(r, acks);
+  acks++;
+  if :: leader != NOBODY && LEADS(leader) -> check_holds(leader) :: else fi
+}
+
 inline each(r) {
   if
   :: atomic { append(r) }
@@ -354,6 +441,14 @@ inline each(r) {
   :: atomic { crash(r) }
   :: atomic { fence(r) }
   :: atomic { register(r) }
+#if DEMOTIONS
+  :: atomic { drop(r) }
+  :: atomic { hand_over(r) }
+  :: atomic { give_way(r) }
+  :: atomic { spare(r) }
+  :: atomic { append_deposed(r) }
+  :: atomic { acknowledge_deposed(r) }
+#endif
   fi
 }
 
