@@ -61,7 +61,9 @@ struct ClusterOptions {
   // Of all brokers; node, addresses and directory are filled in. Controllers get its authorizer
   // too.
   broker::BrokerConfig broker;
-  controller::Brokers::Options liveness;
+  // Short proofs, so that demoted brokers return while the faults go on.
+  controller::Brokers::Options liveness{
+      .liveness = {}, .health = {std::chrono::seconds(2), std::chrono::seconds(8)}};
   controller::Limits limits;
   std::map<std::string, std::string> broker_defaults = {{"default.replication.factor", "3"},
                                                         {"min.insync.replicas", "2"}};

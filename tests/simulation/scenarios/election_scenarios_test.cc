@@ -23,6 +23,8 @@ class ElectionScenario : public ScenarioTest {
     options.workload.min_in_sync = min_in_sync;
     options.workload.churn = false;
     options.cluster.broker.journal_bytes = 0;
+    // A member that is cut off must stay in the ISR.
+    options.cluster.broker_defaults["broker.demotion.enable"] = "false";
     set_up(options);
     ASSERT_TRUE(more_is_acknowledged(seconds(10))) << run_->report();
     ASSERT_TRUE(more_is_acknowledged(seconds(10))) << run_->report();

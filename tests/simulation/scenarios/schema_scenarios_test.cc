@@ -32,6 +32,8 @@ class SchemaScenario : public ScenarioTest {
     options.cluster.broker.registry.listener = Endpoint();
     options.cluster.schemas_on_all_brokers = true;
     options.has_schema_work = false;
+    // A broker that is cut from the leader of _schemas must stay so.
+    options.cluster.broker_defaults["broker.demotion.enable"] = "false";
     set_up(std::move(options));
     client_ = std::make_unique<RegistryClient>(cluster(), "client");
     calls_ = std::make_unique<AdminCalls>(cluster(), cluster().fork("operator"), run_->findings());

@@ -112,6 +112,10 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
   const bool moved_to_leader = before.leader != kNoBroker && before.is_moving() &&
                                before.has_replica(partition.leader) &&
                                !partition.has_replica(before.leader);
+  // A demoted leader leaves in the change that confirms one healthy member and admits a second.
+  const metadata::BrokerImage* const old_leader = image.broker(before.leader);
+  const bool was_spared =
+      !before.unconfirmed.empty() && old_leader != nullptr && old_leader->is_demoted(partition);
   if (partition.lineage != before.lineage) {
     ++unclean_elections_;
     // Whoever was chosen uncleanly a moment ago may turn out to be damaged.
@@ -121,7 +125,7 @@ void MetadataHistory::partition(const metadata::Image& image, const std::string&
   } else if (partition.leader != before.leader && partition.leader != kNoBroker &&
              partition.partition_epoch == before.partition_epoch.next() &&
              !before.is_in_sync(partition.leader) && !partition.is_in_sync(before.leader) &&
-             !moved_to_leader) {
+             !moved_to_leader && !was_spared) {
     // One step only: what lies between two looks that are further apart is not known. And a leader
     // that stays in the set vouches for whom it lets in, also for one that leads in its place.
     ++eligible_elections_;
