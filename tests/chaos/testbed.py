@@ -401,11 +401,20 @@ class Testbed(harness.Barnabas):
                     and len(status["cluster"]["brokers"]) == len(self.of("broker")) and not self.second_copies()
                     and all(int(voter["lag"]) == 0 for voter in voters) and all(map(self.serves, self.nodes)))
 
+        def proof_seconds() -> float:
+            """A sick broker returns only after this much time in good health."""
+            brokers = (status.get("cluster") or {}).get("brokers", [])
+            return max((int(finding["proof_ms"]) / 1000 for broker in brokers
+                        for finding in broker.get("health", {}).get("findings", [])), default=0)
+
+        def settled() -> bool:
+            return not all(node.child for node in self.nodes) or healthy()
+
         self.start_nodes(self.nodes)
         # A node that exits is reported, and started once more, so that the run can go on.
         for _ in range(2):
-            if not self.poll_until(lambda: not all(node.child for node in self.nodes) or healthy(),
-                                   RECOVERY_SECONDS, every=0.2):
+            if not (self.poll_until(settled, RECOVERY_SECONDS, every=0.2)
+                    or self.poll_until(settled, proof_seconds(), every=0.2)):
                 break
             if all(node.child for node in self.nodes):
                 return
