@@ -70,6 +70,8 @@ enum class Level : int32_t {
   // A mirror records its first copy and its promotion, reports by topic, watches the source of
   // promoted topics, and follows the ACLs after a reversal.
   kGradualMigration = 10,
+  // Brokers report their health, and the controller demotes a sick broker or log directory.
+  kDemotions = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);
