@@ -36,12 +36,15 @@ class Clients:
         partitions = workload.guarantee.partitions if workload.guarantee else 0
         words = [self.bed.history, self.bed.bootstrap, workload.name, partitions, rate]
         with open(self.log_path(workload.name), "ab") as output:
-            self.running[workload.name] = child = subprocess.Popen(
+            self.running[workload.name] = subprocess.Popen(
                 [*DIES_WITH_SUITE, *program, *map(str, words)], stdin=subprocess.PIPE, stdout=output, stderr=output,
                 env={**os.environ, "BARNABAS_BIN": self.bed.bin}, start_new_session=True)
-        # Linux may give each session an equal share of the processors, and then the many clients starve the brokers.
-        with contextlib.suppress(OSError):
-            Path(f"/proc/{child.pid}/autogroup").write_text(str(CLIENT_NICENESS), encoding="ascii")
+
+    def lower_priority(self, workload: Workload) -> None:
+        """Linux may give each session an equal share of the processors, so the many clients starve the brokers."""
+        if child := self.running.get(workload.name):
+            with contextlib.suppress(OSError):
+                Path(f"/proc/{child.pid}/autogroup").write_text(str(CLIENT_NICENESS), encoding="ascii")
 
     def note_exits(self) -> None:
         for name, child in list(self.running.items()):
@@ -72,6 +75,14 @@ class Clients:
 
     def stalled(self, since: int, writes_only: bool = False) -> list[str]:
         """The workloads without such a success, or else the missing events."""
+        names = self.stalled_topics(since, writes_only)
+        wanted = {kind for name in self.running for kind in PROGRESS_EVENTS.get(name, [])}
+        if names or writes_only or not wanted:
+            return names
+        events = history.History(self.bed.history).all_events
+        return sorted(wanted - {event["kind"] for event in events if event["time"] > since})
+
+    def stalled_topics(self, since: int, writes_only: bool = False) -> list[str]:
         self.follow_history()
         names = []
         for topic, guarantee in self.bed.topics.items():
@@ -80,11 +91,7 @@ class Clients:
             if topic in self.running and any(self.latest.get((topic, kind, partition), 0) <= since
                                              for kind in kinds for partition in range(guarantee.partitions)):
                 names.append(topic)
-        wanted = {kind for name in self.running for kind in PROGRESS_EVENTS.get(name, [])}
-        if names or writes_only or not wanted:
-            return names
-        events = history.History(self.bed.history).all_events
-        return sorted(wanted - {event["kind"] for event in events if event["time"] > since})
+        return names
 
     def idle_successors(self) -> list[str]:
         """The hung clients whose successors have read nothing yet."""

@@ -2,6 +2,7 @@
 
 import contextlib
 import dataclasses
+import os
 import random
 import time
 from pathlib import Path
@@ -23,6 +24,7 @@ from workloads import Workload
 TOPIC_CONFIGS = {"min.insync.replicas": "2", "segment.bytes": str(1 << 20), "file.delete.delay.ms": "1000"}
 IDLE_READ_SECONDS = 30
 STUCK_SECONDS = 5
+MAX_CROWDING = 6
 DISK_BASE_BYTES = 1 << 30
 DISK_BYTES_PER_RECORD = 600
 
@@ -157,7 +159,7 @@ class Runner:
         except Stuck as stuck:
             raise CannotRun(": ".join(stuck.args)) from None
         self.say("starting the workloads: " + ", ".join(workload.name for workload in self.workloads))
-        # A JVM needs ten seconds of CPU to start, which it does not get beside the other clients on two cores.
+        # A JVM needs seconds of CPU to start, so each starts before the other clients, and at full priority.
         for workload in sorted(self.workloads, key=lambda one: one.program is None):
             if workload.guarantee:
                 configs = TOPIC_CONFIGS | workload.topic_configs | self.plan.topic_configs
@@ -175,6 +177,7 @@ class Runner:
             self.clients.start(workload, self.plan.rate)
             if workload.program:
                 self.wait_for_first_progress()
+            self.clients.lower_priority(workload)
         self.wait_for_first_progress()
         for topic in final_state.INTERNAL_TOPICS:  # so that they are compacted; some workloads create none
             bed.barnabas("config", "set", "--topic", topic, "segment.ms=10000", check=False)
@@ -183,9 +186,13 @@ class Runner:
             self.mirror.begin()
 
     def wait_for_first_progress(self) -> None:
-        if not self.bed.poll_until(lambda: self.clients.progressed(0), RECOVERY_SECONDS, every=0.2):
-            raise CannotRun("the workloads made no progress before the first fault: "
-                            + ", ".join(self.clients.stalled(0)))
+        """A client's start is CPU work, so the limit grows with the number of tasks that share each processor."""
+        began = time.monotonic()
+        while not self.bed.poll_until(lambda: self.clients.progressed(0), 1, every=0.2):
+            crowding = os.getloadavg()[0] / len(os.sched_getaffinity(0))
+            if time.monotonic() > began + RECOVERY_SECONDS * min(max(crowding, 1), MAX_CROWDING):
+                raise CannotRun("the workloads made no progress before the first fault: "
+                                + ", ".join(self.clients.stalled(0)))
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed
