@@ -101,6 +101,14 @@ void SimNetwork::break_links(const std::string& a, const std::string& b) {
   }
 }
 
+void SimNetwork::delay_frames(const std::string& from, const std::string& to, Duration delay) {
+  if (delay == Duration(0)) {
+    delays_.erase({from, to});
+  } else {
+    delays_[{from, to}] = delay;
+  }
+}
+
 void SimNetwork::break_connection(const ConnectionPtr& connection) {
   for (int side : {0, 1}) {
     connection->sides[side].wire.clear();
@@ -196,6 +204,10 @@ void SimNetwork::open(const ConnectionPtr& connection) {
 Instant SimNetwork::arrival(const SimConnection& connection, int from) {
   const SimConnection::Side& side = connection.sides[from];
   Instant arrival = simulation_.now() + draw_latency();
+  if (!delays_.empty()) {
+    const auto delay = delays_.find({side.node, connection.sides[1 - from].node});
+    if (delay != delays_.end()) arrival += delay->second;
+  }
   if (!side.wire.empty()) arrival = std::max(arrival, side.wire.back().arrives);
   if (from == 1) arrival = std::max(arrival, connection.opens_at + Duration(1));
   return arrival;

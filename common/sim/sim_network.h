@@ -19,6 +19,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/random.h"
@@ -59,6 +60,8 @@ class SimNetwork final : private Simulation::NodeObserver {
   // Closes all links between the two nodes, as a middlebox may. Both sides get kPeer, and frames in
   // flight are lost.
   void break_links(const std::string& a, const std::string& b);
+  // From now on, each frame from `from` to `to` takes `delay` longer. Zero ends that.
+  void delay_frames(const std::string& from, const std::string& to, Duration delay);
   // Open links and those under way.
   size_t connections() const { return connections_.size(); }
   uint64_t frames_delivered() const { return frames_delivered_; }
@@ -120,6 +123,7 @@ class SimNetwork final : private Simulation::NodeObserver {
   std::map<Endpoint, Listener> listeners_;
   std::map<Endpoint, std::string> owners_;
   std::set<std::string> without_power_;
+  std::map<std::pair<std::string, std::string>, Duration> delays_;  // by sender and receiver
   std::map<uint64_t, ConnectionPtr> connections_;
   uint64_t last_connection_ = 0;
   uint16_t next_port_ = 20000;

@@ -99,6 +99,21 @@ TEST(SimNetwork, OneWayCutsStopThatWayOnly) {
   EXPECT_EQ(world.client_sink.frames, std::vector<std::string>{"back"});
 }
 
+TEST(SimNetwork, ADelayHoldsBackOneDirectionAndKeepsItsOrder) {
+  NetworkWorld world;
+  world.connect();
+  world.network.delay_frames("client", "server", seconds(1));
+  world.link->send({Buffer::copy("late")});
+  world.server_link->send({Buffer::copy("back")});
+  world.network.delay_frames("client", "server", Duration(0));
+  world.link->send({Buffer::copy("behind")});
+  world.run(milliseconds(900));
+  EXPECT_TRUE(world.server_sink.frames.empty());
+  EXPECT_EQ(world.client_sink.frames, std::vector<std::string>{"back"});
+  world.run(milliseconds(200));
+  EXPECT_EQ(world.server_sink.frames, (std::vector<std::string>{"late", "behind"}));
+}
+
 TEST(SimNetwork, RemembersItsLongestQueues) {
   NetworkWorld world;
   world.connect();
