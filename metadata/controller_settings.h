@@ -18,6 +18,10 @@ struct ControllerSettings {
           "Time without a heartbeat after which a broker is fenced. A process that exits is "
           "detected at once.",
           .min = 1000, .max = 3'600'000, .kafka_min = kAnyNumber, .described = Described::kAsInt);
+  SETTING(Duration, max_health_proof, "broker.demotion.max.proof.ms", kLong, "300000",
+          "The longest time that a demoted broker must stay healthy before it returns. That time "
+          "doubles with each relapse.",
+          .min = 1000, .max = 86'400'000);
   SETTING(Duration, quorum_heartbeat, "controller.quorum.heartbeat.interval.ms", kLong, "200",
           "Interval between the active controller's Raft heartbeats.", .min = 1, .max = 3'600'000);
   SETTING(Duration, election_timeout_min, "controller.quorum.election.timeout.ms", kLong, "800",

@@ -32,6 +32,7 @@ Options controller_options(const ControllerConfig& config, storage::DataDirector
   options.self = config.node;
   options.endpoints = config.voters;
   options.brokers.liveness.session_timeout = config.session_timeout;
+  options.brokers.health.max_proof = config.max_health_proof;
   options.limits.may_delete_topics = config.delete_topics;
   options.balance_leaders = config.balance_leaders;
   options.balance_delay = config.balance_delay;
