@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/feature_levels.h"
+#include "metadata/sickness.h"
 #include "tests/simulation/cluster/security.h"
 
 namespace barnabas::simulation {
@@ -176,6 +178,10 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   settings.max_level = options_.level;
   settings.secure = options_.secure;
   if (!options_.secure) settings.broker_defaults = options_.broker_defaults;
+  const auto level = static_cast<metadata::Level>(options_.level);
+  if (!options_.demotes && (options_.level == 0 || level >= metadata::Level::kDemotions)) {
+    settings.broker_defaults.emplace(metadata::DemotionSettings::enabled_row.name, "false");
+  }
   settings.authorizer = options_.secure ? secure_authorizer() : options_.broker.authorizer;
   settings.snapshot_after_bytes = options_.snapshot_after_bytes;
   machine.store->settle();

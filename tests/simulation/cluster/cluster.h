@@ -71,6 +71,7 @@ struct ClusterOptions {
   Duration clock_offset{0};
   bool secure = false;  // security.h
   bool relay = false;   // some admin requests go through brokers (admin_calls.h)
+  bool demotes = true;  // false: sick brokers are only reported
   int32_t level = 0;    // metadata.version; 0: the newest
   TierOptions tier;
   // With `broker.registry.listener`. Otherwise broker 3 only leads _schemas, and validates.

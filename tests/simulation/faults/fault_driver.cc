@@ -439,6 +439,10 @@ bool FaultDriver::strike(const PlannedFault& fault) {
     case Fault::kMissDirectory:
     case Fault::kReplaceDirectory:
       return strike_a_directory(fault, a_broker);
+    case Fault::kGrayLink:
+    case Fault::kGrayDisk:
+    case Fault::kFlap:
+      return strike_with_gray_fault(fault);
     case Fault::kLieAboutSyncs:
     case Fault::kOldImage:
     case Fault::kBitRot:

@@ -3,7 +3,7 @@
 // The atlas, that is, what the design promises to survive and no more:
 //   - any number of processes may be killed, paused or lose power at any time, also all at once:
 //     what was synced stays;
-//   - any part of the network may be cut for any time;
+//   - any part of the network may be cut or slow for any time;
 //   - a machine's clocks may be wrong by minutes, drift by 2 %, and its wall clock may jump;
 //   - where records expire by time, the clock of one broker, always the same, may be a year ahead;
 //   - a disk may be full for a while;
@@ -36,6 +36,7 @@
 #include <vector>
 
 #include "tests/simulation/faults/fault_plan.h"
+#include "tests/simulation/faults/gray_fault.h"
 #include "tests/simulation/faults/swarm.h"
 
 namespace barnabas::simulation {
@@ -75,6 +76,7 @@ class FaultDriver {
   std::string damaged_broker() const;
   void damage(uint64_t seed);
   void start_damaged_broker();
+  bool strike_with_gray_fault(const PlannedFault& fault);
   bool cut_for_some(const PlannedFault& fault);
   bool strikes_a_voter(const PlannedFault& fault) const;
   bool damage_voter(const PlannedFault& fault);
@@ -117,6 +119,7 @@ class FaultDriver {
   std::set<std::string> damaged_files_;        // without their directories
   std::set<std::string> without_power_;        // from some write on; the process may run still
   std::map<std::string, std::string> copies_;  // of machines, by the original's name
+  std::map<int, InjectedGrayFault> gray_;      // by number
   std::array<uint64_t, kFaultCount> counts_{};
   uint64_t voter_damages_ = 0;
   std::map<int, std::string> struck_;

@@ -89,6 +89,7 @@ void FaultDriver::heal() {
 
 void FaultDriver::repair() {
   healed_ = true;
+  for (auto& [number, fault] : gray_) fault.heal();
   cluster_.network().reachability().heal();
   while (!without_power_.empty()) end_of_power(*without_power_.begin());
   while (!copies_.empty()) end_copy(std::string(copies_.begin()->first));

@@ -25,7 +25,8 @@ struct PlannedFault {
   Duration length{0};
 };
 
-// Of the hectic phase, then of the calm one.
+// Of the hectic phase, then of the calm one, then the gray faults. Without other kinds of faults,
+// there are no gray ones either.
 std::vector<PlannedFault> plan_faults(const SwarmOptions& options);
 
 }  // namespace barnabas::simulation

@@ -235,6 +235,14 @@ void draw_directories(Random& random, SwarmOptions& out) {
   }
 }
 
+void draw_gray_faults(Random& random, SwarmOptions& out) {
+  if (!random.chance(30)) return;
+  for (const Fault kind : {Fault::kGrayLink, Fault::kGrayDisk, Fault::kFlap}) {
+    out.gray_faults.insert(out.gray_faults.end(), 1 + random.below(3), kind);
+  }
+  out.cluster.demotes = !random.chance(25);
+}
+
 std::string describe_tiering(const ClusterOptions& cluster) {
   const TierOptions& tiering = cluster.tier;
   if (!tiering.enabled) return "";
@@ -254,22 +262,52 @@ std::string describe_tiering(const ClusterOptions& cluster) {
 }  // namespace
 
 const char* to_string(Fault fault) {
-  constexpr const char* kNames[kFaultCount] = {
-      "kill-broker",       "kill-controller",  "kill-active",
-      "kill-all",          "power-broker",     "power-controller",
-      "power-all",         "stop-broker",      "wipe-broker",
-      "pause-broker",      "pause-controller", "isolate",
-      "cut-one-way",       "partition",        "break-links",
-      "slow-disk",         "hang-disk",        "fail-syncs",
-      "restart-loop",      "cut-pair",         "swizzle",
-      "thin-out",          "full-disk",        "torn-power",
-      "step-clock",        "wipe-controller",  "late-frames",
-      "bad-store",         "stop-active",      "cut-clients",
-      "cut-followers",     "damage-file",      "damage-and-crash-all",
-      "fail-directory",    "hang-directory",   "miss-directory",
-      "replace-directory", "lie-about-syncs",  "old-image",
-      "bit-rot",           "cut-tail",         "wipe-anything",
-      "copy-machine"};
+  constexpr const char* kNames[kFaultCount] = {"kill-broker",
+                                               "kill-controller",
+                                               "kill-active",
+                                               "kill-all",
+                                               "power-broker",
+                                               "power-controller",
+                                               "power-all",
+                                               "stop-broker",
+                                               "wipe-broker",
+                                               "pause-broker",
+                                               "pause-controller",
+                                               "isolate",
+                                               "cut-one-way",
+                                               "partition",
+                                               "break-links",
+                                               "slow-disk",
+                                               "hang-disk",
+                                               "fail-syncs",
+                                               "restart-loop",
+                                               "cut-pair",
+                                               "swizzle",
+                                               "thin-out",
+                                               "full-disk",
+                                               "torn-power",
+                                               "step-clock",
+                                               "wipe-controller",
+                                               "late-frames",
+                                               "bad-store",
+                                               "stop-active",
+                                               "cut-clients",
+                                               "cut-followers",
+                                               "damage-file",
+                                               "damage-and-crash-all",
+                                               "fail-directory",
+                                               "hang-directory",
+                                               "miss-directory",
+                                               "replace-directory",
+                                               "gray-link",
+                                               "gray-disk",
+                                               "flap",
+                                               "lie-about-syncs",
+                                               "old-image",
+                                               "bit-rot",
+                                               "cut-tail",
+                                               "wipe-anything",
+                                               "copy-machine"};
   return kNames[static_cast<int>(fault)];
 }
 
@@ -350,6 +388,7 @@ SwarmOptions draw(uint64_t seed) {
   }
   draw_tiering(*seeded_random(seed)->fork("tiering"), out);
   draw_directories(*seeded_random(seed)->fork("directories"), out);
+  draw_gray_faults(*seeded_random(seed)->fork("gray faults"), out);
   if (seeded_random(seed)->fork("schemas")->chance(25))
     cluster.broker.registry.listener = Endpoint();
   out.has_mirror = seeded_random(seed)->fork("mirror")->chance(15);
@@ -426,6 +465,8 @@ std::string to_string(const SwarmOptions& options) {
   }
   std::string faults;
   for (const Fault fault : fault_kinds(options)) absl::StrAppend(&faults, " ", to_string(fault));
+  if (!options.gray_faults.empty()) faults += "; gray faults";
+  if (!options.cluster.demotes) faults += "; no demotions";
   const NetworkOptions& network = options.cluster.network;
   return absl::StrCat(
       "controllers ", options.cluster.controllers, ", brokers ", options.cluster.brokers,

@@ -55,6 +55,10 @@ enum class Fault {
   kHangDirectory,  // its threads too, for longer than flush.lag.max.ms
   kMissDirectory,  // at a restart; it returns at a later one
   kReplaceDirectory,
+  // One link, disk or node is sick (F58, gray_fault.h).
+  kGrayLink,
+  kGrayDisk,
+  kFlap,
   // Beyond the atlas: these may lose what was acknowledged. At brokers, and some of them at one
   // controller (fault_driver_beyond.cc).
   kLieAboutSyncs,  // F31, and then the power goes
@@ -64,8 +68,8 @@ enum class Fault {
   kWipeAnything,   // F23, whatever that leaves
   kCopyMachine,    // a second process with the same identity, on a copy of the disk (F25)
 };
-inline constexpr int kFaultCount = 43;
-inline constexpr int kAtlasFaultCount = 37;
+inline constexpr int kFaultCount = 46;
+inline constexpr int kAtlasFaultCount = 40;
 inline constexpr int kFourthFaultCount = 31;
 inline constexpr int kThirdFaultCount = 28;   // drawn third, as long as there were no more
 inline constexpr int kSecondFaultCount = 26;  // drawn second, as long as there were no more
@@ -90,6 +94,8 @@ struct SwarmOptions {
   bool has_mirror = false;              // in a second cluster
   std::vector<Fault> faults;            // which kinds this run has
   std::vector<Fault> directory_faults;  // more kinds, if brokers have several directories
+  // More kinds, which have a schedule of their own, and last long enough for a demotion.
+  std::vector<Fault> gray_faults;
   Duration between_faults = std::chrono::milliseconds(700);
   Duration fault_length_max = std::chrono::seconds(3);
   Duration safety_phase = std::chrono::seconds(10);

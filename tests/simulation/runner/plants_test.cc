@@ -31,6 +31,7 @@ Verdict run(const Plant& plant, uint64_t seed, const char* mistake) {
   trial.options.has_mirror = false;
   trial.options.rollback = Rollback::kNone;
   trial.options.streams_members = 0;
+  trial.options.cluster.demotes = true;
   const absl::Status applied = apply_settings(plant.settings, trial.options);
   EXPECT_TRUE(applied.ok()) << applied;
   trial.mistake = mistake;

@@ -72,6 +72,7 @@ void Happenings::operator+=(const Happenings& other) {
   voter_damages += other.voter_damages;
   majorities += other.majorities;
   rollbacks += other.rollbacks;
+  demotions += other.demotions;
   transactions += other.transactions;
   share_acks += other.share_acks;
   tier_commits += other.tier_commits;
@@ -91,11 +92,11 @@ std::string to_string(const Happenings& h) {
       "%d consumed, %d leaderships, %d images compared, %d topics created and %d deleted, %d times "
       "records deleted, %d majorities at work, %d transactions committed, "
       "%d share acknowledgements, %d manifests committed, %d reads of tiered records, "
-      "%d schemas registered, %d mirrored partitions compared",
+      "%d schemas registered, %d mirrored partitions compared, %d demotions",
       h.runs, static_cast<double>(h.simulated.count()) / 1e6, h.events, h.all_faults(), h.exits,
       h.acknowledged, h.consumed, h.leaderships, h.images, h.topics_created, h.topics_deleted,
       h.records_deleted, h.majorities, h.transactions, h.share_acks, h.tier_commits, h.tier_reads,
-      h.schemas, h.mirrored);
+      h.schemas, h.mirrored, h.demotions);
 }
 
 Run::Run(SwarmOptions options)
@@ -120,6 +121,7 @@ Run::Run(SwarmOptions options)
       leaderships_(findings_),
       images_(findings_),
       history_(findings_),
+      demotions_(findings_, options_.cluster.demotes),
       bounds_(findings_),
       queues_(findings_) {}
 
@@ -328,6 +330,7 @@ void Run::look_at(const std::string& name) {
     const metadata::Image& image = controller->controller().committed_image();
     if (images_.holds(process, image)) workload_.judge_topics(process, image);
     history_.committed(image);
+    demotions_.committed(image);
     tiering_.ledger().committed(image);
     queues_.holds("sessions at a controller", controller->controller().sessions(),
                   controller::Sessions::kMaxSessions);
@@ -395,6 +398,11 @@ std::string Run::not_whole() const {
   ControllerProcess* const active = cluster.active_controller();
   if (active == nullptr) return out;
   const metadata::Image& image = active->controller().committed_image();
+  for (const auto& [id, broker] : image.brokers()) {
+    for (const auto& [directory, sickness] : broker.sickness) {
+      absl::StrAppend(&out, "broker ", id.value(), " is still sick: ", sickness.evidence, "; ");
+    }
+  }
   std::set<std::string> voters;
   for (const raft::ProgressView& member : active->node().status().members) {
     if (member.kind != raft::MemberKind::kVoter) continue;
@@ -490,6 +498,7 @@ void Run::count() {
   happened_.mirrored = mirroring_.compared();
   happened_.schemas = schemas_.acknowledged();
   happened_.leaderships = leaderships_.count();
+  happened_.demotions = demotions_.count();
   happened_.images = images_.count();
   happened_.exits = cluster_.exits().size();
   happened_.topics_created = workload_.passing().created();

@@ -21,6 +21,7 @@
 #include "tests/simulation/checks/bounded_queues.h"
 #include "tests/simulation/checks/findings.h"
 #include "tests/simulation/checks/log/replica_bounds.h"
+#include "tests/simulation/checks/metadata/demotion_guards.h"
 #include "tests/simulation/checks/metadata/equal_images.h"
 #include "tests/simulation/checks/metadata/leaderships.h"
 #include "tests/simulation/checks/metadata/metadata_history.h"
@@ -58,10 +59,11 @@ struct Happenings {
   uint64_t share_acks = 0;        // that were confirmed
   uint64_t majorities = 0;        // that worked while the others were away
   uint64_t rollbacks = 0;         // that all brokers refused
-  uint64_t tier_commits = 0;      // of manifests
-  uint64_t tier_reads = 0;        // records and timestamps that were compared with the tier
-  uint64_t schemas = 0;           // whose registration was acknowledged
-  uint64_t mirrored = 0;          // partitions that were compared with their source
+  uint64_t demotions = 0;
+  uint64_t tier_commits = 0;  // of manifests
+  uint64_t tier_reads = 0;    // records and timestamps that were compared with the tier
+  uint64_t schemas = 0;       // whose registration was acknowledged
+  uint64_t mirrored = 0;      // partitions that were compared with their source
   Duration simulated{0};
   uint64_t all_faults() const;
   void operator+=(const Happenings& other);
@@ -85,6 +87,7 @@ class Run {
   Tiering& tiering() { return tiering_; }
   Findings& findings() { return findings_; }
   const MetadataHistory& history() const { return history_; }
+  const DemotionGuards& demotions() const { return demotions_; }
   // The parts of execute(), for scenarios that bring their own faults. False: a finding.
   bool form();
   bool until(absl::AnyInvocable<bool()> done, Duration limit, const char* what);
@@ -148,6 +151,7 @@ class Run {
   Leaderships leaderships_;
   EqualImages images_;
   MetadataHistory history_;
+  DemotionGuards demotions_;
   ReplicaBounds bounds_;
   BoundedQueues queues_;
   std::map<std::string, Shown> shown_;

@@ -31,6 +31,7 @@ Set number(std::function<void(int64_t, SwarmOptions&)> set, int64_t least = 0) {
 bool set_faults(const std::string& text, SwarmOptions& options) {
   options.faults.clear();
   options.directory_faults.clear();
+  options.gray_faults.clear();
   if (text == "none") return true;
   for (const std::string& name : std::vector<std::string>(absl::StrSplit(text, '+'))) {
     std::optional<Fault> kind;
@@ -259,6 +260,13 @@ const std::vector<Setting>& settings() {
          return true;
        }},
       {"faults", "kinds, by '+', or none", set_faults},
+      {"gray", "1: long faults of one link, disk or node, beside the others; after faults=",
+       number([](int64_t v, SwarmOptions& o) {
+         o.gray_faults.clear();
+         if (v != 0) o.gray_faults = {Fault::kGrayLink, Fault::kGrayDisk, Fault::kFlap};
+       })},
+      {"demotes", "0: sick brokers are only reported",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.demotes = v != 0; })},
       {"keep", "of the planned faults only these numbers, by '+', or none", set_keep},
   };
   return settings;

@@ -49,6 +49,17 @@ TEST(Settings, AreRefusedByNameAndByValue) {
   EXPECT_FALSE(apply_settings("colour=3", options).ok());
 }
 
+TEST(FaultPlan, GrayFaultsChangeNoneOfTheOthers) {
+  SwarmOptions options = draw(3);
+  ASSERT_TRUE(apply_settings("faults=kill-broker+isolate", options).ok());
+  const std::vector<PlannedFault> without = plan_faults(options);
+  ASSERT_TRUE(apply_settings("gray=1", options).ok());
+  const std::vector<PlannedFault> with = plan_faults(options);
+  ASSERT_GT(with.size(), without.size());
+  for (size_t i = 0; i < without.size(); ++i) EXPECT_EQ(with[i].more, without[i].more);
+  EXPECT_EQ(with.back().number, static_cast<int>(with.size()));
+}
+
 TEST(FaultPlan, LeavingOneOutChangesNoneOfTheOthers) {
   SwarmOptions options = draw(3);
   options.faults = {Fault::kKillBroker, Fault::kIsolate};

@@ -67,6 +67,7 @@ TEST(SimulationTest, EverySeedKeepsItsPromisesUnderFaultsAndRecovers) {
   EXPECT_GT(total.mirrored, total.runs / 4);
   EXPECT_GT(total.majorities, total.runs / 10);
   EXPECT_GT(total.rollbacks, total.runs / 10);
+  EXPECT_GT(total.demotions, total.runs / 10);
   for (const char* mark : kOwnMarks) {
     EXPECT_GT(branches[mark], 0U) << "no seed came through: " << mark;
   }

@@ -188,6 +188,7 @@ TEST_F(LineageScenario, S13_P29_UnderFaultsElectionsAreCleanOrRecorded) {
     options.has_mirror = false;
     options.streams_members = 0;
     options.faults = {Fault::kThinOut, Fault::kPowerBroker, Fault::kKillBroker};
+    options.gray_faults.clear();
     options.between_faults = milliseconds(1500);
     options.safety_phase = seconds(15);
     options.calm_phase = Duration(0);
