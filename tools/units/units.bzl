@@ -124,9 +124,9 @@ FIXTURES = {
         tests/simulation/checks/metadata tests/simulation/clients
     """),
     "simulator": _cold("""
-        tests/simulation/cluster tests/simulation/damage tests/simulation/faults tests/simulation/mirror
-        tests/simulation/runner tests/simulation/schemas tests/simulation/shares tests/simulation/streams
-        tests/simulation/tier tests/simulation/transactions
+        tests/simulation/cluster tests/simulation/damage tests/simulation/faults tests/simulation/gray
+        tests/simulation/mirror tests/simulation/runner tests/simulation/schemas tests/simulation/shares
+        tests/simulation/streams tests/simulation/tier tests/simulation/transactions
     """),
 }
 
@@ -181,7 +181,7 @@ TESTS = {
     "simulation_tests": _tests("""
         tests/simulation/checks tests/simulation/checks/groups tests/simulation/checks/log
         tests/simulation/checks/metadata tests/simulation/clients tests/simulation/damage
-        tests/simulation/directories tests/simulation/mirror tests/simulation/runner
+        tests/simulation/directories tests/simulation/gray tests/simulation/mirror tests/simulation/runner
         tests/simulation/runner:plants_test tests/simulation/runner:simulation_test tests/simulation/scenarios
         tests/simulation/shares
     """),
