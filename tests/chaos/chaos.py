@@ -5,6 +5,7 @@ Exit codes: 0 clean, 1 violation, 2 could not run. See docs/guide/chaos.md.
 
 import argparse
 import contextlib
+import json
 import os
 import random
 import shlex
@@ -27,6 +28,7 @@ import workloads
 from cluster import Cluster, ClusterError
 from endurance import verdict as endurance_verdict
 from endurance.run import Endurance
+from faults.gray import EVERY_LINK
 from history import History
 from host import CannotRun, run
 from runner import Plan, Runner
@@ -34,10 +36,12 @@ from testbed import draw_settings
 
 MAX_MINUTES = 24 * 60
 ENDURANCE_MINUTES = 60
+GRAY_ROUND_SECONDS = 30  # an estimate, for the size of the disks
 MAX_RATE = 100_000
 MAX_DISKS = 8
 MAX_NETWORK_THREADS = 64
 ENDURANCE_THREADS = 4
+NOT_FOR_ENDURANCE = ["faults", "workloads", "disks", "topic_config", "mirror", "check", "json"]
 BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
 INTERRUPTS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 Item = TypeVar("Item")
@@ -55,15 +59,19 @@ def parse_options() -> argparse.Namespace:
                     formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--minutes", type=float, metavar="N",
-        help=f"how long to inject faults (default: 1), or to endure (default: {ENDURANCE_MINUTES})")
+        help=f"how long to inject faults (default: 1, or one pass if all are gray), or to endure (default: "
+             f"{ENDURANCE_MINUTES})")
     add("--seed", type=int, default=random.randrange(1 << 31), metavar="S", help="fault schedule (default: random)")
-    add("--faults", default="kill-leader", metavar="LIST|all", help="comma-separated (default: kill-leader)")
+    add("--faults", default="kill-leader", metavar="LIST|all",
+        help="comma-separated; gray stands for all gray-* faults, and every-link for gray-link on each link in each "
+             "direction (default: kill-leader)")
     add("--workloads", default="all", metavar="LIST|all", help="comma-separated (default: all)")
     add("--disks", type=int, metavar="N", help="log directories per broker (default: 2 if a fault needs it, else 1)")
     add("--network-threads", type=int, metavar="N",
         help=f"num.network.threads of each broker (default: by the seed, or {ENDURANCE_THREADS} to endure)")
     add("--bin", type=Path, metavar="DIR", help="directory with the three binaries (default: build them)")
     add("--report", type=Path, metavar="FILE.html", help="default: report.html in the run's directory")
+    add("--json", type=Path, metavar="FILE", help="also write the verdict, the faults and their outages as JSON")
     add("--rate", type=int, default=200, metavar="N", help="records per second of each producer (default: 200)")
     add("--topic-config", action="append", default=[], metavar="KEY=VALUE", help="for every workload's topic")
     add("--secure", action="store_true", help="use TLS, SASL and ACLs on every port; with an odd seed nodes log in too")
@@ -73,12 +81,13 @@ def parse_options() -> argparse.Namespace:
     add("--keep", action="store_true", help="keep the history, logs and data of a clean run too")
     add("--check", type=Path, metavar="DIR", help="only check the history of a kept run")
     options = parser.parse_args()
-    if options.minutes is None:
+    options.is_timed = options.minutes is not None
+    if not options.is_timed:
         options.minutes = ENDURANCE_MINUTES if options.endurance else 1
     if options.network_threads is None:
         drawn = draw_settings(options.seed)["num.network.threads"]
         options.network_threads = ENDURANCE_THREADS if options.endurance else drawn
-    for name in ("faults", "workloads", "disks", "topic_config", "mirror", "check") if options.endurance else ():
+    for name in NOT_FOR_ENDURANCE if options.endurance else ():
         if getattr(options, name) != parser.get_default(name):
             parser.error(f"--endurance does not take --{name.replace('_', '-')}")
     if not 0 < options.minutes <= MAX_MINUTES:
@@ -91,8 +100,9 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"--network-threads must be from 1 to {MAX_NETWORK_THREADS}")
     if not all("=" in config for config in options.topic_config):
         parser.error("--topic-config takes KEY=VALUE")
-    if options.report and (options.report.is_dir() or not os.access(options.report.parent, os.W_OK)):
-        parser.error(f"cannot write the report to {options.report}")
+    for path in filter(None, (options.report, options.json)):
+        if path.is_dir() or not os.access(path.parent, os.W_OK):
+            parser.error(f"cannot write the report to {path}")
     for name in BINARIES if options.bin else []:
         if not os.access(options.bin / name, os.X_OK):
             parser.error(f"{options.bin} has no executable {name}")
@@ -106,22 +116,33 @@ def choose(kind: str, text: str, known: dict[str, Item]) -> list[Item]:
     return [item for name, item in known.items() if name in names]
 
 
+def choose_faults(text: str) -> list[faults.Fault]:
+    known = faults.load()
+    if text == "all":
+        return list(known.values())
+    lists = {name: [fault] for name, fault in known.items()}
+    lists |= {"gray": [fault for fault in known.values() if fault.gray], "every-link": EVERY_LINK}
+    return list(dict.fromkeys(fault for chosen in choose("fault", text, lists) for fault in chosen))
+
+
 def make_plan(options: argparse.Namespace) -> Plan:
-    words = ["tests/chaos/run.sh", "--minutes", f"{options.minutes:g}", "--seed", options.seed, "--faults",
-             options.faults, "--workloads", options.workloads, "--rate", options.rate,
+    chosen = choose_faults(options.faults)
+    one_pass = not options.is_timed and all(fault.gray for fault in chosen)
+    seconds = GRAY_ROUND_SECONDS * sum(fault.weight for fault in chosen) if one_pass else options.minutes * 60
+    words = ["tests/chaos/run.sh", *([] if one_pass else ["--minutes", f"{options.minutes:g}"]), "--seed", options.seed,
+             "--faults", options.faults, "--workloads", options.workloads, "--rate", options.rate,
              "--network-threads", options.network_threads]
     words += [word for config in options.topic_config for word in ("--topic-config", config)]
     words += ["--disks", options.disks] if options.disks else []
     words += ["--secure"] if options.secure else []
     words += ["--mirror"] if options.mirror else []
     words += ["--bin", options.bin] if options.bin else []
-    chosen = choose("fault", options.faults, faults.load())
     variants = [workload.for_seed(options.seed) if workload.for_seed else workload
                 for workload in choose("workload", options.workloads, workloads.load())]
-    return Plan(options.minutes * 60, options.seed, chosen, variants, options.rate,
+    return Plan(seconds, options.seed, chosen, variants, options.rate,
                 dict(config.split("=", 1) for config in options.topic_config), shlex.join(map(str, words)),
                 options.network_threads, options.secure, options.disks or max(fault.min_disks for fault in chosen),
-                options.mirror)
+                options.mirror, one_pass)
 
 
 def build_binaries(directory: Path) -> Path:
@@ -131,12 +152,16 @@ def build_binaries(directory: Path) -> Path:
     return directory / "bin"
 
 
-def judge(directory: Path, page: Path) -> tuple[int, str]:
+def judge(directory: Path, page: Path, json_path: Path | None) -> tuple[int, str]:
     history = History(directory / "history")
     findings = checks.check(history)
+    for line in report.outage_lines(history):
+        print(line)
     for name, example in findings.examples.items():
         print(f"{name} ({findings.counts[name]:,}): {example.text}")
     page.write_text(report.render(history, findings), encoding="utf-8")
+    if json_path:
+        json_path.write_text(json.dumps(report.as_json(history, findings), indent=1) + "\n", encoding="utf-8")
     print(f"report: {page}")
     return report.verdict(history, findings)
 
@@ -191,7 +216,7 @@ def run_suite(options: argparse.Namespace) -> tuple[int, str]:
                 runner = Runner(plan, directory, binaries, cleanup)
                 keep = True  # from here on, the logs explain a failure
                 runner.run()
-            status, line = judge(directory, page)
+            status, line = judge(directory, page, options.json)
         keep = options.keep or status == 1
         return status, line
     except KeyboardInterrupt:
@@ -211,7 +236,7 @@ def main() -> int:
         if not options.check:
             status, line = run_suite(options)
         elif (options.check / "history" / "run.json").is_file():
-            status, line = judge(options.check, options.report or options.check / "report.html")
+            status, line = judge(options.check, options.report or options.check / "report.html", options.json)
         else:
             raise CannotRun(f"{options.check} has no history/run.json")
     except KeyboardInterrupt:

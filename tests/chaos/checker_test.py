@@ -553,6 +553,14 @@ class Schemas(HistoryTest):
         self.expect({"wrong validation": 3, "lost": 1})
 
 
+class GrayRounds(HistoryTest):
+    def test_a_lasting_outage_and_a_needless_demotion_are_anomalies(self):
+        self.event("lasting outage", text="gray-leader-cut: no progress in t")
+        self.event("needless demotion", text="gray-overload: broker-1")
+        self.finish()
+        self.expect({"lasting outage": 1, "needless demotion": 1})
+
+
 class Report(HistoryTest):
     def verdict(self):
         return report.verdict(History(self.directory), self.check())

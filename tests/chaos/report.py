@@ -1,6 +1,7 @@
 """The report: one HTML page with no scripts and no external files. All text passes through escape()."""
 
 import collections
+import itertools
 import math
 import statistics
 from collections.abc import Callable, Iterable, Sequence
@@ -8,10 +9,13 @@ from html import escape
 
 from checks.findings import ANOMALIES, Findings
 from history import Event, Guarantee, History
+from outage import Outage
 from plots import BOTTOM, HEIGHT, TOP, WIDTH, linear_axis, plot, x_of
 from timeline import MIN_GAP_NS, Timeline
 
 LANE = 15
+OUTAGE_HEADINGS = ["Fault", "Action", "Clients", ">Writes resumed", ">p99 recovered", ">Longest wait", ">Healthy p99",
+                   ">Last p99", "Demoted"]
 STYLE = """
 body { font: 15px/1.45 system-ui, sans-serif; color: #1c2430; background: #fff; max-width: 1000px;
        margin: 24px auto; padding: 0 16px }
@@ -139,6 +143,53 @@ def write_gaps(history: History, timeline: Timeline) -> str:
                    len(overlapping[name]), seconds(overlapping[name], max)) for name in sorted({*alone, *overlapping})])
 
 
+def outage_rows(history: History) -> list[tuple[str, ...]]:
+    def milliseconds(value: float | None) -> str:
+        return "" if value is None else f"{value:,.0f} ms"
+
+    rows = []
+    for fault in history.events("fault"):
+        for clients, fields in fault.get("outages", {}).items():
+            outage = Outage(**fields)
+            rows.append((fault["name"], fault["text"], clients, outage.resumed, outage.recovered,
+                         f"{outage.longest_wait_seconds:.1f} s", milliseconds(outage.healthy_p99_ms),
+                         milliseconds(outage.last_p99_ms), ", ".join(fault["demoted"])))
+    return rows
+
+
+def outage_lines(history: History) -> list[str]:
+    """The page's table as text. Each fault has a line of its own above its rows."""
+    if not (rows := outage_rows(history)):
+        return []
+    headings = [heading.lstrip(">") for heading in OUTAGE_HEADINGS]
+    widths = [max(map(len, column)) for column in zip(headings, *rows, strict=True)]
+
+    def line(cells: Sequence[str]) -> str:
+        return "  " + "  ".join(map(str.ljust, cells[2:], widths[2:])).rstrip()
+
+    lines = [line(headings)]
+    for (name, text), group in itertools.groupby(rows, key=lambda row: row[:2]):
+        lines += [f"{name}: {text}", *map(line, group)]
+    return lines
+
+
+def outages(history: History) -> str:
+    if not (rows := outage_rows(history)):
+        return ""
+    return ("<h2>Outages</h2><p class=note>While each gray fault lasted: the time until the last write that waited for "
+            "1 s, or transaction that took 2 s, had ended, and until p99 was within twice its healthy value. The "
+            f"times depend on this machine, and do not affect the verdict.</p>{table(OUTAGE_HEADINGS, rows)}")
+
+
+def as_json(history: History, findings: Findings) -> dict[str, object]:
+    status, line = verdict(history, findings)
+    faults = [{"start_seconds": history.seconds(fault["began"]), "seconds": (fault["time"] - fault["began"]) / 1e9,
+               **{key: value for key, value in fault.items() if key not in ("kind", "began", "time")}}
+              for fault in history.events("fault")]
+    return {"command": history.run["command"], "exit_code": status, "verdict": line,
+            "anomalies": dict(findings.counts), "faults": faults}
+
+
 def promises(guarantee: Guarantee) -> str:
     unique = "no duplicates outside faults" if guarantee.resends else "no duplicates"
     names = {"no loss": guarantee.durable, unique: guarantee.unique, "order": guarantee.ordered,
@@ -173,6 +224,7 @@ def render(history: History, findings: Findings) -> str:
 <p class=note>This command repeats the schedule of faults:</p><pre>{escape(history.run["command"])}</pre>
 {anomalies(history, findings)}
 {hung_clients(history)}
+{outages(history)}
 {"<h2>Skipped</h2>" + table(["Fault or workload", "Reason"], skipped) if skipped else ""}
 <h2>Throughput</h2><p class=note>Records acknowledged per second with acks=all. Orange marks the faults.</p>
 {charts.fault_lanes()}{charts.throughput()}

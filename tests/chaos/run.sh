@@ -1,8 +1,8 @@
 #!/bin/bash
 # Runs three controllers and three brokers under faults, and prints a verdict (docs/guide/chaos.md).
 #
-#   tests/chaos/run.sh [--minutes N] [--seed S] [--faults LIST|all] [--workloads LIST] [--bin DIR]
-#                      [--disks N] [--secure] [--mirror] [--report FILE.html]
+#   tests/chaos/run.sh [--minutes N] [--seed S] [--faults LIST|gray|all] [--workloads LIST] [--bin DIR]
+#                      [--disks N] [--secure] [--mirror] [--report FILE.html] [--json FILE]
 #   tests/chaos/run.sh --endurance [--minutes N]
 #
 # Installs what is missing. Exits 0 when clean, 1 on a violation, and 2 when it could not run.

@@ -1,5 +1,6 @@
 """run.sh as a user runs it, on real processes."""
 
+import json
 import os
 import re
 import shutil
@@ -123,6 +124,30 @@ class SeveralDisks(SuiteTest):
         self.assertRegex(output, "fail-one-disk: healed|skipped fail-one-disk")
 
 
+class GrayTest(SuiteTest):
+    def expect_judged(self, options, faults):
+        path = self.directory / "report.json"
+        output = self.expect(f"{options} --workloads idempotent,java,transactions --json {path}", 0, "^CLEAN")
+        found = json.loads(path.read_text())["faults"]
+        self.assertLessEqual(faults - set(re.findall(r"skipped ([\w-]+)", output)), {fault["name"] for fault in found})
+        (page,) = self.directory.glob("*/report.html")
+        for fault in found:
+            self.assertLessEqual({"librdkafka", "transactions"}, fault["outages"].keys())
+            self.assertIn(f"\n{fault['name']}: {fault['text']}\n", output)
+            self.assertIn(f"<td>{fault['text']}</td><td>librdkafka</td>", page.read_text())
+
+
+class Gray(GrayTest):
+    def test_clients_work_during_a_slow_disk_and_cuts(self):
+        faults = {"gray-slow-disk", "gray-leader-cut", "gray-controller-cut"}
+        self.expect_judged(f"--seed 1 --faults {','.join(faults)}", faults)
+
+
+class AllGraySecured(GrayTest):
+    def test_clients_work_during_each_gray_fault_and_an_overload_demotes_no_broker(self):
+        self.expect_judged("--seed 1 --secure --faults gray", {"gray-link", "gray-flapping", "gray-overload"})
+
+
 class Tiered(SuiteTest):
     def test_store_outages_kills_and_wiped_disks_lose_nothing(self):
         output = self.expect("--seed 1 --minutes 0.4 --faults store-outage,kill-leader,wipe-disk "
@@ -168,7 +193,8 @@ class Options(SuiteTest):
     def test_bad_options_exit_with_2(self):
         for options in ["--faults nothing", "--workloads ,", "--minutes 0", "--minutes nan", "--seed x", "--rate 0",
                         f"--bin {self.directory}", f"--report {self.directory}/missing/r.html", "--topic-config x",
-                        f"--check {self.directory}", "--disks 0", "--network-threads 0", "--unknown"]:
+                        f"--check {self.directory}", "--disks 0", "--network-threads 0", "--unknown",
+                        f"--json {self.directory}"]:
             with self.subTest(options):
                 self.expect(options, 2, "^COULD NOT RUN: ")
         self.assertEqual(self.files(), [])

@@ -15,6 +15,7 @@ import telemetry
 from clients import Clients
 from confluent_kafka import KafkaException
 from faults import Effect, Fault
+from gray_round import GrayRound
 from host import CannotRun
 from kafka_clients import Context
 from mirror import Mirror
@@ -42,6 +43,7 @@ class Plan:
     secure: bool = False
     disks: int = 1
     mirror: bool = False
+    one_pass: bool = False  # over gray faults; `seconds` is then only an estimate
 
 
 class Runner:
@@ -109,9 +111,10 @@ class Runner:
         self.start()
         deadline = time.monotonic() + self.plan.seconds
         try:
-            for injections in schedule.rounds(self.plan.seed, self.faults):
+            for number, injections in enumerate(schedule.rounds(self.plan.seed, self.faults), 1):
                 self.run_round(injections)
-                if time.monotonic() >= deadline:
+                if (number == sum(fault.weight for fault in self.faults) if self.plan.one_pass
+                        else time.monotonic() >= deadline):
                     break
         except Stuck as stuck:
             self.record_stuck(stuck)
@@ -196,9 +199,10 @@ class Runner:
 
     def run_round(self, injections: list[schedule.Injection]) -> None:
         bed = self.bed
-        if any(injection.fault.removes_copy for injection in injections):
+        if any(injection.fault.removes_copy or injection.fault.gray for injection in injections):
             bed.wait_healthy()  # a replica may have left the ISR since the last round
         bed.find_roles()
+        gray = GrayRound(bed, self.clients, self.workloads) if injections[0].fault.gray else None
         active = []
         for injection in injections:
             name, began = injection.fault.name, time.monotonic_ns()
@@ -209,7 +213,8 @@ class Runner:
                 self.skip(name, reason)
             else:
                 self.say(f"{name}: {text}")
-                active.append((injection, steps, {"name": name, "text": text, "began": began}))
+                judged = gray.hold(injection.fault, str(text), began) if gray else {}
+                active.append((injection, steps, {"name": name, "text": text, "began": began, **judged}))
             bed.pass_time(injection.seconds_after_injecting)
         for injection, steps, fields in reversed(active):
             effect = Effect(False, "it could not be healed")

@@ -35,6 +35,7 @@ STOP_SECONDS = 30
 POLL_SECONDS = 0.05
 LOG_TAIL_BYTES, LOG_TAIL_LINES = 4000, 15
 FIND_COORDINATOR = 10
+MAX_PROOF = "broker.demotion.max.proof.ms"
 TOKEN_LIFETIME_MS = 7 * 24 * 3600 * 1000  # outlasts the longest run
 
 
@@ -104,6 +105,9 @@ class Testbed(harness.Barnabas):
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "balance.disk.reserve.bytes": 0,
                                     "metadata.log.max.record.bytes.between.snapshots": 65536}
+        # The same broker is demoted again and again, and each round waits for its return. Older builds lack the key.
+        if subprocess.run(self.tool("barnabas", "config", "explain", MAX_PROOF), capture_output=True).returncode == 0:
+            self.controller_settings[MAX_PROOF] = 5000
         self.network: Network | None = None
         self.logins: NodeLogins | None = None
         self.unavailable: dict[str, str] = {}  # by Fault.needs: why such faults cannot be injected
@@ -303,9 +307,12 @@ class Testbed(harness.Barnabas):
             with open(self.output_of(node), "ab") as output:
                 node.log_start = output.tell()
                 node.child = subprocess.Popen(
-                    [*node.prefix, *DIES_WITH_SUITE, *self.tool(DAEMONS[node.role], "--config", properties)],
+                    [*node.prefix, *DIES_WITH_SUITE, *self.command_of(node, properties)],
                     stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, start_new_session=True)
             node.terminating = False
+
+    def command_of(self, node: Server, properties: Path) -> list[str]:
+        return list(self.tool(DAEMONS[node.role], "--config", properties))
 
     def add_brokers(self, count: int) -> None:
         self.nodes.extend(self.spares.pop(0) for _ in range(count))
@@ -388,6 +395,12 @@ class Testbed(harness.Barnabas):
 
     def voters(self) -> list[dict[str, Any]]:
         return list(self.query("quorum", "status").get("voters", []))
+
+    def demoted(self) -> set[str]:
+        """Each demoted broker with the cause. Empty if no controller responds."""
+        brokers = (self.query("status", seconds=2).get("cluster") or {}).get("brokers", [])
+        return {f"broker-{broker['id']} ({finding['cause']})" for broker in brokers
+                for finding in (broker.get("health") or {}).get("findings", []) if finding.get("demoted")}
 
     def wait_healthy(self) -> None:
         """Waits until all nodes run, all replicas are in sync and in one directory, and all voters have caught up."""

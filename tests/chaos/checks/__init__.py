@@ -23,5 +23,6 @@ def check(history: History) -> Findings:
     schemas.check(history, findings)
     mirror.check(history, findings)
     cluster.check_processes(history, findings)
+    cluster.check_gray_rounds(history, findings)
     witness.add_operations(history, findings)
     return findings

@@ -89,3 +89,9 @@ def check_processes(history: History, findings: Findings) -> None:
                                                     steps=[(event["time"], event["log"])]))
     for event in history.events("stuck"):
         findings.add("no progress", Example(event["text"], steps=[(event["time"], event["detail"])]))
+
+
+def check_gray_rounds(history: History, findings: Findings) -> None:
+    for anomaly in ("lasting outage", "needless demotion"):
+        for event in history.events(anomaly):
+            findings.add(anomaly, Example(event["text"]))

@@ -17,7 +17,8 @@ from history import COMMIT_ACKED, COMMIT_READ, COMMIT_SENT, History, operations
 from checks.findings import Example, Findings
 
 NEVER = 1 << 63
-ISOLATING_FAULTS = ("pause", "partition", "packet", "slow-disk")
+ISOLATING_FAULTS = ("pause", "partition", "packet", "slow-disk", "gray-link", "gray-controller-cut", "gray-leader-cut",
+                    "gray-slow", "gray-flapping")
 # How long after healing a replaced coordinator may still not know.
 REJOIN_NANOSECONDS = 3_000_000_000
 

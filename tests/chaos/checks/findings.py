@@ -32,6 +32,8 @@ ANOMALIES = {
     "mirror stopped": "A mirrored partition stopped with a cause that the run does not explain.",
     "unexpected exit": "A node or client exited without a fault that explains it.",
     "no progress": "The cluster or a client did not recover after all faults were healed.",
+    "lasting outage": "A single sick node, disk or link kept a workload stopped, or a sick broker was not demoted.",
+    "needless demotion": "A broker was demoted under an overload without a fault.",
 }
 
 

@@ -6,6 +6,7 @@ anything that would outlive the nodes belongs in `bed.cleanup`.
 """
 
 import dataclasses
+import enum
 import importlib
 import pkgutil
 import random
@@ -23,6 +24,14 @@ class Effect(NamedTuple):
 Steps = Iterator[str | Effect]
 
 
+class Gray(enum.Enum):
+    """What a gray fault requires of the cluster while it lasts, besides progress (gray_round.py)."""
+
+    PROGRESS = enum.auto()
+    DEMOTION = enum.auto()  # slow or intermittent writes are progress too, so only a demotion shows the cure
+    NO_DEMOTION = enum.auto()
+
+
 @dataclasses.dataclass(frozen=True)
 class Fault:
     name: str
@@ -34,6 +43,7 @@ class Fault:
     removes_copy: bool = False
     weight: int = 1  # how often it occurs in one pass over all faults
     min_disks: int = 1  # log directories of each broker
+    gray: Gray | None = None  # it has a round of its own, and lasts until it has been judged
 
     def conflicts_with(self, other: "Fault") -> bool:
         return self.name == other.name or all(fault.removes_copy or fault.needs == "disk" for fault in (self, other))

@@ -4,13 +4,16 @@ import errno
 import os
 import random
 
-from testbed import Testbed
+from testbed import Server, Testbed
 
 from faults import Effect, Fault, Steps
 
 
 def fill(bed: Testbed, rng: random.Random) -> Steps:
-    node = bed.pick(rng, "leader", "controller")
+    return fill_disk_of(bed, bed.pick(rng, "leader", "controller"), rng)
+
+
+def fill_disk_of(bed: Testbed, node: Server, rng: random.Random) -> Steps:
     disk = bed.pick_disk(node, rng)
     result = disk.fill()
     node.held_down = node.stop_may_fail = True

@@ -21,6 +21,7 @@ from testbed import Server, Testbed
 from faults import Effect, Fault, Steps
 
 DEVICE = "delay"
+SOURCE_TABLE = "77"  # a routing table for the packets of one node
 TUNSETIFF, IFF_TUN_NO_PI = 0x400454CA, 0x1001
 MAX_PACKET_BYTES = 2048
 MAX_HELD_PACKETS = 20_000
@@ -58,11 +59,20 @@ class Relay(threading.Thread):
 
 def delay(bed: Testbed, rng: random.Random) -> Steps:
     node, milliseconds = bed.pick(rng, "leader", "controller"), rng.choice([50, 200, 1000])
+    return delay_to(node, milliseconds, rng)
+
+
+def delay_to(node: Server, milliseconds: int, rng: random.Random, source: Server | None = None) -> Steps:
+    """With a `source`, only its packets are delayed."""
     relay = Relay(node, milliseconds / 1000, rng)
     relay.start()
-    route = [f"{node.address}/32", "dev", DEVICE, "src", CLIENTS]
+    route = [f"{node.address}/32", "dev", DEVICE, "src", CLIENTS, "table", SOURCE_TABLE if source else "main"]
     run("ip", "route", "prepend", *route)
-    yield f"delayed packets to {node.name} by {milliseconds} ms"
+    if source:
+        run("ip", "rule", "add", "iif", source.name, "table", SOURCE_TABLE)
+    yield f"delayed packets {f'from {source.name} ' if source else ''}to {node.name} by {milliseconds} ms"
+    if source:
+        run("ip", "rule", "delete", "table", SOURCE_TABLE)
     run("ip", "route", "delete", *route)
     relay.stopping = True
     relay.join()
@@ -70,4 +80,8 @@ def delay(bed: Testbed, rng: random.Random) -> Steps:
     yield Effect(relay.relayed > 0, f"{relay.relayed} packets delayed")
 
 
-FAULTS = [Fault("packet-delay", delay, "network", probe=lambda bed: Relay(bed.nodes[0], 0, random.Random()).close())]
+def probe(bed: Testbed) -> None:
+    Relay(bed.nodes[0], 0, random.Random()).close()
+
+
+FAULTS = [Fault("packet-delay", delay, "network", probe=probe)]

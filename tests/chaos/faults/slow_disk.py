@@ -5,6 +5,7 @@ import random
 import subprocess
 import sys
 
+from disk import Disk
 from testbed import Testbed
 
 from faults import Effect, Fault, Steps
@@ -27,7 +28,10 @@ print(stalls)
 
 def slow(bed: Testbed, rng: random.Random) -> Steps:
     node, seconds = bed.pick(rng, "leader", "controller"), rng.choice([0.1, 0.5, 3])
-    disk = bed.pick_disk(node, rng)
+    return stall(bed, bed.pick_disk(node, rng), seconds)
+
+
+def stall(bed: Testbed, disk: Disk, seconds: float) -> Steps:
     descriptor = disk.open()
     staller = subprocess.Popen([sys.executable, "-c", STALL, str(descriptor), str(seconds)], pass_fds=[descriptor],
                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)

@@ -2,6 +2,9 @@
 // and runs until its stdin closes.
 //
 //   java ChaosClient.java HISTORY BOOTSTRAP TOPIC PARTITIONS RATE
+//
+// With -Dproducer=FILE, only the producer runs, with the settings of that file and otherwise the
+// client's defaults.
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -47,6 +50,7 @@ public final class ChaosClient {
   private static final int MAX_PENDING_RECORDS = 20_000;
   private static final int KAFKA_ERROR_STATUS = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final String PRODUCER_FILE = System.getProperty("producer");
 
   private static volatile boolean stopping = false;
   private static String history, bootstrap, topic;
@@ -120,11 +124,21 @@ public final class ChaosClient {
         config(settings), new StringDeserializer(), new StringDeserializer());
   }
 
+  private static Properties producerConfig() throws IOException {
+    Properties config = new Properties();
+    if (PRODUCER_FILE != null) {
+      config.load(new StringReader(Files.readString(Path.of(PRODUCER_FILE))));
+      config.put("bootstrap.servers", bootstrap);
+    } else {
+      config.putAll(config(Map.of(
+          "enable.idempotence", true, "linger.ms", 2, "delivery.timeout.ms", Integer.MAX_VALUE)));
+    }
+    return config;
+  }
+
   private static void produce(Writer writer) throws Exception {
-    Map<String, Object> settings = Map.of(
-        "enable.idempotence", true, "linger.ms", 2, "delivery.timeout.ms", Integer.MAX_VALUE);
     var producer =
-        new KafkaProducer<>(config(settings), new StringSerializer(), new StringSerializer());
+        new KafkaProducer<>(producerConfig(), new StringSerializer(), new StringSerializer());
     Semaphore room = new Semaphore(MAX_PENDING_RECORDS);
     long next = 1L << 32;
     double due = 0;
@@ -234,9 +248,11 @@ public final class ChaosClient {
     topic = words[2];
     partitions = Integer.parseInt(words[3]);
     rate = Integer.parseInt(words[4]);
-    List<Thread> threads =
-        List.of(start("producer-1", ChaosClient::produce), start("member-1", ChaosClient::consume),
-            start("member-2", ChaosClient::consume), start("observer", ChaosClient::observe));
+    Thread producer = start("producer-1", ChaosClient::produce);
+    List<Thread> threads = PRODUCER_FILE != null
+        ? List.of(producer)
+        : List.of(producer, start("member-1", ChaosClient::consume),
+              start("member-2", ChaosClient::consume), start("observer", ChaosClient::observe));
     System.in.readAllBytes();
     stopping = true;
     for (Thread thread : threads) thread.join();
