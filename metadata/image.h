@@ -84,6 +84,9 @@ struct BrokerImage {
   bool cordoned = false;  // no directory takes new replicas
   // Directories that failed or were missing, and have not served since, each with its own `served`.
   std::map<Uuid, BrokerEpoch> absent_directories = {};
+  // Only in the active controller's working image, and in no record: this broker has sent it no
+  // heartbeat yet, or none since its link closed (S105).
+  bool unheard = false;
 
   bool has_directory(const Uuid& directory) const;
   // Whether this broker's replica is in a directory that has failed or is missing (S47).
@@ -194,6 +197,13 @@ class Image {
   Delta apply(LogIndex index, const proto::Decision& decision);
   // Advances the index for an entry without a payload.
   void advance_to(LogIndex index);
+
+  // For a node's private copy: no record describes these changes, and the index stays. The broker
+  // or partition must exist.
+  BrokerImage& amend(BrokerId id) { return brokers_.at(id); }
+  PartitionImage& amend(const TopicPartition& id) {
+    return topics_.change(id.topic)->partitions.change(static_cast<size_t>(id.index.value()));
+  }
 
   LogIndex index() const { return index_; }
   const History& history() const { return history_; }
