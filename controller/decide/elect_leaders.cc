@@ -33,6 +33,8 @@ std::string why_not_preferred(const Image& image, const PartitionImage& partitio
     why = "has a wrong clock";
   } else if (partition.is_unconfirmed(preferred)) {
     why = "has not caught up since an unclean restart";
+  } else if (broker->unheard && partition.is_in_sync(preferred)) {
+    why = "has no session with the active controller";
   }
   return absl::StrCat("The preferred leader, broker ", preferred.value(), ", ", why, ".");
 }
@@ -72,7 +74,8 @@ class Elections {
                                             "without a leader."
                                           : ", which is its preferred leader."));
     }
-    if (!unclean_ && !prefers_another_leader(image_, id)) {
+    if (!unclean_ &&
+        (!prefers_another_leader(image_, id) || image_.broker(now.replicas.front())->unheard)) {
       return refuse(topic, index, ErrorCode::kPreferredLeaderNotAvailable,
                     why_not_preferred(image_, now));
     }

@@ -60,6 +60,12 @@ class Builder {
     return may_lead(broker) && !rules_.eligibility(broker).draining;
   }
 
+  // S105. The leader keeps its place, and an operator's unclean election does not wait.
+  bool is_unheard(BrokerId broker) const {
+    INJECTED_BUG("controller: elects a broker that it has not heard from", return false);
+    return broker != now_.leader && !intent_.unclean && rules_.eligibility(broker).is_unheard();
+  }
+
   template <class Predicate>
   Brokers in_preference(Predicate wanted) const {
     Brokers out;
@@ -75,6 +81,23 @@ class Builder {
       if (reluctant == kNoBroker) reluctant = broker;
     }
     return reluctant;
+  }
+
+  // An unheard broker only if there is no other.
+  BrokerId best_candidate(const Brokers& among) const {
+    const BrokerId first = first_that_may_lead(among);
+    if (!is_unheard(first)) return first;
+    Brokers heard = among;
+    std::erase_if(heard, [this](BrokerId broker) { return is_unheard(broker); });
+    const BrokerId other = first_that_may_lead(heard);
+    return other == kNoBroker ? first : other;
+  }
+
+  // Waits for an unheard candidate. The next best one would lack more records.
+  bool defer_election(BrokerId candidate) {
+    if (!is_unheard(candidate)) return false;
+    next_.leader = kNoBroker;
+    return true;
   }
 
   void place() {
@@ -124,9 +147,10 @@ class Builder {
 
   void advance() {
     const size_t replicas = next_.replicas.size();
-    advance_move(next_, rules_.min_in_sync_setting, [this](BrokerId id) { return may_lead(id); });
+    advance_move(next_, rules_.min_in_sync_setting,
+                 [this](BrokerId id) { return may_lead(id) && !is_unheard(id); });
     if (next_.replicas.size() == replicas) return;
-    if (!next_.has_replica(next_.leader)) next_.leader = first_that_may_lead(next_.in_sync);
+    if (!next_.has_replica(next_.leader)) next_.leader = best_candidate(next_.in_sync);
     INJECTED_BUG("controller: removes a replica in the same epoch",
                  if (next_.leader == now_.leader) return);
     // S27: the leader must forget what a removed replica has proved. It may be added again, empty.
@@ -175,6 +199,7 @@ class Builder {
   }
 
   void elect_unconfirmed(BrokerId member) {
+    if (defer_election(member)) return;
     if (!accept_uncompared(member)) {
       reached("controller: an election waits for a second log");
       next_.leader = kNoBroker;
@@ -186,10 +211,13 @@ class Builder {
   }
 
   BrokerId first_unconfirmed_that_runs() const {
+    BrokerId unheard = kNoBroker;
     for (BrokerId broker : members()) {
-      if (next_.is_unconfirmed(broker) && runs(broker)) return broker;
+      if (!next_.is_unconfirmed(broker) || !runs(broker)) continue;
+      if (!is_unheard(broker)) return broker;
+      unheard = broker;
     }
-    return kNoBroker;
+    return unheard;
   }
 
   // Members that are still fenced stay in the ISR: they match `heir` up to the high watermark.
@@ -212,14 +240,16 @@ class Builder {
     const auto serves = [&](BrokerId broker) {
       return contains(next_.in_sync, broker) && may_lead_and_not_draining(broker);
     };
-    if (intent_.prefer && serves(preferred)) {
+    if (intent_.prefer && serves(preferred) && !is_unheard(preferred)) {
       next_.leader = preferred;
     } else if (serves(now_.leader)) {
       next_.leader = now_.leader;
-    } else if (const BrokerId member = first_that_may_lead(next_.in_sync); member != kNoBroker) {
+    } else if (const BrokerId member = best_candidate(next_.in_sync); member != kNoBroker) {
+      if (defer_election(member)) return;
       const bool stay = contains(next_.in_sync, now_.leader) && may_lead(now_.leader);
       next_.leader = stay && !may_lead_and_not_draining(member) ? now_.leader : member;
-    } else if (const BrokerId heir = first_that_may_lead(now_.eligible); heir != kNoBroker) {
+    } else if (const BrokerId heir = best_candidate(now_.eligible); heir != kNoBroker) {
+      if (defer_election(heir)) return;
       reached("controller: an eligible replica leads");
       lead_with_in_sync(heir);
     } else if (const BrokerId restarted = first_unconfirmed_that_runs(); restarted != kNoBroker) {
@@ -245,8 +275,9 @@ class Builder {
                        });
     BrokerId heir = kNoBroker;
     const bool allowed = rules_.unclean_election || intent_.unclean;
-    if (alone || allowed) heir = first_that_may_lead(now_.last_known_eligible);
-    if (heir == kNoBroker && allowed) heir = first_that_may_lead(next_.replicas);
+    if (alone || allowed) heir = best_candidate(now_.last_known_eligible);
+    if (heir == kNoBroker && allowed) heir = best_candidate(next_.replicas);
+    if (defer_election(heir)) return;
     if (heir == kNoBroker && intent_.unclean && !intent_.distrusted)
       heir = empty_an_offline_replica();
     next_.leader = heir;

@@ -1,6 +1,6 @@
 // The one place that computes a partition's leader, ISR and ELR (eligible leader replicas).
 //
-// It enforces four safety rules:
+// It enforces these safety rules:
 //   - Only ISR members lead. If none can, an ELR member joins the ISR and leads. Both sets hold
 //     every record up to the high watermark, which does not advance while the ISR is smaller than
 //     min ISR (KIP-966, S19).
@@ -8,6 +8,8 @@
 //   - The leader epoch increases whenever the leader changes, also to no leader (S9).
 //   - A member that restarted uncleanly is unconfirmed. It leads only after a leader or a log
 //     comparison has confirmed it (S30, best_copy.h), or when no other member is left.
+//   - A broker that the active controller has not heard from is not elected (S105). If all
+//     candidates are such, the election is deferred (deferred_elections.h).
 //
 //   in ISR --leaves, ISR stays >= min ISR--> plain replica
 //          --leaves, ISR falls < min ISR---> in ELR --ISR is >= min ISR again--> plain replica
@@ -37,6 +39,8 @@ struct BrokerEligibility {
   bool may_be_in_sync = false;  // true with may_lead, and for a broker about to be unfenced
   bool draining = false;        // leads only if no other replica can
   const metadata::BrokerImage* broker = nullptr;  // for its offline directories
+
+  bool is_unheard() const { return broker != nullptr && broker->unheard; }
 };
 using EligibilityLookup = absl::FunctionRef<BrokerEligibility(BrokerId)>;
 
