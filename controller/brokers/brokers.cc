@@ -39,6 +39,7 @@ void Brokers::active(const std::string& cluster_id) {
   std::vector<Incarnation> counted;
   for (const auto& [id, broker] : ledger_.committed().brokers()) {
     if (!broker.fenced || broker.returning) counted.push_back(incarnation_of(broker));
+    ledger_.set_unheard(id, true);
   }
   liveness_.reset(counted, now());
   arm();
@@ -52,6 +53,7 @@ void Brokers::passive() {
   usage_ = {};
   mirrors_.clear();
   elections_ = {};
+  deferred_ = {};
   stop_after_.clear();
   returning_since_.clear();
   for (auto& [broker, waiting] : std::exchange(waiting_, {})) waiting.done(std::nullopt);
@@ -190,6 +192,7 @@ void Brokers::attached(Incarnation who) {
 
 void Brokers::closed(Incarnation who) {
   liveness_.closed(who, now());
+  if (is_current(who)) ledger_.set_unheard(who.broker, true);
   if (const auto found = waiting_.find(who.broker); found != waiting_.end()) {
     found->second.probe_at = now();
   }
@@ -234,6 +237,8 @@ proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbea
     liveness_.heard(who, now());
   }
   if (heartbeat.ready() && !heartbeat.want_shutdown()) test_listeners(*broker);
+  elect_deferred(who);
+  if (!ledger_.is_active()) return answer;
   change(who, heartbeat);
   elect_best_copies();
   // Read again: a proposal may have committed at once, or failed and ended this node's leadership.
@@ -305,6 +310,19 @@ bool Brokers::handle_directories(Incarnation who, const proto::Heartbeat& heartb
   return ledger_.try_append(decide_directory_states(ledger_.working(), who, heartbeat, limits_)) &&
          ledger_.try_append(decide_directory_placement(ledger_.working(), who,
                                                        heartbeat.directories(), usage_, limits_));
+}
+
+bool Brokers::is_current(Incarnation who) const {
+  const BrokerImage* broker = ledger_.working().broker(who.broker);
+  return broker != nullptr && broker->epoch == who.epoch;
+}
+
+// If Raft refuses the decision, the broker stays unheard, and its next heartbeat retries.
+void Brokers::elect_deferred(Incarnation who) {
+  if (!is_current(who) || !ledger_.working().broker(who.broker)->unheard) return;
+  ledger_.set_unheard(who.broker, false);
+  if (ledger_.try_append(deferred_.decide(ledger_.working(), who.broker, limits_))) return;
+  if (ledger_.is_active()) ledger_.set_unheard(who.broker, true);
 }
 
 // Runs after every heartbeat. The bounded waits need no timer, because the broker to be elected

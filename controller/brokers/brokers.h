@@ -25,6 +25,7 @@
 #include "controller/brokers/probe_addresses.h"
 #include "controller/brokers/storage_usage.h"
 #include "controller/decide/best_copy.h"
+#include "controller/decide/deferred_elections.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/decided.h"
 #include "controller/mirrors/reports.h"
@@ -110,6 +111,8 @@ class Brokers {
   void change(Incarnation who, const proto::Heartbeat& heartbeat);
   bool handle_offline_replicas(Incarnation who, const proto::Heartbeat& heartbeat);
   bool handle_directories(Incarnation who, const proto::Heartbeat& heartbeat);
+  bool is_current(Incarnation who) const;
+  void elect_deferred(Incarnation who);
   void elect_best_copies();
   void probe(Incarnation who, absl::AnyInvocable<void(Probe)> done);
   void test_listeners(const metadata::BrokerImage& broker);
@@ -128,6 +131,7 @@ class Brokers {
   StorageUsage usage_;
   MirrorReports mirrors_{loop_.clock()};
   BestCopyElections elections_;
+  DeferredElections deferred_;
   std::map<BrokerId, Waiting> waiting_;
   std::map<Incarnation, LogIndex> applied_;     // from heartbeats
   std::map<Incarnation, About> about_;          // from heartbeats

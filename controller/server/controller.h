@@ -80,6 +80,7 @@ class Controller final : private Ledger::Watcher {
 
   bool is_active() const { return ledger_.is_active(); }
   const metadata::Image& committed_image() const { return ledger_.committed(); }
+  const metadata::Image& working_image() const { return ledger_.working(); }  // while active only
   const std::string& store_trouble() const { return ledger_.trouble(); }
   // Time since the broker's last heartbeat; nullopt if this controller has no liveness data for it.
   std::optional<Duration> silence(BrokerId broker) const;

@@ -75,6 +75,8 @@ class Ledger final : public raft::StateMachine {
   Term committed_term() const { return committed_term_; }
   bool is_active() const { return working_.has_value(); }
   const metadata::Image& working() const { return *working_; }  // while active only
+  // Marks a registered broker in the working image (BrokerImage::unheard).
+  void set_unheard(BrokerId broker, bool unheard) { working_->amend(broker).unheard = unheard; }
   // The Raft index that the next decision will get.
   LogIndex next_index() const { return node_->last_index().next(); }
 

@@ -4,6 +4,7 @@
 #include <glog/logging.h>
 
 #include "controller/decide/best_copy.h"
+#include "controller/decide/deferred_elections.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/partition_sweep.h"
@@ -98,6 +99,13 @@ void Cluster::fence(int32_t broker) {
 
 void Cluster::shut_down(int32_t broker) {
   commit(decide_controlled_shutdown(image_, {BrokerId{broker}, epoch(broker)}, limits));
+}
+
+void Cluster::lose_contact(int32_t broker) { image_.amend(BrokerId{broker}).unheard = true; }
+
+void Cluster::hear(int32_t broker) {
+  image_.amend(BrokerId{broker}).unheard = false;
+  commit(DeferredElections().decide(image_, BrokerId{broker}, limits));
 }
 
 void Cluster::start(int32_t broker, const Start& how) {

@@ -50,6 +50,10 @@ class Cluster {
   void unfence(int32_t broker);
   void fence(int32_t broker);
   void shut_down(int32_t broker);
+  // The broker's link closes, or another controller becomes active.
+  void lose_contact(int32_t broker);
+  // Its next heartbeat arrives, and the deferred elections take place.
+  void hear(int32_t broker);
   // Registers and unfences the broker.
   void start(int32_t broker, const Start& how);
   void start(int32_t broker) { start(broker, Start{}); }

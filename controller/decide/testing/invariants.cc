@@ -86,9 +86,6 @@ std::string broken_partition(const Image& image, const std::string& topic,
     if (at_rest && (broker == nullptr || !broker->may_be_in_sync())) {
       return "I33: a broker that is gone is in sync";
     }
-    if (at_rest && now.leader == kNoBroker && broker->may_lead() && !now.is_unconfirmed(member)) {
-      return "in-sync replicas without leader";
-    }
   }
   const metadata::TopicSettings settings = metadata::topic_settings(image, topic);
   const int32_t min = metadata::effective_min_in_sync(settings, now.replication_factor());
@@ -120,6 +117,18 @@ std::string broken_partition(const Image& image, const std::string& topic,
   return "";
 }
 
+std::string broken_election(const Image& image, const PartitionImage& now) {
+  if (now.leader != kNoBroker) return "";
+  for (BrokerId member : now.in_sync) {
+    const metadata::BrokerImage* broker = image.broker(member);
+    if (broker != nullptr && broker->may_lead() && !broker->unheard &&
+        !now.is_unconfirmed(member)) {
+      return "in-sync replicas without leader";
+    }
+  }
+  return "";
+}
+
 std::string broken_progress(const Image& before, const Image& after) {
   for (const auto& [id, broker] : after.brokers()) {
     const metadata::BrokerImage* old = before.broker(id);
@@ -140,6 +149,7 @@ std::string broken_invariant(const Image& before, const Image& after, bool at_re
     const metadata::TopicImage* old = before.topic(id);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       std::string broken = broken_partition(after, name, topic.partitions[i], at_rest);
+      if (broken.empty() && at_rest) broken = broken_election(after, topic.partitions[i]);
       if (broken.empty() && old != nullptr && i < old->partitions.size()) {
         broken = broken_step(after, name, old->partitions[i], topic.partitions[i]);
       }

@@ -16,6 +16,10 @@ namespace barnabas::controller {
 std::string broken_partition(const metadata::Image& image, const std::string& topic,
                              const metadata::PartitionImage& now, bool at_rest);
 
+// Checks that no election is overdue in an image at rest. A deferred one (S105) passes only in the
+// active controller's working image, which marks the unheard brokers.
+std::string broken_election(const metadata::Image& image, const metadata::PartitionImage& now);
+
 // Checks that broker epochs and producer ids never decrease. The images may be far apart.
 std::string broken_progress(const metadata::Image& before, const metadata::Image& after);
 

@@ -328,6 +328,14 @@ void Run::look_at(const std::string& name) {
     const metadata::Image& image = controller->controller().committed_image();
     if (images_.holds(process, image)) workload_.judge_topics(process, image);
     history_.committed(image);
+    if (controller->controller().is_active()) {
+      const metadata::Image& working = controller->controller().working_image();
+      // A heartbeat can end the reason to defer an election without a decision.
+      const auto unheard = std::ranges::count_if(
+          working.brokers(), [](const auto& known) { return known.second.unheard; });
+      const std::pair decided(working.index(), unheard);
+      if (std::exchange(shown.decided, decided) != decided) history_.decided(working);
+    }
     tiering_.ledger().committed(image);
     queues_.holds("sessions at a controller", controller->controller().sessions(),
                   controller::Sessions::kMaxSessions);

@@ -129,7 +129,8 @@ class Run {
     int start = 0;
     std::string process;  // names this start of it
     std::vector<std::pair<Place, ReplicaBounds::Replica>> replicas;
-    std::vector<Offset> earliest;  // of each replica
+    std::vector<Offset> earliest;                      // of each replica
+    std::pair<LogIndex, std::ptrdiff_t> decided = {};  // working index, and unheard brokers
   };
 
   const SwarmOptions options_;

@@ -40,6 +40,16 @@ void MetadataHistory::committed(const metadata::Image& image) {
   newest_ = image;
 }
 
+void MetadataHistory::decided(const metadata::Image& image) {
+  for (const auto& [name, id] : image.topics_by_name()) {
+    for (const metadata::PartitionImage& partition : image.topic(id)->partitions) {
+      const std::string broken = controller::broken_election(image, partition);
+      if (broken.empty()) continue;
+      findings_.report(broken, absl::StrCat(name, " at index ", image.index().value()));
+    }
+  }
+}
+
 void MetadataHistory::check_topics(const metadata::Image& image) {
   std::set<Uuid> now;
   for (const auto& [name, id] : image.topics_by_name()) {

@@ -21,6 +21,8 @@ class MetadataHistory {
 
   // Images of whatever node; one that is not newer than the newest seen says nothing new.
   void committed(const metadata::Image& image);
+  // The active controller's working image, which shows why an election is deferred.
+  void decided(const metadata::Image& image);
   // One partition of `topic`, as it stands in `image`. (Images refuse the coarsest mistakes
   // themselves.)
   void partition(const metadata::Image& image, const std::string& topic, const Place& place,

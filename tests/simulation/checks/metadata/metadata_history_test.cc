@@ -161,6 +161,24 @@ TEST_F(MetadataHistoryTest, I33_ReportsAFencedBrokerThatStaysInSyncBesideALiving
   EXPECT_NE(look(/*fenced=*/2).find("I33: a broker that is gone is in sync"), std::string::npos);
 }
 
+TEST_F(MetadataHistoryTest, S105_OnlyAnUnheardBrokerExcusesAMissingLeader) {
+  proto::Image records = one_topic('t', 10);
+  add_broker(records, 1);
+  proto::Partition& partition = *records.add_records()->mutable_partition();
+  partition.set_topic_id(id('t'));
+  partition.add_replicas(1);
+  partition.add_directories(id('d'));
+  partition.add_in_sync(1);
+  partition.set_leader(-1);
+  metadata::Image image = metadata::Image::from_proto(records);
+  image.amend(BrokerId(1)).unheard = true;
+  history_.decided(image);
+  EXPECT_EQ(findings_.text(), "");
+  image.amend(BrokerId(1)).unheard = false;
+  history_.decided(image);
+  EXPECT_EQ(findings_.invariant(), "in-sync replicas without leader");
+}
+
 TEST_F(MetadataHistoryTest, P29_ReportsALeaderThatWasNeitherInSyncNorEligible) {
   state_.in_sync = {BrokerId(1)};
   look();
