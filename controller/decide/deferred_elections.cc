@@ -9,13 +9,14 @@ namespace barnabas::controller {
 void DeferredElections::list_candidates(const metadata::Image& image) {
   if (std::exchange(listed_at_, image.index()) == image.index()) return;
   candidates_.clear();
+  const auto eligibility = eligibility_in(image);
   for (const auto& [name, topic] : image.topics_by_name()) {
     PartitionIndex index{0};
     for (const metadata::PartitionImage& partition : image.topic(topic)->partitions) {
-      const metadata::BrokerImage* leader = image.broker(partition.leader);
-      if (leader == nullptr || leader->avoids_leading() || partition.is_moving()) {
-        candidates_.push_back({topic, index});
-      }
+      // The topic's settings take long to read, and do not decide whether a leader may stay.
+      const PartitionRules rules{.durability_wanted = partition.durability_wanted,
+                                 .eligibility = eligibility};
+      if (!needs_no_repair(partition, rules)) candidates_.push_back({topic, index});
       index = index.next();
     }
   }
