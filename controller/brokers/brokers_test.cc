@@ -171,6 +171,26 @@ TEST_F(BrokersTest, S12_ANewActiveControllerProbesWhoDoesNotAttach) {
   EXPECT_FALSE(image().broker(BrokerId{2})->fenced);
 }
 
+TEST_F(BrokersTest, S105_ADeferredElectionThatRaftRefusesIsTriedAgain) {
+  balance_leaders_ = false;
+  restart();
+  lead_with_brokers();
+  ask(create("foo", 1, 3));
+  const BrokerId first = leader();
+  for (int id : {1, 2, 3}) network_.reachability().isolate("broker" + std::to_string(id));
+  on_loop([&] { node_->lose(); });
+  on_loop([&] { node_->lead(); });
+  network_.reachability().rejoin("broker" + std::to_string(first.value()));
+  brokers_[first.value()].broker->want_shutdown();
+  ASSERT_TRUE(run_until([&] { return leader() == kNoBroker; }, seconds(1)));
+  node_->busy = true;
+  network_.reachability().heal();
+  run(milliseconds(200));
+  ASSERT_EQ(leader(), kNoBroker);
+  node_->busy = false;
+  EXPECT_TRUE(run_until([&] { return leader() != kNoBroker; }, milliseconds(500)));
+}
+
 TEST_F(BrokersTest, AControllerThatStoodStillItselfFencesNobodyForThat) {
   lead_with_brokers();
   run(seconds(1));
