@@ -11,11 +11,15 @@
    those that promised as eligible, elects from both; a new incarnation ends every leadership of the
    old one (S9) and stays in sync if it may be trusted (S10).
 
+   With FAILOVERS, the controller does not know which replicas are up, only which it has heard from
+   since it became active and since their last crash. It elects those, or waits (S105).
+
    One step of the model is one atomic step of one process. Metadata reaches replicas in any order.
 
    Holds, at these bounds:
      -DRECORDS=1 -DEPOCHS=3 -DCRASHES=3
      -DRECORDS=2 -DEPOCHS=3 -DCRASHES=1
+     -DRECORDS=1 -DEPOCHS=3 -DCRASHES=2 -DFAILOVERS=1
 
    Must fail, each rule taken away by its define, at the first bounds:
      ACK_BEFORE_FSYNC   the high watermark counts log ends, not durable ends
@@ -24,6 +28,9 @@
      JOIN_BEFORE_EPOCH  a replica is admitted without having reached the start of the epoch (S14)
      TRUNCATE_TO_HW     followers cut to the high watermark that they know
      THIN_ISR           the high watermark moves below MIN_ISR (S19)
+     ELECT_UNHEARD      any ISR member is elected (S105), at -DCRASHES=2 -DFAILOVERS=1
+     ELECT_ANY_HEARD    any heard replica is elected (S105), at -DCRASHES=2 -DFAILOVERS=1
+     NO_LATE_ELECTION   a first heartbeat elects no leader (S105), at -DCRASHES=2 -DFAILOVERS=1
      SAME_EPOCH         a leader that comes back goes on in its epoch (S9)                       */
 
 #ifndef RECORDS
@@ -133,6 +140,50 @@ inline elect_from(set) {
   fi
 }
 
+#ifdef FAILOVERS
+byte heard = 7;
+byte failovers = 0;
+
+/* An unheard ISR member blocks the ELR until it is fenced. */
+#define CANDIDATES (heard & (in_sync != 0 -> in_sync : eligible))
+
+inline elect() {
+  n = CANDIDATES;
+#ifdef ELECT_UNHEARD
+  n = (n == 0 -> in_sync : n);
+#endif
+#ifdef ELECT_ANY_HEARD
+  n = (n == 0 -> heard : n);
+#endif
+  if
+  :: HAS(n, 0) -> leader = 0; epoch++
+  :: HAS(n, 1) -> leader = 1; epoch++
+  :: HAS(n, 2) -> leader = 2; epoch++
+  :: n == 0 && leader != NOBODY -> leader = NOBODY; epoch++
+  :: else
+  fi;
+  n = 0;
+  if
+  :: leader != NOBODY ->
+     assert(HAS(up, leader));
+     in_sync = in_sync | BIT(leader);
+     eligible = (SIZE(in_sync) >= MIN_ISR -> 0 : eligible & ~BIT(leader))
+  :: else
+  fi
+}
+
+inline elect_deferred() {
+  if :: leader == NOBODY && epoch < EPOCHS -> elect() :: else fi
+}
+
+inline hear(r) {
+  HAS(up, r) && !HAS(heard, r) ->
+  heard = heard | BIT(r)
+#ifndef NO_LATE_ELECTION
+  ; elect_deferred()
+#endif
+}
+#else
 inline elect() {
   elect_from(in_sync);
   if
@@ -149,6 +200,7 @@ inline elect() {
   fi;
   epoch++
 }
+#endif
 
 inline append(r) {
   LEADS(r) && end[r] < RECORDS ->
@@ -295,6 +347,9 @@ inline crash(r) {
   HAS(up, r) && crashes < CRASHES ->
   crashes++;
   up = up & ~BIT(r);
+#ifdef FAILOVERS
+  heard = heard & ~BIT(r);
+#endif
   n = durable[r];
   do
   :: n < RECORDS -> LOG(r, n) = 0; n++
@@ -319,6 +374,9 @@ inline fence(r) {
   fi;
   if
   :: leader == r -> elect()
+#ifdef FAILOVERS
+  :: leader == NOBODY -> elect()
+#endif
   :: else
   fi
 }
@@ -354,6 +412,9 @@ inline each(r) {
   :: atomic { crash(r) }
   :: atomic { fence(r) }
   :: atomic { register(r) }
+#ifdef FAILOVERS
+  :: atomic { hear(r) }
+#endif
   fi
 }
 
@@ -367,5 +428,9 @@ end_:
   :: each(0)
   :: each(1)
   :: each(2)
+#ifdef FAILOVERS
+  :: atomic { failovers < FAILOVERS -> failovers++; heard = 0 }
+  :: atomic { leader == NOBODY && epoch < EPOCHS && CANDIDATES != 0 -> assert(false) }
+#endif
   od
 }
