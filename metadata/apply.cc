@@ -54,6 +54,9 @@ class Applier {
         return apply(record.acl());
       case proto::Record::kTenure:
         return image_.history_.begin(tenure_of(record.tenure()));
+      case proto::Record::kHandOver:
+        delta_.hand_over = true;
+        return;
       case proto::Record::kRequests:
         for (const proto::RememberedRequest& entry : record.requests().entries()) {
           remember(entry.request(), entry.outcome(), LogIndex{entry.index()});

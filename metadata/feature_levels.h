@@ -65,6 +65,8 @@ enum class Level : int32_t {
   // A manifest marks unreadable objects, and may use only a part of an object. A follower may
   // commit a repair, and the metadata names the folder of imported objects.
   kTierRepairs = 10,
+  // Standbys report the brokers that they reach, and a detached broker asks who leads.
+  kReachChecks = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

@@ -174,6 +174,7 @@ struct Delta {
   std::set<std::string> users;  // whose SCRAM credentials changed
   bool features = false;
   bool producer_ids = false;
+  bool hand_over = false;      // the decision is a proto::HandOver
   std::vector<Uuid> requests;  // clients whose remembered request was added or evicted
   bool whole = false;          // the image was replaced by a snapshot: everything may have changed
   // Only with `whole`: topics that the previous image had and the snapshot lacks. Their deletion

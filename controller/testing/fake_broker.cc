@@ -119,6 +119,9 @@ void FakeBroker::frame(Buffer bytes) {
       }
       return;
     }
+    case proto::ControllerMessage::kSurvey:
+    case proto::ControllerMessage::kLeaderCheck:
+      return;
     case proto::ControllerMessage::KIND_NOT_SET:
       LOG(FATAL) << "a controller sent nothing";
   }
