@@ -70,6 +70,8 @@ enum class Condition : uint8_t {
   kMetadataRolledBack,
   kClockWrong,
   kClockUnconfirmed,
+  kControllerCutOff,
+  kControllerTookOver,
   kInvariantBroken,
 };
 
@@ -241,6 +243,14 @@ inline constexpr ConditionType kConditionTypes[] = {
      "no majority of the clocks agrees, so a broker whose clock was set or that has restarted "
      "expires nothing by time, and may refuse writes for their timestamps",
      "synchronize the clocks of all nodes, and make sure that the quorum and most brokers run"},
+    {"controller_cut_off", Severity::kDegraded,
+     "these brokers run, but the active controller fences them because it cannot reach them",
+     "repair the network between them and this controller, or run barnabas quorum transfer. See "
+     "\"A controller cannot reach brokers\" in docs/guide/runbooks.md"},
+    {"controller_took_over", Severity::kWarning,
+     "the previous active controller could not reach some brokers, and may still be cut off",
+     "check the network between that controller and those brokers. See \"A controller cannot reach "
+     "brokers\" in docs/guide/runbooks.md"},
     {"invariant_broken", Severity::kDegraded,
      "this node has found a bug in itself, and has fenced a replica, failed a log directory or "
      "refused a metadata change",
