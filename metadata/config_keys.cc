@@ -23,6 +23,7 @@
 #include "metadata/group_settings.h"
 #include "metadata/move_settings.h"
 #include "metadata/runtime_keys.h"
+#include "metadata/sickness.h"
 #include "security/sasl/settings.h"
 
 namespace barnabas::metadata {
@@ -52,7 +53,8 @@ std::vector<ConfigKey> make_group_keys() {
 }
 
 std::vector<ConfigKey> make_broker_keys() {
-  std::vector<ConfigKey> keys = declared_keys<NewTopicSettings, BalanceSettings, ThrottleKeys>();
+  std::vector<ConfigKey> keys =
+      declared_keys<NewTopicSettings, BalanceSettings, ThrottleKeys, DemotionSettings>();
   std::ranges::copy_if(group_rows(), std::back_inserter(keys), is_for_all_groups);
   for (const std::vector<ConfigKey>& rows : {declared_keys<TopicSettings>(), group_rows()}) {
     for (ConfigKey key : rows) {
