@@ -95,11 +95,18 @@ class FakeNode final : public raft::Node {
     }
     return std::nullopt;
   }
+  void send_note(ControllerId to, std::string note) override {
+    notes.emplace_back(to, std::move(note));
+  }
+  void on_note(NoteHandler handler) override { receive_note = std::move(handler); }
+  std::vector<std::pair<ControllerId, std::string>> notes;  // sent
+  NoteHandler receive_note;
+  std::optional<ControllerId> follows;  // the leader, while this node is not
   std::vector<raft::ProgressView> members;
   std::vector<std::string> changes;  // "add 4", in order
   bool is_leading() const override { return leading_; }
   std::optional<ControllerId> leader() const override {
-    return leading_ ? std::optional(ControllerId{1}) : std::nullopt;
+    return leading_ ? std::optional(ControllerId{1}) : follows;
   }
   Term term() const override { return term_; }
   raft::Status status() const override {

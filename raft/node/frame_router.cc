@@ -68,6 +68,10 @@ PeerLinks::Listener::Heard FrameRouter::frame(Channel, const Buffer& bytes,
     route_transfer(head.from, *transfer);
   } else if (!driver_.running()) {
     return {head.from.id, {}};
+  } else if (const auto* note = std::get_if<Note>(&frame->body)) {
+    if (note_handler_ != nullptr && driver_.core().configuration().contains(head.from)) {
+      note_handler_(head.from.id, note->bytes);
+    }
   } else if (auto* body = std::get_if<Body>(&frame->body)) {
     Message message{head.from, head.to, head.term, head.boot, std::move(*body)};
     identity_.remember(message, frame->acquaintances);

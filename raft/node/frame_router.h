@@ -38,6 +38,8 @@ class FrameRouter final : public PeerLinks::Listener {
   void link_closed(ControllerId peer, bool accepted) override;
   Heard frame(Channel channel, const Buffer& bytes, std::optional<int32_t> certified) override;
 
+  void on_note(Node::NoteHandler handler) { note_handler_ = std::move(handler); }
+
   int64_t received_messages() const { return received_messages_; }
   int64_t received_bytes() const { return received_bytes_; }
 
@@ -57,6 +59,7 @@ class FrameRouter final : public PeerLinks::Listener {
   FormationDriver& formation_;
   SnapshotProvider& provider_;
   SnapshotReceiver& receiver_;
+  Node::NoteHandler note_handler_;
   int64_t received_messages_ = 0;
   int64_t received_bytes_ = 0;
 };

@@ -79,6 +79,12 @@ class NodeImpl final : public Node {
   std::optional<Endpoint> endpoint_of(ControllerId id) const override {
     return directory_.endpoint_of(id);
   }
+  void send_note(ControllerId to, std::string note) override {
+    if (!driver_.running() || !connections_.is_open()) return;
+    const FrameHead head = connections_.head_to(directory_.voter(to), term());
+    connections_.send(to, Channel::kRaft, encode(head, Note{std::move(note)}));
+  }
+  void on_note(NoteHandler handler) override { router_.on_note(std::move(handler)); }
   bool is_leading() const override { return leadership_.is_leading(); }
   std::optional<ControllerId> leader() const override;
   Term term() const override { return persistence_.record().hard.term; }

@@ -197,6 +197,12 @@ class Node {
   // the log, else from the configuration file.
   virtual std::optional<Endpoint> endpoint_of(ControllerId id) const = 0;
 
+  // A note is a small message between state machines, outside the log. It may be lost, and arrives
+  // only if its sender is a voter.
+  virtual void send_note(ControllerId to, std::string note) = 0;
+  using NoteHandler = absl::AnyInvocable<void(ControllerId from, std::string_view note)>;
+  virtual void on_note(NoteHandler handler) = 0;
+
   virtual bool is_leading() const = 0;  // leading(term) has been called for the present term
   virtual std::optional<ControllerId> leader() const = 0;
   virtual Term term() const = 0;

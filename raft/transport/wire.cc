@@ -367,6 +367,8 @@ absl::StatusOr<FrameBody> body_of(pb::Frame& in) {
     }
     case pb::Frame::kRecollection:
       return recollection_of(in.recollection());
+    case pb::Frame::kNote:
+      return Note{std::move(*in.mutable_note())};
     case pb::Frame::BODY_NOT_SET:
       break;
   }
@@ -397,6 +399,12 @@ std::string encode(const FrameHead& head, const FormationBody& body) {
 std::string encode(const FrameHead& head, const Recollection& remembered) {
   pb::Frame frame = frame_of(head);
   PutBody{frame}(remembered);
+  return frame.SerializeAsString();
+}
+
+std::string encode(const FrameHead& head, const Note& note) {
+  pb::Frame frame = frame_of(head);
+  frame.set_note(note.bytes);
   return frame.SerializeAsString();
 }
 

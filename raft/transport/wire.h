@@ -50,8 +50,14 @@ struct FrameHead {
   uint64_t session = 0;
 };
 
+// Bytes for the receiver's state machine (Node::send_note).
+struct Note {
+  std::string bytes;
+};
+
 // monostate: a message type unknown to this version.
-using FrameBody = std::variant<std::monostate, Body, TransferBody, FormationBody, Recollection>;
+using FrameBody =
+    std::variant<std::monostate, Body, TransferBody, FormationBody, Recollection, Note>;
 
 struct Frame {
   FrameHead head;
@@ -64,6 +70,7 @@ std::string encode(const FrameHead& head, const Body& body,
 std::string encode(const FrameHead& head, const TransferBody& body);
 std::string encode(const FrameHead& head, const FormationBody& body);
 std::string encode(const FrameHead& head, const Recollection& remembered);
+std::string encode(const FrameHead& head, const Note& note);
 
 // INVALID_ARGUMENT for bytes that are not a frame, and for impossible values: negative indexes,
 // non-contiguous entries, directory ids of the wrong length.

@@ -170,5 +170,12 @@ TEST(Wire, NegativeNumbersAreRefused) {
   EXPECT_FALSE(decode(encode(head, Body(VoteReply{}))).ok());
 }
 
+TEST(Wire, ANoteKeepsItsBytes) {
+  const std::string bytes("a\0\xff", 3);
+  const absl::StatusOr<Frame> frame = decode(encode(FrameHead{}, Note{bytes}));
+  ASSERT_TRUE(frame.ok()) << frame.status();
+  EXPECT_EQ(std::get<Note>(frame->body).bytes, bytes);
+}
+
 }  // namespace
 }  // namespace barnabas::raft
