@@ -52,6 +52,9 @@ class RecordDescriber {
       describe(record.partition_change());
     } else if (record.has_config()) {
       describe(record.config());
+    } else if (record.has_hand_over()) {
+      add(record.hand_over().only_reported() ? "controller_cut_off" : "controller_handover",
+          evidence_of(record.hand_over()));
     } else if (static_cast<int>(record.kind_case()) > kLastDescribedRecord &&
                !record.has_tenure()) {
       add(generic_type(*Record::descriptor()->FindFieldByNumber(record.kind_case())));
@@ -136,6 +139,13 @@ std::vector<proto::Event> events_of(const Record& record,
   return RecordDescriber(topic_name).describe(record);
 }
 
+std::string evidence_of(const proto::HandOver& record) {
+  return absl::StrCat("controller ", record.from(), " reached ", record.reached_by_from(),
+                      " broker(s) and controller ", record.to(), " reached ",
+                      record.reached_by_to(), "; cut off from controller ", record.from(), ": ",
+                      broker_list(record.cut_off()));
+}
+
 const std::set<std::string>& event_types() {
   static const std::set<std::string> kTypes = [] {
     std::set<std::string> types = {
@@ -145,9 +155,11 @@ const std::set<std::string>& event_types() {
         "isr_changed",      "leader_changed",         "leader_lost",          "partition_created",
         "quota_changed",    "replicas_changed",       "topic_created",        "topic_deleted",
         "topic_purged",     "topic_undeleted",        "unclean_election",     kControllerElected};
+    types.insert({"controller_cut_off", "controller_handover"});
     for (int i = 0; i < Record::descriptor()->field_count(); ++i) {
       const google::protobuf::FieldDescriptor& kind = *Record::descriptor()->field(i);
       if (kind.number() == Record::kTenureFieldNumber) continue;  // shown as kControllerElected
+      if (kind.number() == Record::kHandOverFieldNumber) continue;
       if (kind.number() > kLastDescribedRecord) types.insert(generic_type(kind));
     }
     return types;

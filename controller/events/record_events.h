@@ -22,6 +22,9 @@ inline constexpr char kControllerElected[] = "controller_elected";
 std::vector<proto::Event> events_of(const proto::Record& record,
                                     absl::FunctionRef<std::string(const Uuid&)> topic_name);
 
+// Why the active controller hands over, in words.
+std::string evidence_of(const proto::HandOver& record);
+
 const std::set<std::string>& event_types();
 
 }  // namespace barnabas::controller
