@@ -1,20 +1,51 @@
 // DurableReport (15000): a follower reports how far it has fsynced (S16). For brokers only: it is
-// rejected unless the sender is registered with the claimed epoch. Responds at once.
+// rejected unless the sender is registered with the claimed epoch. Responds at once. It
+// also carries a broker's LeaderCheck (kafka/extensions/leader_check.h).
 
 #include "kafka/messages/durable_report.h"
 
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "broker/api/brokers_only.h"
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
+#include "kafka/extensions/leader_check.h"
+#include "metadata/leader_check.h"
 
 namespace barnabas::api {
+namespace {
+
+// An earlier incarnation gets a response too: it needs one most.
+void respond_to_leader_check(Services& services, const Request& request, int32_t sender,
+                             std::string_view bytes, Responder& responder) {
+  kafka::DurableReportResponse response;
+  proto::LeaderCheck check;
+  std::string answer;
+  if (!may_act_as_broker(services, *request.connection, sender, "DurableReport")) {
+    response.error_code = code(kafka::ErrorCode::kClusterAuthorizationFailed);
+  } else if (!check.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) ||
+             check.broker() != sender) {
+    response.error_code = code(kafka::ErrorCode::kInvalidRequest);
+  } else {
+    services.session.with_image([&](const metadata::Image& image) {
+      answer = metadata::answer_leader_check(image, check).SerializeAsString();
+    });
+    response.unknown_tags.add({kafka::kLeaderCheckTag, answer});
+  }
+  responder.send(response, response.error_code, answer.size() + 64);
+}
+
+}  // namespace
 
 void handle_durable_report(Services& services, Request request, Responder responder) {
   kafka::DurableReportRequest message;
   if (!decode(request, message, responder)) return;
+  if (const auto check = kafka::leader_check_bytes(message.unknown_tags)) {
+    return respond_to_leader_check(services, request, message.broker_id, *check, responder);
+  }
   kafka::DurableReportResponse response;
   partition::ReplicaIdentity sender;
   kafka::ErrorCode refusal = kafka::ErrorCode::kNone;

@@ -6,6 +6,7 @@
 #include "broker/testing/batches.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/errors.h"
+#include "kafka/extensions/leader_check.h"
 #include "kafka/extensions/on_disk.h"
 #include "kafka/messages/durable_report.h"
 #include "kafka/records/batch.h"
@@ -407,6 +408,21 @@ TEST_F(Fetch, S16_ADurableReportIsTakenFromRegisteredBrokersOnlyAndAnsweredAtOnc
   EXPECT_EQ(answer.body.error_code, 0);
   EXPECT_EQ(answer.body.topics.at(0).partitions.at(0).error_code, 0);
   EXPECT_EQ(answer.body.topics[0].partitions[0].high_watermark, 3);
+}
+
+TEST_F(Fetch, ALeaderCheckMustBeWellFormedAndAboutItsSender) {
+  const auto error_for = [&](std::string_view check) {
+    kafka::DurableReportRequest report;
+    report.broker_id = 2;
+    report.unknown_tags.add({kafka::kLeaderCheckTag, check});
+    return port.call<kafka::DurableReportResponse>(*client, report, 0).body.error_code;
+  };
+  proto::LeaderCheck check;
+  check.set_broker(2);
+  EXPECT_EQ(error_for(check.SerializeAsString()), 0);
+  check.set_broker(3);
+  EXPECT_EQ(error_for(check.SerializeAsString()), 42);
+  EXPECT_EQ(error_for("\xff"), 42);
 }
 
 TEST_F(Fetch, S16_AFollowersFetchMayBeItsReport) {
