@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 #include <glog/logging.h>
+#include <google/protobuf/arena.h>
 
 #include <algorithm>
 
@@ -12,6 +13,7 @@
 #include "controller/decide/topics/controller_file.h"
 #include "controller/server/hand_over.h"
 #include "metadata/feature_levels.h"
+#include "metadata/records.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/authenticator.h"
 
@@ -25,7 +27,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       ledger_(store, *this, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       clocks_(ledger_, loop, options_.limits, *options_.conditions,
-              [this] { tasks_.post([this] { hand_over(*node_, loop_, [] {}); }); }),
+              [this] { hand_over_for_clock(); }),
       trash_expiry_(ledger_, loop, clocks_.checked()),
       balance_(ledger_, loop, options_.limits, options_.balance_delay),
       mover_(ledger_, brokers_.usage(), loop, options_.limits),
@@ -36,7 +38,10 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
             return found == options_.endpoints.end() ? std::string() : to_string(found->second);
           },
           AdminGuard(options_.authorizer, *options_.audit)),
-      sessions_(ledger_, feed_, brokers_, clocks_, admin_, loop, random, options_.limits,
+      reach_(options_.self, ledger_, loop, *options_.conditions,
+             {.survey = [this] { sessions_.survey(); },
+              .registering = [this] { return sessions_.registering(); }}),
+      sessions_(ledger_, feed_, brokers_, clocks_, reach_, admin_, loop, random, options_.limits,
                 options_.authorizer, *options_.conditions) {
   admin_.state().conditions = options_.conditions;
   admin_.state().clock = &clocks_.checked();
@@ -52,6 +57,7 @@ void Controller::attach(raft::Node& node) {
   node_ = &node;
   ledger_.attach(node);
   admin_.attach(node);
+  reach_.attach(node);
   if (options_.authorizer != nullptr) load_acls();
 }
 
@@ -89,6 +95,10 @@ void Controller::committed(LogIndex index, Term term, std::string_view payload,
   }
   publish_acls();
   admin_.state().events.add(index, term, payload, delta);
+  if (delta.hand_over) {
+    google::protobuf::Arena arena;
+    reach_.committed(term, metadata::parse_decision(payload, arena)->records(0).hand_over());
+  }
   if (delta.features) report_level();
   file_due_ |= delta.features;
   if (is_active() && options_.balance_leaders) balance_.committed(delta);
@@ -139,7 +149,14 @@ void Controller::report_level() const {
   options_.level_finalized(ledger_.committed().feature_level(kMetadataVersion));
 }
 
-void Controller::active(Term) {
+// The controller that has just handed over for its links would only give the leadership back.
+void Controller::hand_over_for_clock() {
+  if (reach_.has_taken_over()) return;
+  tasks_.post([this] { hand_over(*node_, loop_, [] {}); });
+}
+
+void Controller::active(Term term) {
+  reach_.active(term);
   publish_acls();
   compare_voters();
   brokers_.active(node_->status().cluster_id);
@@ -251,6 +268,7 @@ void Controller::passive() {
   brokers_.passive();
   clocks_.passive();
   trash_expiry_.passive();
+  reach_.passive();
   sessions_.passive();
   admin_.state().inventories.clear();
 }

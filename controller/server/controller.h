@@ -30,6 +30,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/mover.h"
 #include "controller/sessions/metadata_feed.h"
+#include "controller/sessions/reach.h"
 #include "controller/sessions/sessions.h"
 #include "controller/state/ledger.h"
 #include "raft/node/node.h"
@@ -85,7 +86,9 @@ class Controller final : private Ledger::Watcher {
   // Time since the broker's last heartbeat; nullopt if this controller has no liveness data for it.
   std::optional<Duration> silence(BrokerId broker) const;
   std::optional<WallTime> last_backup() const { return admin_.state().backups.last_completed(); }
-  size_t sessions() const { return sessions_.size(); }
+  size_t sessions() const { return sessions_.size(); }  // also those that have not joined
+  size_t attached_brokers() const { return sessions_.attached(); }
+  const Reach& reach() const { return reach_; }
   proto::ListReassignmentsAnswer move_totals() const { return mover_.totals(); }
 
  private:
@@ -96,6 +99,7 @@ class Controller final : private Ledger::Watcher {
   void active(Term term) override;
   void passive() override;
 
+  void hand_over_for_clock();
   void begin_tenure(int32_t level, proto::Decision decision);
   void publish_users();
   void report_level() const;
@@ -120,6 +124,7 @@ class Controller final : private Ledger::Watcher {
   Balance balance_;
   Mover mover_;
   Admin admin_;
+  Reach reach_;
   Sessions sessions_;
   Repair repair_;
   bool file_due_ = false;              // the feature level has changed since publish_file()

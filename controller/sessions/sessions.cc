@@ -11,6 +11,7 @@
 #include "controller/decide/producer_ids.h"
 #include "controller/mirrors/changes.h"
 #include "controller/sessions/large_answers.h"
+#include "controller/sessions/session_state.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
 #include "metadata/tiered_store.h"
@@ -28,44 +29,14 @@ constexpr Duration kDuplicateLinkWindow = std::chrono::milliseconds(300);
 
 }  // namespace
 
-struct Sessions::Session final : public LinkSink {
-  Session(Sessions& sessions, SessionId number, LinkPtr accepted)
-      : owner(sessions), id(number), link(std::move(accepted)) {}
-
-  void opened() override {}
-  void frame(Buffer bytes) override { owner.receive(*this, bytes); }
-  void drained() override {
-    if (!cursor) return;
-    cursor->drained();
-    owner.push(*this);
-  }
-  void closed(Close why) override { owner.closed(id, why); }
-  void close() {
-    closing = true;
-    link->close();
-  }
-
-  Sessions& owner;
-  const SessionId id;
-  LinkPtr link;
-  bool waiting = false;   // for its registration
-  bool is_ahead = false;  // of this controller: its messages are dropped until it is closed
-  std::optional<Incarnation> who;
-  Instant joined;
-  std::optional<FeedCursor> cursor;
-  bool closing = false;
-  bool stopping = false;
-  uint64_t heartbeat_sequence = 0;
-  uint64_t controllers_version = 0;  // of the voter list that the broker last received
-};
-
 Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks,
-                   Admin& admin, Executor& loop, Random& random, const Limits& limits,
+                   Reach& reach, Admin& admin, Executor& loop, Random& random, const Limits& limits,
                    acl::Authorizer* authorizer, Conditions& conditions)
     : ledger_(ledger),
       feed_(feed),
       brokers_(brokers),
       clocks_(clocks),
+      reach_(reach),
       admin_(admin),
       loop_(loop),
       random_(random.fork("producer ids")),
@@ -130,6 +101,7 @@ void Sessions::closed(SessionId id, Close why) {
   joined_.erase(joined);
   if (!ledger_.is_active()) return;
   LOG(INFO) << "the link of broker " << session->who->broker << " has closed: " << to_string(why);
+  reach_.closed(session->who->broker);
   brokers_.closed(*session->who);
 }
 
@@ -209,12 +181,14 @@ void Sessions::follow(Session& session, LogIndex applied) {
 
 void Sessions::receive(Session& session, const Buffer& frame) {
   if (session.closing || session.is_ahead) return;
-  if (!ledger_.is_active()) return redirect(session);
   BrokerMessage message;
   if (!message.ParseFromArray(frame.data(), static_cast<int>(frame.size()))) {
     LOG(WARNING) << session.link->peer() << " sent a malformed message";
     return session.close();
   }
+  note_contact(session, message);
+  if (message.has_leader_check()) return check_leaders(session, message.leader_check());
+  if (!ledger_.is_active()) return redirect(session);
   const bool opening = message.has_register_() || message.has_attach();
   if (session.waiting || opening == session.who.has_value()) {
     LOG(WARNING) << session.link->peer() << " sent a message out of order";
@@ -255,6 +229,7 @@ void Sessions::receive(Session& session, const Buffer& frame) {
     case BrokerMessage::kMirrorReport:
       return brokers_.mirrors().add(ledger_.working(), session.who->broker,
                                     std::move(*message.mutable_mirror_report()));
+    case BrokerMessage::kLeaderCheck:  // handled above
     case BrokerMessage::KIND_NOT_SET:
       LOG(WARNING) << session.link->peer() << " sent a message of an unknown kind";
   }
@@ -350,6 +325,8 @@ void Sessions::join(Session& session, Incarnation who) {
   joined_[who.broker] = session.id;
   session.joined = loop_.now();
   session.who = who;
+  session.caller = who.broker;
+  reach_.heard(who.broker);
   brokers_.attached(who);
   ControllerMessage message;
   proto::Registered* registered = message.mutable_registered();

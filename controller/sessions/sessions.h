@@ -6,6 +6,8 @@
 //
 // Only committed state is sent. A broken session loses nothing: the broker attaches again, to this
 // or another controller, and resumes where it stopped.
+//
+// A link that only carries LeaderChecks never joins, and standbys serve it too (sessions_reach.cc).
 
 #pragma once
 
@@ -13,15 +15,18 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "common/executor.h"
+#include "common/timer.h"
 #include "common/transport.h"
 #include "controller/admin/admin.h"
 #include "controller/brokers/brokers.h"
 #include "controller/brokers/clocks.h"
 #include "controller/sessions/metadata_feed.h"
+#include "controller/sessions/reach.h"
 #include "controller/sessions/rollback.h"
 #include "controller/state/ledger.h"
 #include "proto/session.pb.h"
@@ -31,9 +36,9 @@ namespace barnabas::controller {
 
 class Sessions {
  public:
-  Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks, Admin& admin,
-           Executor& loop, Random& random, const Limits& limits, acl::Authorizer* authorizer,
-           Conditions& conditions);
+  Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks, Reach& reach,
+           Admin& admin, Executor& loop, Random& random, const Limits& limits,
+           acl::Authorizer* authorizer, Conditions& conditions);
   ~Sessions();
 
   void accept(LinkPtr link);
@@ -42,8 +47,15 @@ class Sessions {
   // Called after each batch of commits. Pushes the new entries to all brokers.
   void committed();
   size_t size() const { return sessions_.size(); }
+  size_t attached() const { return joined_.size(); }
+  // For Reach::Hooks.
+  void survey();
+  std::set<BrokerId> registering() const;
 
   static constexpr size_t kMaxSessions = 4096;
+  // A link for LeaderChecks is closed after this much silence. Nothing else notices that it is
+  // dead.
+  static constexpr Duration kIdleCheckLink = std::chrono::seconds(5);
 
  private:
   struct Session;
@@ -57,6 +69,11 @@ class Sessions {
   void refuse_after_rollback(Session& session);
   void follow(Session& session, LogIndex applied);
   void receive(Session& session, const Buffer& frame);
+  // Whether the link's credentials let its peer be this broker. Leaves no trace in the audit log.
+  bool may_act_as(const Session& session, int32_t broker) const;
+  void note_contact(Session& session, const proto::BrokerMessage& message);
+  void check_leaders(Session& session, const proto::LeaderCheck& check);
+  void close_idle_check_links();
   void register_broker(Session& session, proto::Register command);
   void attach(Session& session, const proto::Attach& command);
   void join(Session& session, Incarnation who);
@@ -83,6 +100,7 @@ class Sessions {
   MetadataFeed& feed_;
   Brokers& brokers_;
   Clocks& clocks_;
+  Reach& reach_;
   Admin& admin_;
   Executor& loop_;
   const std::unique_ptr<Random> random_;
@@ -99,6 +117,7 @@ class Sessions {
   LogIndex snapshot_index_;
   Term snapshot_term_;
   std::weak_ptr<const std::string> snapshot_bytes_;
+  Timer idle_timer_{loop_};
 };
 
 }  // namespace barnabas::controller
