@@ -109,6 +109,12 @@ void ControllerMetrics::collect(const ControllerFacts& facts, Instant now, Expos
   into.counter("kafka_controller_controllerstats_uncleanleaderelections_total",
                "Unclean leader elections since this process started", facts.unclean_elections);
   into.gauge("barnabas_controller_sessions", "Brokers attached to this controller", facts.sessions);
+  into.counter("barnabas_controller_handovers_total",
+               "Hand-overs to a standby that reached more brokers, begun by this process",
+               facts.hand_overs);
+  into.gauge("barnabas_controller_cut_off_brokers",
+             "Brokers that reach only standbys; 0 except on the active controller",
+             facts.cut_off_brokers);
   into.gauge("barnabas_metadata_version", "The finalized level of metadata.version",
              facts.cluster.metadata_version);
   into.gauge("barnabas_metadata_version_supported",

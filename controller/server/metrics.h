@@ -50,6 +50,8 @@ struct ControllerFacts {
   bool started = false;
   bool active = false;
   int64_t sessions = 0;  // brokers that are attached
+  int64_t hand_overs = 0;
+  int64_t cut_off_brokers = 0;
   int64_t unclean_elections = 0;
   std::optional<WallTime> last_backup;
   ClusterFacts cluster;

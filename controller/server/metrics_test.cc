@@ -85,6 +85,8 @@ TEST_F(ControllerMetricsTest, EveryFactIsShownUnderItsOwnName) {
   ControllerFacts facts;
   facts.active = true;
   facts.sessions = 11;
+  facts.hand_overs = 60;
+  facts.cut_off_brokers = 61;
   facts.unclean_elections = 12;
   facts.cluster = {13, 14, 15, 16, 17, 18, 19, 20};
   facts.cluster.waiting_elections = 29;
@@ -106,6 +108,8 @@ TEST_F(ControllerMetricsTest, EveryFactIsShownUnderItsOwnName) {
            "barnabas_info{role=\"controller\",node=\"1\",cluster=\"castle\"} 1",
            "kafka_controller_kafkacontroller_activecontrollercount 1",
            "barnabas_controller_sessions 11",
+           "barnabas_controller_handovers_total 60",
+           "barnabas_controller_cut_off_brokers 61",
            "kafka_controller_controllerstats_uncleanleaderelections_total 12",
            "kafka_controller_kafkacontroller_globaltopiccount 13",
            "kafka_controller_kafkacontroller_globalpartitioncount 14",

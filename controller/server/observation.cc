@@ -17,7 +17,9 @@ void ControllerObservation::capture_state() {
   ControllerFacts facts;
   facts.started = true;
   facts.active = controller_->is_active();
-  facts.sessions = static_cast<int64_t>(controller_->sessions());
+  facts.sessions = static_cast<int64_t>(controller_->attached_brokers());
+  facts.hand_overs = controller_->reach().hand_overs();
+  facts.cut_off_brokers = static_cast<int64_t>(controller_->reach().cut_off_brokers());
   if (!has_baseline_) {
     has_baseline_ = controller_->committed_image().index() > LogIndex{0};
     MutexLock lock(elections_mutex_);
