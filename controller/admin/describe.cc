@@ -133,8 +133,11 @@ void list_topics(const Image& image, const proto::DescribeTopicsRequest& request
   }
 }
 
-const char* state_of(const BrokerImage& broker, bool heard) {
-  if (broker.fenced) return heard ? "starting" : "fenced";
+// The controller remembers the last heartbeat of a broker whose link has gone silent.
+const char* state_of(const BrokerImage& broker, const std::optional<Brokers::View>& seen) {
+  constexpr Duration kSilent = std::chrono::seconds(1);  // the shortest session timeout
+  const bool is_heard = seen.has_value() && (broker.returning || seen->since_heartbeat < kSilent);
+  if (broker.fenced) return is_heard ? "starting" : "fenced";
   return broker.in_controlled_shutdown ? "stopping" : "running";
 }
 
@@ -241,7 +244,7 @@ proto::DescribeClusterAnswer describe_cluster(const Image& image, const std::str
     proto::BrokerView* view = answer.add_brokers();
     view->set_id(id.value());
     view->set_epoch(broker.epoch.value());
-    view->set_state(state_of(broker, seen.has_value()));
+    view->set_state(state_of(broker, seen));
     view->set_rack(broker.rack);
     view->set_draining(broker.draining);
     if (broker.decommissioning) view->set_decommissioning(true);
