@@ -24,6 +24,25 @@ void MetadataFollower::with_image(absl::FunctionRef<void(const metadata::Image&)
   read(*published_.get());
 }
 
+void MetadataFollower::publish() {
+  if (replacements_.empty() && !replacements_.is_fenced()) return published_.set(image_);
+  replacements_.image_changed(image_);
+  amended_ = replacements_.for_replicas(image_);
+  published_.set(replacements_.for_clients(image_));
+}
+
+metadata::Delta MetadataFollower::learn(BrokerId self, const proto::LeaderCheckAnswer& answer) {
+  metadata::Delta resigned = replacements_.learn(image_, self, answer);
+  publish();
+  return resigned;
+}
+
+void MetadataFollower::attached() {
+  begin_stream();
+  replacements_.attached();
+  publish();
+}
+
 void MetadataFollower::begin_stream() {
   snapshot_.clear();
   snapshot_.shrink_to_fit();
@@ -59,7 +78,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
   RETURN_IF_ERROR(metadata::check_supported(message.records()));
   metadata::Image fresh = metadata::Image::from_proto(message);
   std::swap(image_, fresh);
-  published_.set(image_);
+  publish();
   metadata::Delta delta;
   delta.index = index;
   delta.whole = true;
@@ -85,7 +104,7 @@ absl::StatusOr<std::optional<metadata::Delta>> MetadataFollower::apply(
   } else {
     image_.advance_to(index);
   }
-  published_.set(image_);
+  publish();
   return std::optional<metadata::Delta>(std::move(delta));
 }
 

@@ -5,7 +5,8 @@
 //
 // An older snapshot or a malformed stream returns an error, and the caller drops the stream and
 // attaches again. One loop owns the image, and publishes an immutable copy after each change. Other
-// threads read those copies, so the loop never waits for a reader.
+// threads read those copies, so the loop never waits for a reader. The copies show the
+// leaderships that the broker has lost beyond its image (replacements.h).
 
 #pragma once
 
@@ -16,6 +17,7 @@
 #include <optional>
 #include <string>
 
+#include "broker/session/replacements.h"
 #include "common/published.h"
 #include "metadata/image.h"
 
@@ -35,6 +37,12 @@ class MetadataFollower {
 
   // ---- On the loop ----
   const metadata::Image& image() const { return image_; }
+  // The image on which the replicas act. Either object lives as long as this one.
+  const metadata::Image& acting_image() const { return replacements_.empty() ? image_ : amended_; }
+  const Replacements& replacements() const { return replacements_; }
+  // See Replacements.
+  metadata::Delta learn(BrokerId self, const proto::LeaderCheckAnswer& answer);
+  void attached();
   LogIndex applied() const { return image().index(); }
   // Discards any partial snapshot from the previous stream.
   void begin_stream();
@@ -43,7 +51,11 @@ class MetadataFollower {
   absl::StatusOr<std::optional<metadata::Delta>> apply(const proto::Committed& committed);
 
  private:
+  void publish();
+
   metadata::Image image_;
+  Replacements replacements_;
+  metadata::Image amended_;
   Published<metadata::Image> published_;
   std::string snapshot_;
   LogIndex snapshot_index_{0};

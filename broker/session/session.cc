@@ -269,7 +269,8 @@ void Session::attach(ControllerLink& link, const proto::Registered& registered) 
     registered_at_ = LogIndex{registered.index()};
   }
   update_known_controllers(registered.controllers());
-  follower_.begin_stream();
+  stop_leader_checks();
+  follower_.attached();
   lag_target_ = LogIndex{0};
   answered_at_ = loop_.now();
   proto::BrokerMessage resume;
@@ -289,6 +290,7 @@ void Session::detach(std::string_view why) {
   retire(std::move(active_));
   proposals_.detached();
   admin_.detached();
+  check_timer_.after(options_.first_leader_check, [this] { check_leaders(); });
   search();
 }
 
@@ -339,6 +341,7 @@ void Session::fatal(absl::Status why) {
 void Session::stop() {
   stopped_ = true;
   heartbeat_timer_.cancel();
+  stop_leader_checks();
   give_up_searching();
   retire(std::move(active_));
   proposals_.detached();
@@ -435,6 +438,8 @@ void Session::handle_message(ControllerLink& link, const proto::ControllerMessag
       return follow(message.committed());
     case Message::kHeartbeat:
       return heartbeat_answered(message.heartbeat());
+    case Message::kSurvey:
+      return answer_survey();
     case Message::kAlterPartitions:
       if (!proposals_.answered(message.alter_partitions())) {
         return detach("it is no longer the active controller");
@@ -466,7 +471,7 @@ void Session::on_metadata_applied(absl::StatusOr<std::optional<metadata::Delta>>
            (own && state != nullptr && !state->has_replica(options_.self));
   });
   if (own) clock_check_.image_changed(follower_.image());
-  events_.image_changed(follower_.image(), **changed, own);
+  events_.image_changed(acting_image(), **changed, own);
   // A client that has created a topic through this broker can write to it at once.
   events_.when_replicas_open([this, applied, own] {
     served_ = applied;

@@ -13,7 +13,8 @@
 // Once attached, the session resumes the metadata stream at the image's index (S8), heartbeats
 // every 400 ms, and resends all unanswered requests: ISR proposals, admin requests with their old
 // sequence numbers, and producer id requests. The session is not on the data path: a broker without
-// a controller keeps serving the partitions that it leads.
+// a controller keeps serving the partitions that it leads, until another node proves that they have
+// a new leader (session_leader_checks.cc).
 //
 // Public functions of ControllerSession are thread-safe; everything else happens on one loop.
 
@@ -23,11 +24,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "broker/session/admin_queue.h"
 #include "broker/session/applied_waiters.h"
+#include "broker/session/check_links.h"
 #include "broker/session/clock_check.h"
 #include "broker/session/controller_link.h"
 #include "broker/session/controller_session.h"
@@ -55,6 +58,8 @@ struct SessionOptions {
   std::function<void(proto::Register&)> directories;
   std::string software;
   bool has_tiered_store = false;
+  const peer::Dialer* peers = nullptr;  // null: only controllers get LeaderChecks
+  std::string inter_broker_listener;
 
   Duration heartbeat{std::chrono::milliseconds(400)};
   // The interval while the broker waits for a state change, such as unfencing or shutdown.
@@ -77,6 +82,10 @@ struct SessionOptions {
   // A search for the active controller logs a warning after this long.
   Duration search_limit{std::chrono::seconds(3)};
   Duration producer_ids_limit{std::chrono::seconds(10)};
+  // LeaderChecks begin this long after the session's end, so a controller failover needs none.
+  Duration first_leader_check{std::chrono::milliseconds(500)};
+  Duration leader_check{std::chrono::milliseconds(250)};
+  Duration leader_check_when_fenced{std::chrono::seconds(1)};
 
   // Adds the status of this broker and its clients to each heartbeat.
   std::function<void(proto::Heartbeat&)> describe;
@@ -132,6 +141,8 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // Asks the controller to move all leaderships away; may_shut_down() follows.
   void want_shutdown();
   const metadata::Image& image() const { return follower_.image(); }
+  // image(), without the leaderships that this broker knows it has lost since.
+  const metadata::Image& acting_image() const { return follower_.acting_image(); }
   BrokerEpoch epoch() const { return epoch_; }
   bool attached() const { return active_ != nullptr; }
   // Sends the next heartbeat now, if the session is attached.
@@ -200,6 +211,13 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   void update_known_controllers(const google::protobuf::RepeatedPtrField<std::string>& endpoints);
   bool eager() const;
   bool urgent() const { return options_.urgent != nullptr && options_.urgent(); }
+  proto::LeaderCheck leader_check() const;
+  void answer_survey();
+  bool checks_leaders() const;
+  void add_brokers_to_ask(std::set<CheckLinks::Target>& targets) const;
+  void check_leaders();
+  void leaders_checked(const CheckLinks::Target& by, const proto::LeaderCheckAnswer& answer);
+  void stop_leader_checks();
   void ask_producer_ids(uint64_t correlation);
   void producer_ids_answered(const proto::AllocateProducerIdsAnswer& answer);
   void finish_producer_ids(uint64_t correlation, absl::StatusOr<ProducerIdBlock> block);
@@ -249,6 +267,11 @@ class Session final : public ControllerSession, public ControllerLink::Owner {
   // Repeated in every heartbeat, so that a new active controller learns of them too.
   std::map<metadata::TopicPartition, std::string> offline_replicas_;
   bool is_report_queued_ = false;
+
+  CheckLinks check_links_{transport_, options_.peers, loop_,
+                          std::bind_front(&Session::leaders_checked, this)};
+  Timer check_timer_{loop_};
+  bool is_comparing_ = false;  // the led partitions have been sent since the last round
 
   Timer heartbeat_timer_{loop_};
   uint64_t heartbeat_sequence_ = 0;

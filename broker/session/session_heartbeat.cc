@@ -62,6 +62,7 @@ void Session::send_heartbeat() {
   out.set_applied(follower_.applied().value());
   out.set_ready(ready_ && caught_up_);
   out.set_want_shutdown(want_shutdown_);
+  out.set_resigned(!follower_.replacements().empty());
   for (const auto& [id, why] : offline_replicas_) {
     proto::OfflineReplica& replica = *out.add_offline_replicas();
     replica.set_topic_id(id.topic.bytes());
