@@ -119,7 +119,8 @@ bool Broker::is_decommissioned(const metadata::Image& image) {
 
 void Broker::replicas_opened(const metadata::Delta& delta) {
   if (phase_ == Phase::kEnded) return;
-  const ImageChange change{session().image(), delta, /*has_registration=*/true, /*is_usable=*/true};
+  const ImageChange change{session().acting_image(), delta, /*has_registration=*/true,
+                           /*is_usable=*/true};
   parts_.list.run(&BrokerPart::image_changed, change);
 }
 

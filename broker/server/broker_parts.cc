@@ -157,6 +157,8 @@ void add_session(BrokerParts& broker) {
   options.directories = [&](proto::Register& out) { directories::add_to_registration(dirs, out); };
   options.software = kVersion;
   options.has_tiered_store = broker.seams.tier.objects != nullptr;
+  options.peers = &broker.dialer;
+  options.inter_broker_listener = config.inter_broker_listener;
   options.conditions = broker.seams.conditions;
   options.inventory = [&](proto::Inventory& out) { directories::add_to_inventory(dirs, out); };
   options.attached = [&] {
