@@ -283,6 +283,11 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
     stop_after_.try_emplace(who, ledger_.working().index());
     return;
   }
+  // S107: its source had metadata that this quorum lacks. The fence starts new leader epochs.
+  if (heartbeat.resigned() && !broker->fenced &&
+      heartbeat.applied() >= ledger_.working().index().value()) {
+    return fence({who}, "it has given up leaderships that the metadata does not end");
+  }
   if (may_unfence && heartbeat.ready() && broker->fenced &&
       heartbeat.applied() >= who.epoch.value()) {
     const proto::Decision decision = decide_unfence(ledger_.working(), who, limits_);
