@@ -1,4 +1,4 @@
-// A leader that is cut off and has been replaced does not know it, and tells clients so: what they
+// A replaced leader that reaches no other node does not know it, and tells clients so: what they
 // must not believe, and what nobody can spare them.
 
 #include <gtest/gtest.h>
@@ -70,9 +70,7 @@ class OldLeader : public ScenarioTest {
     ASSERT_EQ(leader_of(0), second_);
   }
   void back_to_the_first() {
-    for (const std::string& controller : cluster().controller_names()) {
-      cluster().network().reachability().cut(second_, controller);
-    }
+    cluster().network().reachability().partition({second_}, cluster().names());
     ASSERT_TRUE(reaches([this] { return leader_of(0) == first_; }, seconds(10))) << run_->report();
     pass(milliseconds(200));
   }
