@@ -72,6 +72,15 @@ groups:
             One more failure may leave the cluster without a controller. See barnabas quorum status
             and the log of the controller that is lost.
 
+      - alert: ControllerHandedOver
+        expr: increase(barnabas_controller_handovers_total[15m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          runbook: docs/guide/runbooks.md#a-controller-cannot-reach-brokers
+          summary: "{{ $labels.instance }} could not reach some brokers, and handed over"
+          description: barnabas events names the brokers. Check the network between them.
+
       - alert: DiskFull
         # A tenth more must be free before produce resumes.
         expr: barnabas_disk_free_bytes < 1.1 * barnabas_disk_free_min_bytes

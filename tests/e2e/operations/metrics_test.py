@@ -218,7 +218,7 @@ class Metrics(Watched):
         self.assertEqual(sorted(alerts), [
             "AuditLogFailing", "AuthorizerMissing", "CertificateExpiring", "CertificateReloadFailing",
             "ClientTableFull", "ClientTelemetryLost",
-            "ClientsLimited", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
+            "ClientsLimited", "ClientsThrottled", "ControllerHandedOver", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupDoesNotCommit", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MirrorLagging", "MovesBlocked", "MovesStalled", "NoController", "NodeDegraded",

@@ -3,6 +3,24 @@
 rule_files: [../../../../deploy/prometheus/barnabas.rules.yml]
 evaluation_interval: 1m
 tests:
+  - name: one controller hands over once, and another did long ago
+    interval: 1m
+    input_series:
+      - series: barnabas_controller_handovers_total{instance="a"}
+        values: 0x4 1x30
+      - series: barnabas_controller_handovers_total{instance="b"}
+        values: 3x35
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: ControllerHandedOver
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              runbook: docs/guide/runbooks.md#a-controller-cannot-reach-brokers
+              summary: "a could not reach some brokers, and handed over"
+              description: barnabas events names the brokers. Check the network between them.
+      - { eval_time: 25m, alertname: ControllerHandedOver, exp_alerts: [] }
+
   - name: a broker is down for ten minutes
     interval: 1m
     input_series:
