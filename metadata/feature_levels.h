@@ -72,6 +72,8 @@ enum class Level : int32_t {
   kGradualMigration = 10,
   // Brokers report their health, and the controller demotes a sick broker or log directory.
   kDemotions = 10,
+  // Standbys report the brokers that they reach, and a detached broker asks who leads.
+  kReachChecks = 10,
 };
 
 inline constexpr int32_t kOldestMetadataVersion = static_cast<int32_t>(Level::kInitial);

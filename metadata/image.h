@@ -89,6 +89,9 @@ struct BrokerImage {
   // has only one.
   std::map<Uuid, Sickness> sickness = {};
   int32_t demotions = 0;  // recent ones: each doubles the next Sickness::proof
+  // Only in the active controller's working image, and in no record: this broker has sent it no
+  // heartbeat yet, or none since its link closed (S105).
+  bool unheard = false;
 
   bool has_directory(const Uuid& directory) const;
   // Whether this broker's replica is in a directory that has failed or is missing (S47).
@@ -184,6 +187,7 @@ struct Delta {
   std::set<std::string> users;  // whose SCRAM credentials changed
   bool features = false;
   bool producer_ids = false;
+  bool hand_over = false;      // the decision is a proto::HandOver
   std::vector<Uuid> requests;  // clients whose remembered request was added or evicted
   bool whole = false;          // the image was replaced by a snapshot: everything may have changed
   // Only with `whole`: topics that the previous image had and the snapshot lacks. Their deletion
@@ -207,6 +211,13 @@ class Image {
   Delta apply(LogIndex index, const proto::Decision& decision);
   // Advances the index for an entry without a payload.
   void advance_to(LogIndex index);
+
+  // For a node's private copy: no record describes these changes, and the index stays. The broker
+  // or partition must exist.
+  BrokerImage& amend(BrokerId id) { return brokers_.at(id); }
+  PartitionImage& amend(const TopicPartition& id) {
+    return topics_.change(id.topic)->partitions.change(static_cast<size_t>(id.index.value()));
+  }
 
   LogIndex index() const { return index_; }
   const History& history() const { return history_; }

@@ -15,12 +15,16 @@
    time (S100, S101). The last leader that was demoted runs on: until it learns of that, it appends
    and acknowledges the records that its old in-sync set has on disk.
 
+   With FAILOVERS, the controller does not know which replicas are up, only which it has heard from
+   since it became active and since their last crash. It elects those, or waits (S105).
+
    One step of the model is one atomic step of one process. Metadata reaches replicas in any order.
 
    Holds, at these bounds:
      -DRECORDS=1 -DEPOCHS=3 -DCRASHES=3
      -DRECORDS=2 -DEPOCHS=3 -DCRASHES=1
      -DRECORDS=1 -DEPOCHS=3 -DCRASHES=1 -DDEMOTIONS=1
+     -DRECORDS=1 -DEPOCHS=3 -DCRASHES=2 -DFAILOVERS=1
 
    Must fail, each rule taken away by its define, at the first bounds:
      ACK_BEFORE_FSYNC   the high watermark counts log ends, not durable ends
@@ -29,6 +33,9 @@
      JOIN_BEFORE_EPOCH  a replica is admitted without having reached the start of the epoch (S14)
      TRUNCATE_TO_HW     followers cut to the high watermark that they know
      THIN_ISR           the high watermark moves below MIN_ISR (S19)
+     ELECT_UNHEARD      any ISR member is elected (S105), at -DCRASHES=2 -DFAILOVERS=1
+     ELECT_ANY_HEARD    any heard replica is elected (S105), at -DCRASHES=2 -DFAILOVERS=1
+     NO_LATE_ELECTION   a first heartbeat elects no leader (S105), at -DCRASHES=2 -DFAILOVERS=1
      SAME_EPOCH         a leader that comes back goes on in its epoch (S9)
      SPARE_ANY          a demoted replica always leaves the set (S100)   -DCRASHES=1 -DDEMOTIONS=1
      ANY_HEIR           a demoted leader gives way to any replica (S101) -DCRASHES=1 -DDEMOTIONS=1 */
@@ -161,6 +168,50 @@ inline elect_from(set) {
   fi
 }
 
+#ifdef FAILOVERS
+byte heard = 7;
+byte failovers = 0;
+
+/* An unheard ISR member blocks the ELR until it is fenced. */
+#define CANDIDATES (heard & (in_sync != 0 -> in_sync : eligible))
+
+inline elect() {
+  n = CANDIDATES;
+#ifdef ELECT_UNHEARD
+  n = (n == 0 -> in_sync : n);
+#endif
+#ifdef ELECT_ANY_HEARD
+  n = (n == 0 -> heard : n);
+#endif
+  if
+  :: HAS(n, 0) -> leader = 0; epoch++
+  :: HAS(n, 1) -> leader = 1; epoch++
+  :: HAS(n, 2) -> leader = 2; epoch++
+  :: n == 0 && leader != NOBODY -> leader = NOBODY; epoch++
+  :: else
+  fi;
+  n = 0;
+  if
+  :: leader != NOBODY ->
+     assert(HAS(up, leader));
+     in_sync = in_sync | BIT(leader);
+     eligible = (SIZE(in_sync) >= MIN_ISR -> 0 : eligible & ~BIT(leader))
+  :: else
+  fi
+}
+
+inline elect_deferred() {
+  if :: leader == NOBODY && epoch < EPOCHS -> elect() :: else fi
+}
+
+inline hear(r) {
+  HAS(up, r) && !HAS(heard, r) ->
+  heard = heard | BIT(r)
+#ifndef NO_LATE_ELECTION
+  ; elect_deferred()
+#endif
+}
+#else
 inline elect() {
   elect_from(in_sync);
   if
@@ -177,6 +228,7 @@ inline elect() {
   fi;
   epoch++
 }
+#endif
 
 inline append(r) {
   LEADS(r) && end[r] < RECORDS ->
@@ -329,6 +381,9 @@ inline crash(r) {
   crashes++;
   resign(r);
   up = up & ~BIT(r);
+#ifdef FAILOVERS
+  heard = heard & ~BIT(r);
+#endif
   n = durable[r];
   do
   :: n < RECORDS -> LOG(r, n) = 0; n++
@@ -353,6 +408,9 @@ inline fence(r) {
   fi;
   if
   :: leader == r -> elect()
+#ifdef FAILOVERS
+  :: leader == NOBODY -> elect()
+#endif
   :: else
   fi
 }
@@ -449,6 +507,9 @@ inline each(r) {
   :: atomic { append_deposed(r) }
   :: atomic { acknowledge_deposed(r) }
 #endif
+#ifdef FAILOVERS
+  :: atomic { hear(r) }
+#endif
   fi
 }
 
@@ -462,5 +523,9 @@ end_:
   :: each(0)
   :: each(1)
   :: each(2)
+#ifdef FAILOVERS
+  :: atomic { failovers < FAILOVERS -> failovers++; heard = 0 }
+  :: atomic { leader == NOBODY && epoch < EPOCHS && CANDIDATES != 0 -> assert(false) }
+#endif
   od
 }

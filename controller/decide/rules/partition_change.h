@@ -1,6 +1,6 @@
 // The one place that computes a partition's leader, ISR and ELR (eligible leader replicas).
 //
-// It enforces five safety rules:
+// It enforces these safety rules:
 //   - Only ISR members lead. If none can, an ELR member joins the ISR and leads. Both sets hold
 //     every record up to the high watermark, which does not advance while the ISR is smaller than
 //     min ISR (KIP-966, S19).
@@ -10,6 +10,8 @@
 //     comparison has confirmed it (S30, best_copy.h), or when no other member is left.
 //   - A demoted replica (metadata/sickness.h) leaves the ISR only if min ISR, and at least two,
 //     healthy members remain (S100).
+//   - A broker that the active controller has not heard from is not elected (S105). If all
+//     candidates are such, the election is deferred (deferred_elections.h).
 //
 //   in ISR --leaves, ISR stays >= min ISR--> plain replica
 //          --leaves, ISR falls < min ISR---> in ELR --ISR is >= min ISR again--> plain replica
@@ -40,6 +42,8 @@ struct BrokerEligibility {
   bool draining = false;        // leads only if no other replica can
   const metadata::BrokerImage* broker = nullptr;  // for its offline and demoted directories
   bool demoted = false;                           // of one replica: see eligibility_of()
+
+  bool is_unheard() const { return broker != nullptr && broker->unheard; }
 };
 using EligibilityLookup = absl::FunctionRef<BrokerEligibility(BrokerId)>;
 

@@ -6,6 +6,7 @@
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/best_copy.h"
 #include "controller/decide/features.h"
+#include "controller/decide/deferred_elections.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/partition_sweep.h"
@@ -132,6 +133,13 @@ ErrorCode Cluster::propose(const std::string& topic, int32_t index,
   const auto decided = decide_alter_partitions(image_, now.leader, command, limits);
   commit(decided.decision);
   return code_of(decided.answer.partitions(0).error());
+}
+
+void Cluster::lose_contact(int32_t broker) { image_.amend(BrokerId{broker}).unheard = true; }
+
+void Cluster::hear(int32_t broker) {
+  image_.amend(BrokerId{broker}).unheard = false;
+  commit(DeferredElections().decide(image_, BrokerId{broker}, limits));
 }
 
 void Cluster::start(int32_t broker, const Start& how) {

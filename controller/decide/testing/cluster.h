@@ -60,6 +60,10 @@ class Cluster {
   }
   // The leader of the partition proposes this ISR.
   ErrorCode propose(const std::string& topic, int32_t index, const std::vector<BrokerId>& members);
+  // The broker's link closes, or another controller becomes active.
+  void lose_contact(int32_t broker);
+  // Its next heartbeat arrives, and the deferred elections take place.
+  void hear(int32_t broker);
   // Registers and unfences the broker.
   void start(int32_t broker, const Start& how);
   void start(int32_t broker) { start(broker, Start{}); }

@@ -219,7 +219,7 @@ class Metrics(Watched):
             "AuditLogFailing", "AuthorizerMissing", "BrokerDemoted", "BrokerSick",
             "CertificateExpiring", "CertificateReloadFailing",
             "ClientTableFull", "ClientTelemetryLost",
-            "ClientsLimited", "ClientsRefused", "ClientsThrottled", "DiskFillingIn4h", "DiskFull", "DiskSlow",
+            "ClientsLimited", "ClientsRefused", "ClientsThrottled", "ControllerHandedOver", "DiskFillingIn4h", "DiskFull", "DiskSlow",
             "ElectionWaiting", "FilesDamaged", "GroupDoesNotCommit", "GroupMembersTooSlow", "GroupRebalanceStuck",
             "JwksUnavailable", "KeptReplicas", "LagGrowing", "LastStableOffsetBlocked", "LoginsFailing",
             "MetadataBackupOld", "MirrorLagging", "MirrorLateWrites", "MovesBlocked", "MovesStalled",
