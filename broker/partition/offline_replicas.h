@@ -7,6 +7,7 @@
 #include "broker/partition/old_copies.h"
 #include "broker/partition/replica_lifecycle.h"
 #include "broker/partition/retry_schedule.h"
+#include "proto/session.pb.h"
 
 namespace barnabas::partition {
 
