@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -25,6 +26,13 @@ bool overwrites_in_place(int descriptor) {
          (system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC);
 }
 
+// With data=journal, ext4 buffers a direct write. Linux tells that from version 6.1.
+bool lacks_direct_writes(int descriptor) {
+  struct statx file{};
+  return ::statx(descriptor, "", AT_EMPTY_PATH, STATX_DIOALIGN, &file) == 0 &&
+         (file.stx_mask & STATX_DIOALIGN) != 0 && file.stx_dio_offset_align == 0;
+}
+
 // Where mincore() is forbidden, pin() has pinned nothing.
 bool page_may_be_pinned(int descriptor, uint64_t at) {
   const MappedRange page(descriptor, at, 1);
@@ -37,7 +45,7 @@ bool page_may_be_pinned(int descriptor, uint64_t at) {
 bool PosixFile::may_pin() const {
   if (pinning_ == Pinning::kUnknown) {
     const bool possible =
-        overwrites_in_place(descriptor_) &&
+        overwrites_in_place(descriptor_) && !lacks_direct_writes(descriptor_) &&
         ::fcntl(descriptor_, F_SETFL, ::fcntl(descriptor_, F_GETFL) | O_NOATIME) == 0;
     pinning_ = possible ? Pinning::kPossible : Pinning::kImpossible;
   }
