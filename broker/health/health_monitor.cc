@@ -108,7 +108,8 @@ void HealthMonitor::add_to(proto::Heartbeat& heartbeat) const {
   }
   // The slow links, and then those to the lowest ids, from which the controller takes its baseline.
   std::ranges::stable_partition(known, [](const proto::HealthReport::Peer& one) {
-    return Duration(std::max(one.round_trip().mean(), one.round_trip().repeated())) >=
+    const proto::HealthReport::Latency& latency = one.round_trip();
+    return Duration(std::max({latency.mean(), latency.repeated(), latency.recurring()})) >=
            kSuspectLatency;
   });
   known.resize(std::min(known.size(), kMaxReportedPeers));

@@ -13,7 +13,7 @@ uint32_t reported_microseconds(Duration time) {
 }
 
 // Zero if there are fewer values.
-Duration nth_highest(std::vector<Duration>& values, size_t n) {
+Duration nth_highest(std::vector<Duration> values, size_t n) {
   if (values.size() < n) return Duration::zero();
   const auto nth = values.begin() + static_cast<std::ptrdiff_t>(n - 1);
   std::ranges::nth_element(values, nth, std::greater());
@@ -30,7 +30,27 @@ void LatencyWindow::sample(std::optional<Duration> completed, Duration waiting, 
   if (!last_completed_.has_value() && waiting == Duration::zero()) return;
   const Duration wait = std::max(last_completed_.value_or(Duration::zero()), discounted(waiting));
   samples_.push_back({wait, completed});
-  if (samples_.size() > kLongSamples) samples_.pop_front();
+  if (samples_.size() > kStallSamples) samples_.pop_front();
+}
+
+std::vector<Duration> LatencyWindow::last_waits(size_t count) const {
+  std::vector<Duration> waits;
+  for (size_t i = samples_.size() - std::min(count, samples_.size()); i < samples_.size(); ++i) {
+    waits.push_back(samples_[i].wait);
+  }
+  return waits;
+}
+
+std::vector<Duration> LatencyWindow::stalls() const {
+  std::vector<Duration> heights;
+  bool was_stalled = false;
+  for (const Sample& one : samples_) {
+    const bool is_stalled = one.wait >= kStall;
+    if (is_stalled && !was_stalled) heights.emplace_back(0);
+    if (is_stalled) heights.back() = std::max(heights.back(), one.wait);
+    was_stalled = is_stalled;
+  }
+  return heights;
 }
 
 std::optional<proto::HealthReport::Latency> LatencyWindow::summary() const {
@@ -43,10 +63,10 @@ std::optional<proto::HealthReport::Latency> LatencyWindow::summary() const {
     sum += samples_[i].wait;
     stuck &= !samples_[i].completed.has_value();
   }
-  std::vector<Duration> waits;
+  const std::vector<Duration> waits = last_waits(kLongSamples);
   std::vector<Duration> completions;
-  for (const Sample& one : samples_) {
-    waits.push_back(one.wait);
+  for (size_t i = samples_.size() - waits.size(); i < samples_.size(); ++i) {
+    const Sample& one = samples_[i];
     if (one.completed.has_value()) completions.push_back(*one.completed);
   }
   proto::HealthReport::Latency out;
@@ -56,6 +76,10 @@ std::optional<proto::HealthReport::Latency> LatencyWindow::summary() const {
   out.set_median(reported_microseconds(nth_highest(waits, kLongSamples / 2)));
   out.set_repeated(reported_microseconds(nth_highest(completions, kRepeats)));
   out.set_peak(reported_microseconds(nth_highest(waits, 1)));
+  out.set_steady(
+      reported_microseconds(nth_highest(last_waits(kSteadySamples), kSteadySamples * 9 / 10)));
+  out.set_recurring(reported_microseconds(nth_highest(stalls(), kRepeats)));
+  out.set_longest(reported_microseconds(std::ranges::max(samples_, {}, &Sample::wait).wait));
   return out;
 }
 

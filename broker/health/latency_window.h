@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "common/clock.h"
 #include "proto/session.pb.h"
@@ -21,7 +22,11 @@ class LatencyWindow {
  public:
   static constexpr size_t kShortSamples = 8;
   static constexpr size_t kLongSamples = 40;
+  static constexpr size_t kSteadySamples = 60;
+  static constexpr size_t kStallSamples = 160;
   static constexpr size_t kRepeats = 4;
+  // Consecutive samples of at least this latency are one stall.
+  static constexpr Duration kStall = std::chrono::milliseconds(250);
 
   // `completed`: the latency of the operations that have completed since the last tick. `waiting`:
   // the age of the one in progress. The last completed latency holds until there is a newer one.
@@ -38,6 +43,11 @@ class LatencyWindow {
     Duration wait;
     std::optional<Duration> completed;
   };
+
+  // The waits of the last `count` samples.
+  std::vector<Duration> last_waits(size_t count) const;
+  // The highest wait of each stall.
+  std::vector<Duration> stalls() const;
 
   std::optional<Duration> last_completed_;
   std::deque<Sample> samples_;

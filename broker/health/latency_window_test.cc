@@ -68,6 +68,28 @@ TEST_F(LatencyWindowTest, FourLateOperationsAreRepeatedUntilTheyAge) {
   EXPECT_EQ(summary().repeated(), 1000U);
 }
 
+TEST_F(LatencyWindowTest, FourSeparateStallsAreRecurringUntilTheyAge) {
+  complete(2000, 40);
+  EXPECT_EQ(summary().recurring(), 0U) << "a lasting delay is one stall";
+  for (const uint32_t expected : {0U, 0U, 1'500'000U}) {
+    complete(1, 12);
+    hang(6);
+    EXPECT_EQ(summary().recurring(), expected);
+  }
+  complete(1, LatencyWindow::kStallSamples - 1);
+  EXPECT_EQ(summary().recurring(), 0U);
+  EXPECT_EQ(summary().peak(), 1000U);
+  EXPECT_EQ(summary().longest(), 1'500'000U);
+}
+
+TEST_F(LatencyWindowTest, ASteadyLatencyNeedsNineSamplesInTen) {
+  complete(1, 60);
+  complete(80, 53);
+  EXPECT_EQ(summary().steady(), 1000U);
+  complete(80);
+  EXPECT_EQ(summary().steady(), 80'000U);
+}
+
 TEST_F(LatencyWindowTest, TheSummaryIsOrderedForAnySamples) {
   const auto random = seeded_random(79);
   const auto any = [&] { return Duration(int64_t{1} << random->below(40)); };

@@ -1,11 +1,18 @@
 #include "broker/health/peer_probe.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "kafka/messages/durable_report.h"
 
 namespace barnabas::health {
+namespace {
+
+// A tagged field of DurableReport that no broker reads.
+constexpr uint32_t kProbePaddingTag = 15079;
+
+}  // namespace
 
 PeerProbe::PeerProbe(Identity self, Identity other, Endpoint at, const peer::Dialer& dialer,
                      Executor& loop)
@@ -19,7 +26,7 @@ PeerProbe::PeerProbe(Identity self, Identity other, Endpoint at, const peer::Dia
 void PeerProbe::tick(Duration pause) {
   const Instant now = loop_.now();
   Duration waiting = now - waiting_since_.value_or(now);
-  if (!has_responded_ && waiting - pause < kFirstResponse) waiting = Duration::zero();
+  if (responses_ == 0 && waiting - pause < kFirstResponse) waiting = Duration::zero();
   window_.sample(std::exchange(took_, std::nullopt), waiting, pause);
   if (waiting_since_.has_value()) waiting_since_ = std::min(*waiting_since_ + pause, now);
   if (sent_at_.has_value() && now - *sent_at_ >= kReconnectAfter + pause) {
@@ -60,6 +67,9 @@ void PeerProbe::send() {
   kafka::DurableReportRequest request;
   request.broker_id = self_.broker.value();
   request.broker_epoch = self_.epoch.value();
+  // Only a response advances the count, so a padded probe that is lost is repeated with padding.
+  const std::string padding(responses_ % kPadEvery == kPadEvery - 1 ? kPaddingBytes : 0, '\0');
+  if (!padding.empty()) request.unknown_tags.add({kProbePaddingTag, padding});
   sent_at_ = loop_.now();
   const auto answered = [this, sent = loop_.now()](const absl::Status& status,
                                                    const kafka::DurableReportResponse& response) {
@@ -72,9 +82,11 @@ void PeerProbe::send() {
     }
     refusals_.reset();
     const Instant begun = std::exchange(waiting_since_, std::nullopt).value_or(sent);
-    took_ = now - (std::exchange(has_responded_, true) ? begun : sent);
+    took_ = now - (responses_++ > 0 ? begun : sent);
   };
-  client_.call<kafka::DurableReportResponse>(request, {.client_id = "barnabas-replica"}, answered);
+  peer::CallOptions options{.client_id = "barnabas-replica"};
+  options.expected_bytes += padding.size();
+  client_.call<kafka::DurableReportResponse>(request, options, answered);
 }
 
 }  // namespace barnabas::health

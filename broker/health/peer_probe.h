@@ -2,6 +2,9 @@
 // is a DurableReport without partitions, so it takes the path and the login of replication. The
 // wait for a response continues across lost connections and refusals.
 //
+// Some probes are padded, so a path that loses only large packets counts as cut. The peer's own
+// probes test the other direction.
+//
 // Lives on one loop.
 
 #pragma once
@@ -24,6 +27,9 @@ class PeerProbe final : private peer::KafkaClient::Events {
   static constexpr Duration kRetryConnection = std::chrono::milliseconds(500);
   // The longest delay after a refusal, which the peer writes to its audit log.
   static constexpr Duration kMaxRetryRefusal = std::chrono::seconds(5);
+  // More than a jumbo frame, and less than TCP's initial window.
+  static constexpr size_t kPaddingBytes = 9216;
+  static constexpr uint64_t kPadEvery = 4;
 
   struct Identity {
     BrokerId broker;
@@ -50,7 +56,7 @@ class PeerProbe final : private peer::KafkaClient::Events {
   peer::KafkaClient client_;
   LatencyWindow window_;
   bool is_connecting_ = false;
-  bool has_responded_ = false;
+  uint64_t responses_ = 0;
   std::optional<Instant> waiting_since_;
   std::optional<Instant> sent_at_;  // of the request in flight
   std::optional<Duration> took_;    // since the last tick
