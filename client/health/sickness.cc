@@ -22,9 +22,9 @@ const char* repair_for(const proto::BrokerHealth::Finding& finding) {
   }
   if (has_cause(finding, SicknessCause::kFullDisk)) return "free space, or lower retention";
   if (has_cause(finding, SicknessCause::kFlapping)) {
-    return "check its CPU, its memory and its network path to the controllers";
+    return "check its disks, its CPU, its memory and its network path to the other nodes";
   }
-  return "check the network and the firewalls at both ends, and the brokers' logs";
+  return "check the network, its MTU and the firewalls at both ends, and the brokers' logs";
 }
 
 }  // namespace

@@ -472,6 +472,7 @@ void Brokers::on_timer() {
       }
     });
   }
+  for (const Incarnation& who : due.fence) demotions_.session_expired(who);
   if (!due.fence.empty()) fence(due.fence, "no heartbeat within the session timeout");
   std::vector<BrokerId> waiting;
   for (const auto& [broker, one] : waiting_) waiting.push_back(broker);

@@ -47,6 +47,22 @@ T upper_median(const std::vector<T>& values) {
   return nth_lowest(values, values.size() / 2);
 }
 
+// The rank of the peer that a disk is compared with. Of two peers, the worse one must be much
+// better for a new finding. A sick disk must match the better one, or a second fault would restore
+// it.
+size_t rank_of_peer(size_t peers, bool is_sick) { return (is_sick ? peers - 1 : peers) / 2; }
+
+bool is_sick_with(const metadata::BrokerImage& broker, const Uuid& directory, SicknessCause cause) {
+  const auto found = broker.sickness.find(directory);
+  return found != broker.sickness.end() && found->second.cause == cause;
+}
+
+std::string evidence_peers(std::vector<int32_t> ids) {
+  const bool has_more = ids.size() > kMaxPeersInEvidence;
+  if (has_more) ids.resize(kMaxPeersInEvidence);
+  return absl::StrCat(absl::StrJoin(ids, ", "), has_more ? " and more" : "");
+}
+
 // Keeps the finding with the greater harm.
 void add_verdict(HealthVerdict part, HealthVerdict& whole) {
   whole.is_healthy &= part.is_healthy;
@@ -66,8 +82,8 @@ struct HealthComparison::Bar {
     return {kFloor, kRatio, peers};
   }
   // Without a baseline, only a latency below the floor proves health.
-  static Bar of_health(std::optional<Baseline> peers = std::nullopt) {
-    return {kFloor / 2, kRatio / 2, peers.value_or(Baseline())};
+  static Bar of_health(bool is_flapping, std::optional<Baseline> peers = std::nullopt) {
+    return {kFloor / 2, kRatio / 2, peers.value_or(Baseline()), is_flapping};
   }
 
   // All the time for two seconds, or half of the time for ten and still now.
@@ -82,14 +98,53 @@ struct HealthComparison::Bar {
   bool is_slow_or_lossy(const Latency& latency) const {
     return is_slow(latency) || is_lossy(latency);
   }
+  bool is_steadily_slow(const Latency& latency) const {
+    return Duration(std::min(latency.steady(), latency.mean())) >=
+           std::max(kSteadyFloor, kSteadyRatio * std::max(peers.mean, peers.median));
+  }
+  // Four stalls, the last one recently. The peers had nothing like them, not even once.
+  bool keeps_stalling(const Latency& latency) const {
+    return Duration(latency.peak()) >= kStallFloor &&
+           Duration(latency.recurring()) >= std::max(kStallFloor, ratio * peers.longest);
+  }
+  // After repeated stalls, each further one interrupts the proof of health.
+  bool has_stalled_again(const Latency& latency) const {
+    return (is_flapping || Duration(latency.recurring()) >= kStallFloor) &&
+           Duration(latency.peak()) >= std::max(kStallFloor, ratio * peers.peak);
+  }
   bool is_doubtful(const Link& link) const {
-    return is_slow_or_lossy(*link.outgoing) || is_slow_or_lossy(*link.incoming);
+    return is_slow_or_lossy(*link.outgoing) || is_slow_or_lossy(*link.incoming) ||
+           has_stalled_again(*link.outgoing) || has_stalled_again(*link.incoming);
   }
 
   Duration floor;
   int ratio;
   Baseline peers;
+  bool is_flapping = false;  // the suspect's committed cause
 };
+
+void HealthComparison::Baseline::add(const Latency& latency) {
+  mean = std::max(mean, Duration(latency.mean()));
+  median = std::max(median, Duration(latency.median()));
+  peak = std::max(peak, Duration(latency.peak()));
+  longest = std::max(longest, Duration(latency.longest()));
+}
+
+HealthComparison::Baseline HealthComparison::Baseline::of_rank(const std::vector<Baseline>& all,
+                                                               size_t rank) {
+  const auto ranked = [&](Duration Baseline::* field) {
+    std::vector<Duration> values;
+    values.reserve(all.size());
+    for (const Baseline& one : all) values.push_back(one.*field);
+    return nth_lowest(std::move(values), rank);
+  };
+  return {ranked(&Baseline::mean), ranked(&Baseline::median), ranked(&Baseline::peak),
+          ranked(&Baseline::longest)};
+}
+
+Duration HealthComparison::Link::recurring() const {
+  return Duration(std::max(outgoing->recurring(), incoming->recurring()));
+}
 
 Duration HealthComparison::Link::mean() const {
   return Duration(std::max(outgoing->mean(), incoming->mean()));
@@ -119,10 +174,11 @@ void HealthComparison::add_links(const ObservedBroker& from) {
 bool HealthComparison::is_unremarkable(const proto::HealthReport& report) {
   const Bar bar = Bar::of_sickness(Baseline());
   const auto is_bad_disk = [&](const Directory& one) {
-    return one.full() || bar.is_slow(one.sync());
+    return one.full() || bar.is_slow(one.sync()) || bar.is_steadily_slow(one.sync()) ||
+           bar.keeps_stalling(one.sync());
   };
   const auto is_bad_link = [&](const proto::HealthReport::Peer& one) {
-    return bar.is_slow_or_lossy(one.round_trip());
+    return bar.is_slow_or_lossy(one.round_trip()) || bar.keeps_stalling(one.round_trip());
   };
   return std::ranges::none_of(report.directories(), is_bad_disk) &&
          std::ranges::none_of(report.peers(), is_bad_link);
@@ -141,71 +197,101 @@ std::vector<HealthSubject> HealthComparison::subjects() const {
 HealthVerdict HealthComparison::judge(const HealthSubject& subject, BrokerId without) const {
   const auto found = observed_.find(subject.broker);
   if (found == observed_.end() || observed_.size() == 1) return {};
-  if (!subject.is_whole_broker()) return judge_disk(subject.broker, subject.directory);
+  if (!subject.is_whole_broker()) return judge_disk(subject, subject.directory);
   const metadata::BrokerImage& broker = *found->second.broker;
   HealthVerdict verdict = judge_links(broker, without);
   add_verdict(judge_stalls(found->second), verdict);
   if (!broker.several_directories) {
-    add_verdict(judge_disk(broker.id, broker.directories.front()), verdict);
+    add_verdict(judge_disk(subject, broker.directories.front()), verdict);
   }
   return verdict;
 }
 
 // ---- Disks ----
 
-// Each peer counts with its slowest disk, so a kind of disk that every broker has is not sick.
-std::optional<HealthComparison::Baseline> HealthComparison::disk_baseline(BrokerId suspect) const {
-  std::vector<uint32_t> means;
-  std::vector<uint32_t> peaks;
+// A peer that is known to have such a fault is no standard, unless all peers have one.
+std::vector<const ObservedBroker*> HealthComparison::disk_peers(BrokerId suspect,
+                                                                Causes excluded) const {
+  const auto is_excluded = [&](const auto& entry) {
+    return std::ranges::count(excluded, entry.second.cause) > 0;
+  };
+  std::vector<const ObservedBroker*> sound;
+  std::vector<const ObservedBroker*> sick;
   for (const auto& [id, peer] : observed_) {
-    const auto& directories = peer.report->directories();
-    if (id == suspect || std::ranges::none_of(directories, &Directory::has_sync)) continue;
-    means.push_back(0);
-    peaks.push_back(0);
-    for (const Directory& directory : directories) {
-      means.back() = std::max(means.back(), directory.sync().mean());
-      peaks.back() = std::max(peaks.back(), directory.sync().peak());
-    }
+    if (id == suspect) continue;
+    (std::ranges::any_of(peer.broker->sickness, is_excluded) ? sick : sound).push_back(&peer);
   }
-  if (means.empty()) return std::nullopt;
-  return Baseline{Duration(upper_median(means)), Duration(upper_median(peaks))};
+  return sound.empty() ? sick : sound;
 }
 
-bool HealthComparison::are_most_peers_full(BrokerId suspect) const {
-  const auto full = std::ranges::count_if(observed_, [&](const auto& peer) {
-    return peer.first != suspect &&
-           std::ranges::any_of(peer.second.report->directories(), &Directory::full);
+// Each peer counts with its slowest disk, so a kind of disk that every broker has is not sick.
+std::optional<HealthComparison::Baseline> HealthComparison::disk_baseline(BrokerId suspect,
+                                                                          bool is_sick) const {
+  std::vector<Baseline> all;
+  for (const ObservedBroker* peer :
+       disk_peers(suspect, {SicknessCause::kSlowDisk, SicknessCause::kFlapping})) {
+    const auto& directories = peer->report->directories();
+    if (std::ranges::none_of(directories, &Directory::has_sync)) continue;
+    Baseline& slowest = all.emplace_back();
+    for (const Directory& directory : directories) slowest.add(directory.sync());
+  }
+  if (all.empty()) return std::nullopt;
+  return Baseline::of_rank(all, rank_of_peer(all.size(), is_sick));
+}
+
+bool HealthComparison::are_most_peers_full(BrokerId suspect, bool is_sick) const {
+  const std::vector<const ObservedBroker*> peers = disk_peers(suspect, {SicknessCause::kFullDisk});
+  const auto with_room = std::ranges::count_if(peers, [](const ObservedBroker* peer) {
+    return std::ranges::none_of(peer->report->directories(), &Directory::full);
   });
-  return 2 * full >= std::ssize(observed_) - 1;
+  return std::cmp_less_equal(with_room, rank_of_peer(peers.size(), is_sick));
 }
 
-HealthVerdict HealthComparison::judge_disk(BrokerId broker, const Uuid& id) const {
-  const auto& reported = observed_.at(broker).report->directories();
+HealthVerdict HealthComparison::judge_disk(const HealthSubject& subject, const Uuid& id) const {
+  const ObservedBroker& suspect = observed_.at(subject.broker);
+  const auto is_sick = [&](SicknessCause cause) {
+    return is_sick_with(*suspect.broker, subject.directory, cause);
+  };
+  const auto& reported = suspect.report->directories();
   const auto directory =
       std::ranges::find_if(reported, [&](const Directory& one) { return id.view() == one.id(); });
   if (directory == reported.end()) return {};
   const auto path = [&] { return escape_text(cut_utf8(directory->path(), kMaxPathInEvidence)); };
-  if (directory->full() && !are_most_peers_full(broker)) {
-    return {
-        HealthFinding{.cause = SicknessCause::kFullDisk,
-                      .harm = kHarmOfStopping,
-                      .evidence = absl::StrCat(path(), " has only ", directory->free_bytes(),
-                                               " bytes free, while most other brokers have room")}};
+  if (directory->full() &&
+      !are_most_peers_full(subject.broker, is_sick(SicknessCause::kFullDisk))) {
+    return {HealthFinding{.cause = SicknessCause::kFullDisk,
+                          .harm = kHarmOfStopping,
+                          .evidence = absl::StrCat(path(), " has only ", directory->free_bytes(),
+                                                   " bytes free, while other brokers have room")}};
   }
   if (!directory->has_sync()) return {};
   const Latency& sync = directory->sync();
-  if (!Bar::of_health().is_slow(sync)) return {.is_healthy = true};
-  const std::optional<Baseline> peers = disk_baseline(broker);
-  if (!peers.has_value() || !Bar::of_sickness(*peers).is_slow(sync)) {
-    return {.is_healthy = !Bar::of_health(peers).is_slow(sync)};
+  const bool is_flapping = is_sick(SicknessCause::kFlapping);
+  const auto is_healthy = [&](std::optional<Baseline> peers) {
+    const Bar bar = Bar::of_health(is_flapping, peers);
+    return !bar.is_slow(sync) && !bar.has_stalled_again(sync);
+  };
+  if (is_healthy(std::nullopt)) return {.is_healthy = true};
+  const std::optional<Baseline> peers =
+      disk_baseline(subject.broker, is_flapping || is_sick(SicknessCause::kSlowDisk));
+  if (!peers.has_value()) return {};
+  const Bar bar = Bar::of_sickness(*peers);
+  if (bar.is_slow(sync) || bar.is_steadily_slow(sync)) {
+    const Duration mean(sync.mean());
+    return {HealthFinding{
+        .cause = SicknessCause::kSlowDisk,
+        .harm = harm_of_delay(mean),
+        .evidence = absl::StrCat("syncs in ", path(), " have waited ", evidence_ms(mean),
+                                 " on average, while those of the other brokers take ",
+                                 evidence_ms(peers->mean))}};
   }
-  const Duration mean(sync.mean());
-  return {HealthFinding{
-      .cause = SicknessCause::kSlowDisk,
-      .harm = harm_of_delay(mean),
-      .evidence = absl::StrCat("syncs in ", path(), " have waited ", evidence_ms(mean),
-                               " on average, while those of the other brokers take ",
-                               evidence_ms(peers->mean))}};
+  if (!bar.keeps_stalling(sync)) return {.is_healthy = is_healthy(peers)};
+  return {HealthFinding{.cause = SicknessCause::kFlapping,
+                        .harm = kHarmOfFlapping,
+                        .evidence = absl::StrCat("syncs in ", path(), " keep stalling for ",
+                                                 evidence_ms(Duration(sync.recurring())),
+                                                 ", while those of the other brokers take at most ",
+                                                 evidence_ms(peers->longest))}};
 }
 
 // ---- Links ----
@@ -215,8 +301,7 @@ HealthVerdict HealthComparison::judge_disk(BrokerId broker, const Uuid& id) cons
 std::optional<HealthComparison::Baseline> HealthComparison::link_baseline(BrokerId suspect,
                                                                           bool with_sick) const {
   std::vector<BrokerId> others;
-  std::vector<Duration> means;
-  std::vector<Duration> peaks;
+  std::vector<Baseline> all;
   for (const auto& [id, links] : links_) {
     if (others.size() == kMaxBaselineBrokers) break;
     if (id == suspect || (!with_sick && observed_.at(id).broker->sickness.contains(Uuid())))
@@ -224,15 +309,14 @@ std::optional<HealthComparison::Baseline> HealthComparison::link_baseline(Broker
     for (const BrokerId other : others) {
       const auto found = links.find(other);
       if (found == links.end()) continue;
-      const Link& link = found->second;
-      means.push_back(link.mean());
-      peaks.emplace_back(std::max(link.outgoing->peak(), link.incoming->peak()));
+      Baseline& link = all.emplace_back();
+      link.add(*found->second.outgoing);
+      link.add(*found->second.incoming);
     }
     others.push_back(id);
   }
-  if (means.empty()) return std::nullopt;
-  const size_t middle = (means.size() - 1) / 2;
-  return Baseline{nth_lowest(means, middle), nth_lowest(peaks, middle)};
+  if (all.empty()) return std::nullopt;
+  return Baseline::of_rank(all, (all.size() - 1) / 2);
 }
 
 HealthVerdict HealthComparison::judge_links(const metadata::BrokerImage& suspect,
@@ -245,11 +329,12 @@ HealthVerdict HealthComparison::judge_links(const metadata::BrokerImage& suspect
     return other.id == without ||
            (whole != other.sickness.end() && (whole->second.demoted || !suspect.has_demotion()));
   };
+  const bool is_flapping = is_sick_with(suspect, Uuid(), SicknessCause::kFlapping);
   Links doubtful;
   size_t late = 0;
   for (const auto& [id, link] : known->second) {
     if (is_blamed(*observed_.at(id).broker)) continue;
-    if (Bar::of_health().is_doubtful(link)) {
+    if (Bar::of_health(is_flapping).is_doubtful(link)) {
       doubtful.emplace(id, link);
     } else if (link.mean() >= kFloor) {
       ++late;
@@ -265,7 +350,7 @@ HealthVerdict HealthComparison::judge_links(const metadata::BrokerImage& suspect
     return {std::move(finding)};
   }
   return {.is_healthy = std::ranges::none_of(doubtful, [&](const auto& one) {
-            return Bar::of_health(peers).is_doubtful(one.second);
+            return Bar::of_health(is_flapping, peers).is_doubtful(one.second);
           })};
 }
 
@@ -289,10 +374,7 @@ std::optional<HealthFinding> HealthComparison::find_bad_links(const Links& links
           std::max(delay, Duration(std::min(link.outgoing->repeated(), link.incoming->repeated())));
     }
   }
-  std::vector<int32_t> named = cut.empty() ? slow : cut;
-  if (named.empty()) return std::nullopt;
-  const bool has_more = named.size() > kMaxPeersInEvidence;
-  if (has_more) named.resize(kMaxPeersInEvidence);
+  if (cut.empty() && slow.empty()) return find_stalling_links(links, peers);
   const bool gets_responses = std::ranges::all_of(
       links, [](const auto& one) { return Duration(one.second.outgoing->mean()) < kFloor; });
   const bool responds = std::ranges::all_of(
@@ -301,13 +383,37 @@ std::optional<HealthFinding> HealthComparison::find_bad_links(const Links& links
       .cause = cut.empty() ? SicknessCause::kSlowLink : SicknessCause::kCutOff,
       .harm = cut.empty() ? harm_of_delay(delay) : kHarmOfStopping,
       .fails_to_respond = gets_responses && !responds,
-      .evidence = absl::StrCat(
-          "probes between it and broker ", absl::StrJoin(named, ", "), has_more ? " and more" : "",
-          cut.empty() ? " repeatedly take " + evidence_ms(delay) : " get no response",
-          ", while those between the other brokers take ", evidence_ms(peers.mean))};
+      .evidence =
+          absl::StrCat("probes between it and broker ", evidence_peers(cut.empty() ? slow : cut),
+                       cut.empty() ? " repeatedly take " + evidence_ms(delay) : " get no response",
+                       ", while those between the other brokers take ", evidence_ms(peers.mean))};
 }
 
 // ---- Flapping ----
+
+// One direction is enough: the short pauses of a process show only in its peers' probes.
+std::optional<HealthFinding> HealthComparison::find_stalling_links(const Links& links,
+                                                                   Baseline peers) {
+  const Bar bar = Bar::of_sickness(peers);
+  std::vector<int32_t> stalling;
+  Duration length{0};
+  bool gets_responses = true;
+  for (const auto& [id, link] : links) {
+    if (!bar.keeps_stalling(*link.outgoing) && !bar.keeps_stalling(*link.incoming)) continue;
+    stalling.push_back(id.value());
+    length = std::max(length, link.recurring());
+    gets_responses &= Duration(link.outgoing->longest()) < kStallFloor;
+  }
+  if (stalling.empty()) return std::nullopt;
+  return HealthFinding{
+      .cause = SicknessCause::kFlapping,
+      .harm = kHarmOfFlapping,
+      .fails_to_respond = gets_responses,
+      .evidence = absl::StrCat("probes between it and broker ", evidence_peers(std::move(stalling)),
+                               " keep stalling for ", evidence_ms(length),
+                               ", while those between the other brokers take at most ",
+                               evidence_ms(peers.longest))};
+}
 
 HealthVerdict HealthComparison::judge_stalls(const ObservedBroker& suspect) const {
   if (suspect.stalls < kFlappingStalls || !suspect.has_recent_stall) return {.is_healthy = true};

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <compare>
+#include <initializer_list>
 #include <map>
 #include <optional>
 #include <string>
@@ -34,7 +35,7 @@ struct ObservedBroker {
   const proto::HealthReport* report = nullptr;
   // False for a while after a start, a pause or a fence, which its peers' probes still show.
   bool is_settled = false;
-  size_t stalls = 0;  // pauses and fences of this process within HealthComparison::kStallWindow
+  size_t stalls = 0;  // pauses and lost sessions within HealthComparison::kStallWindow
   bool has_recent_stall = false;
 };
 
@@ -57,6 +58,11 @@ class HealthComparison {
   static constexpr int kRatio = 4;
   // TCP waits at least this long before it sends a lost packet again.
   static constexpr Duration kLossFloor = std::chrono::milliseconds(200);
+  // For a disk that is slow nearly all the time. Links have no such rule: distance looks the same.
+  static constexpr Duration kSteadyFloor = kFloor / 2;
+  static constexpr int kSteadyRatio = 8;
+  // A shorter wait for a disk or a link is no stall.
+  static constexpr Duration kStallFloor = std::chrono::milliseconds(500);
   static constexpr size_t kFlappingStalls = 3;  // more than the peers have
   static constexpr Duration kStallWindow = std::chrono::seconds(60);
 
@@ -78,21 +84,32 @@ class HealthComparison {
     const Latency* outgoing = &Latency::default_instance();
     const Latency* incoming = &Latency::default_instance();
     Duration mean() const;
+    Duration recurring() const;
   };
   using Links = std::map<BrokerId, Link>;  // of one broker, by the other end
   struct Baseline {
     Duration mean{0};
+    Duration median{0};
     Duration peak{0};
+    Duration longest{0};
+
+    // Keeps the higher of each value.
+    void add(const Latency& latency);
+    // The value of that rank, from the lowest, in each field.
+    static Baseline of_rank(const std::vector<Baseline>& all, size_t rank);
   };
   struct Bar;
+  using Causes = std::initializer_list<metadata::SicknessCause>;
 
   void add_links(const ObservedBroker& from);
-  std::optional<Baseline> disk_baseline(BrokerId suspect) const;
-  bool are_most_peers_full(BrokerId suspect) const;
-  HealthVerdict judge_disk(BrokerId broker, const Uuid& id) const;
+  std::vector<const ObservedBroker*> disk_peers(BrokerId suspect, Causes excluded) const;
+  std::optional<Baseline> disk_baseline(BrokerId suspect, bool is_sick) const;
+  bool are_most_peers_full(BrokerId suspect, bool is_sick) const;
+  HealthVerdict judge_disk(const HealthSubject& subject, const Uuid& id) const;
   std::optional<Baseline> link_baseline(BrokerId suspect, bool with_sick) const;
   HealthVerdict judge_links(const metadata::BrokerImage& suspect, BrokerId without) const;
   static std::optional<HealthFinding> find_bad_links(const Links& links, Baseline peers);
+  static std::optional<HealthFinding> find_stalling_links(const Links& links, Baseline peers);
   HealthVerdict judge_stalls(const ObservedBroker& suspect) const;
 
   const std::map<BrokerId, ObservedBroker> observed_;

@@ -24,6 +24,12 @@ void Demotions::heartbeat(Incarnation who, const proto::Heartbeat& heartbeat) {
   if (has_work && !timer_.pending()) timer_.after(kStepAfter, [this] { step(); });
 }
 
+void Demotions::session_expired(Incarnation who) {
+  if (!ledger_.is_active()) return;
+  const metadata::BrokerImage* broker = ledger_.working().broker(who.broker);
+  if (broker != nullptr && broker->epoch == who.epoch) policy_.session_expired(*broker);
+}
+
 void Demotions::passive() {
   timer_.cancel();
   policy_.clear();

@@ -24,6 +24,8 @@ class Demotions {
 
   // Call before the heartbeat can unfence its sender.
   void heartbeat(Incarnation who, const proto::Heartbeat& heartbeat);
+  // Call before the fence.
+  void session_expired(Incarnation who);
   void passive();
 
  private:

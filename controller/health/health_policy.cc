@@ -87,16 +87,21 @@ void HealthPolicy::clear() {
 void HealthPolicy::report(const BrokerImage& broker, const proto::HealthReport& report,
                           Instant now) {
   Reports& known = reports_[broker.id];
-  // Stalls are counted for one process, so a restart is not flapping.
+  const bool has_hung = std::exchange(known.has_expired, false);
   const bool is_first = known.epoch != broker.epoch;
-  if (is_first) known = {};
+  if (is_first) {
+    // Only hangs count across restarts, so a stop or a kill is not flapping.
+    std::erase_if(known.stalls, [](const Stall& one) { return !one.is_hang; });
+    known.fenced_at.reset();
+    known.was_fenced = false;
+  }
   const bool has_lost_session = broker.fenced && broker.served == broker.epoch && !known.was_fenced;
   const bool has_paused = !is_first && report.pauses() != known.last.pauses();
-  if ((has_lost_session || has_paused) &&
-      (known.stalls.empty() || now - known.stalls.back() >= kOneStall)) {
-    known.stalls.push_back(now);
+  if ((has_hung || has_lost_session || has_paused) &&
+      (known.stalls.empty() || now - known.stalls.back().at >= kOneStall)) {
+    known.stalls.push_back({now, has_hung});
   }
-  while (!known.stalls.empty() && now - known.stalls.front() > HealthComparison::kStallWindow) {
+  while (!known.stalls.empty() && now - known.stalls.front().at > HealthComparison::kStallWindow) {
     known.stalls.pop_front();
   }
   known.epoch = broker.epoch;
@@ -108,11 +113,14 @@ void HealthPolicy::report(const BrokerImage& broker, const proto::HealthReport& 
                           known.stalls.size() < HealthComparison::kFlappingStalls;
 }
 
+void HealthPolicy::session_expired(const BrokerImage& broker) {
+  const auto known = reports_.find(broker.id);
+  // A broker that is starting or stopping leads nothing, so its silence does no harm.
+  if (known != reports_.end() && broker.may_lead()) known->second.has_expired = true;
+}
+
 HealthPolicy::Changes HealthPolicy::step(const Image& image, bool enabled, Instant now) {
-  std::erase_if(reports_, [&](const auto& entry) {
-    const BrokerImage* broker = image.broker(entry.first);
-    return broker == nullptr || broker->epoch != entry.second.epoch;
-  });
+  std::erase_if(reports_, [&](const auto& entry) { return image.broker(entry.first) == nullptr; });
   Changes changes;
   if (needs_comparison(image)) {
     const HealthComparison comparison(observe(image, now));
@@ -138,14 +146,14 @@ std::map<BrokerId, ObservedBroker> HealthPolicy::observe(const Image& image, Ins
   if (image.brokers().size() < metadata::kMinBrokersForDemotion) return out;
   for (const auto& [id, known] : reports_) {
     const BrokerImage* broker = image.broker(id);
-    if (!broker->may_lead() || now - known.at > kFresh) continue;
+    if (broker->epoch != known.epoch || !broker->may_lead() || now - known.at > kFresh) continue;
     out[id] = {
         .broker = broker,
         .report = &known.last,
         .is_settled = known.last.awake_ms() >= kSettle / std::chrono::milliseconds(1) &&
                       (!known.fenced_at || known.at - *known.fenced_at >= kSettle),
         .stalls = known.stalls.size(),
-        .has_recent_stall = !known.stalls.empty() && now - known.stalls.back() < kRecentStall};
+        .has_recent_stall = !known.stalls.empty() && now - known.stalls.back().at < kRecentStall};
   }
   return out;
 }

@@ -45,13 +45,20 @@ class HealthPolicy {
 
   // For each heartbeat with a report. `broker` is its sender.
   void report(const metadata::BrokerImage& broker, const proto::HealthReport& report, Instant now);
+  // `broker` is about to be fenced for missing heartbeats. Its next report counts that as a stall,
+  // even if it comes from a new process.
+  void session_expired(const metadata::BrokerImage& broker);
   // The next changes, to be committed in order. `enabled`: broker.demotion.enable.
   std::vector<proto::BrokerChange> step(const metadata::Image& image, bool enabled, Instant now);
   void clear();
 
  private:
   using Changes = std::vector<proto::BrokerChange>;
-  // Of one incarnation.
+  struct Stall {
+    Instant at;
+    bool is_hang = false;  // the session expired
+  };
+  // Of one incarnation, except for the hangs.
   struct Reports {
     BrokerEpoch epoch = kNoBrokerEpoch;
     proto::HealthReport last;
@@ -59,7 +66,8 @@ class HealthPolicy {
     std::optional<Instant> fenced_at;  // of its last report as a fenced broker
     bool was_fenced = false;
     bool is_unremarkable = true;
-    std::deque<Instant> stalls;
+    bool has_expired = false;  // since the last report
+    std::deque<Stall> stalls;
   };
   struct Track {
     std::optional<HealthFinding> finding;

@@ -46,6 +46,19 @@ class HealthWorld {
     out.set_peak(peak_ms * 1000);
     return out;
   }
+  static Latency steady(uint32_t ms) {
+    Latency out = constant(ms);
+    out.set_steady(ms * 1000);
+    return out;
+  }
+  // Between stalls. With `recurring_ms` zero, there were fewer than four.
+  static Latency with_stalls(uint32_t recurring_ms, uint32_t peak_ms) {
+    Latency out = constant(1);
+    out.set_peak(peak_ms * 1000);
+    out.set_recurring(recurring_ms * 1000);
+    out.set_longest(std::max(recurring_ms, peak_ms) * 1000);
+    return out;
+  }
 
   explicit HealthWorld(int32_t count, uint64_t seed = 1) : cluster(seed), count_(count) {
     cluster.finalize();
@@ -66,6 +79,17 @@ class HealthWorld {
   void pause(int32_t id) {
     ++pauses_[id];
     awake_since_[id] = now_;
+  }
+  // The session expires, and a new process takes the broker's place.
+  void hang_and_restart(int32_t id) {
+    mute.insert(id);
+    pass(seconds(2));
+    policy_.session_expired(broker(id));
+    cluster.fence(id);
+    pass(seconds(1));
+    cluster.start(id);
+    awake_since_[id] = now_;
+    mute.erase(id);
   }
   void fail_over() { policy_.clear(); }
   void pass(Duration time) {
@@ -288,6 +312,82 @@ TEST_F(HealthPolicyTest, PausesAndLostSessionsAreFlappingButRestartsAreNot) {
   }
   EXPECT_EQ(after(seconds(20)), "2 flapping");
   EXPECT_EQ(after(seconds(6)), "");
+}
+
+TEST_F(HealthPolicyTest, HangsCountAcrossRestartsUnlessTheBrokerWasStopping) {
+  world_.pass(seconds(1));
+  for (int i = 0; i < 4; ++i) {
+    world_.cluster.shut_down(1);
+    world_.hang_and_restart(1);
+    ASSERT_EQ(after(seconds(4)), "");
+  }
+  for (int hangs = 1; hangs <= 12; ++hangs) {
+    world_.hang_and_restart(3);
+    ASSERT_EQ(after(seconds(4)), hangs < 3 ? "" : "3 flapping") << hangs;
+  }
+  EXPECT_EQ(world_.changes, 1);
+  EXPECT_EQ(after(seconds(30)), "");
+}
+
+TEST_F(HealthPolicyTest, ADiskThatKeepsStallingIsDemotedUntilTheStallsEnd) {
+  world_.disks[3] = W::with_stalls(0, 1500);
+  EXPECT_EQ(after(seconds(5)), "");
+  world_.disks[3] = W::with_stalls(1500, 1500);
+  EXPECT_EQ(after(seconds(2)), "3 flapping");
+  world_.disks[3] = W::with_stalls(0, 1500);
+  EXPECT_EQ(after(seconds(30)), "3 flapping") << "rarer stalls";
+  world_.disks[3] = W::with_stalls(1500, 1);
+  EXPECT_EQ(after(seconds(12)), "");
+}
+
+TEST_F(HealthPolicyTest, ALinkThatKeepsStallingDemotesOneEndUntilTheStallsEnd) {
+  world_.set_link(1, 3, W::with_stalls(1700, 1700));
+  EXPECT_EQ(after(seconds(2)), "3 flapping");
+  world_.set_link(1, 3, W::with_stalls(0, 1700));
+  EXPECT_EQ(after(seconds(30)), "3 flapping");
+  world_.heal();
+  EXPECT_EQ(after(seconds(12)), "");
+  EXPECT_EQ(world_.changes, 2);
+}
+
+TEST_F(HealthPolicyTest, ShortPausesAreHeldAgainstTheBrokerThatRespondsLate) {
+  world_.probes[{2, 1}] = W::with_stalls(700, 800);
+  world_.probes[{3, 1}] = W::with_stalls(0, 800);
+  EXPECT_EQ(after(seconds(5)), "1 flapping");
+}
+
+TEST_F(HealthPolicyTest, S103_StallsAreNoFindingIfOnePeerSawAPartOfOne) {
+  world_.disks = {{1, W::with_stalls(1500, 3000)}, {2, W::with_stalls(0, 400)}};
+  world_.probes[{2, 1}] = world_.probes[{3, 1}] = W::with_stalls(700, 900);
+  world_.probes[{2, 3}] = W::with_stalls(0, 200);
+  EXPECT_EQ(after(seconds(5)), "");
+}
+
+TEST_F(HealthPolicyTest, ASecondSlowDiskIsReportedAndDoesNotRestoreTheFirst) {
+  world_.disks[3] = W::constant(2000);
+  EXPECT_EQ(after(seconds(2)), "3 slow_disk");
+  world_.disks[2] = W::constant(1200);
+  EXPECT_EQ(after(seconds(60)), "2 (slow_disk), 3 slow_disk");
+  EXPECT_EQ(world_.changes, 2);
+  world_.disks[1] = W::constant(1500);
+  EXPECT_EQ(after(seconds(22)), "") << "all are slow alike";
+}
+
+TEST_F(HealthPolicyTest, ASecondFullDiskIsReportedAndDoesNotRestoreTheFirst) {
+  world_.full = {3};
+  EXPECT_EQ(after(seconds(2)), "3 full_disk");
+  world_.full = {2, 3};
+  EXPECT_EQ(after(seconds(60)), "2 (full_disk), 3 full_disk");
+  EXPECT_EQ(world_.changes, 2);
+}
+
+TEST_F(HealthPolicyTest, BelowTheFloorOnlyADiskThatIsSteadilyAndFarSlowerIsDemoted) {
+  world_.disks = {{1, W::steady(15)}, {3, W::steady(80)}};
+  world_.set_link(1, 2, W::steady(80));
+  EXPECT_EQ(after(seconds(5)), "");
+  world_.disks.erase(1);
+  EXPECT_EQ(after(seconds(30)), "3 slow_disk");
+  EXPECT_EQ(world_.changes, 1);
 }
 
 TEST_F(HealthPolicyTest, PausesOfAllBrokersAreNotFlapping) {
