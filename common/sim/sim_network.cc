@@ -109,6 +109,17 @@ void SimNetwork::delay_frames(const std::string& from, const std::string& to, Du
   }
 }
 
+void SimNetwork::limit_frames(const std::string& from, const std::string& to, size_t max_bytes) {
+  if (max_bytes == 0) {
+    frame_limits_.erase({from, to});
+  } else {
+    frame_limits_[{from, to}] = max_bytes;
+  }
+  for (const ConnectionPtr& connection : connections_of(from)) {
+    for (int side : {0, 1}) schedule_pump(connection, side);
+  }
+}
+
 void SimNetwork::break_connection(const ConnectionPtr& connection) {
   for (int side : {0, 1}) {
     connection->sides[side].wire.clear();
@@ -257,6 +268,10 @@ void SimNetwork::pump(const ConnectionPtr& connection, int from) {
     if (!reachability_.reaches(sender.node, receiver.node) || receiver.node.empty() ||
         without_power_.count(receiver.node) != 0) {
       return;
+    }
+    if (!frame_limits_.empty()) {
+      const auto limit = frame_limits_.find({sender.node, receiver.node});
+      if (limit != frame_limits_.end() && sender.wire.front().bytes.size() > limit->second) return;
     }
     SimConnection::Item item = std::move(sender.wire.front());
     sender.wire.pop_front();

@@ -62,6 +62,9 @@ class SimNetwork final : private Simulation::NodeObserver {
   void break_links(const std::string& a, const std::string& b);
   // From now on, each frame from `from` to `to` takes `delay` longer. Zero ends that.
   void delay_frames(const std::string& from, const std::string& to, Duration delay);
+  // From now on, a larger frame from `from` to `to` waits as at a cut, as with a wrong MTU. Zero
+  // ends that.
+  void limit_frames(const std::string& from, const std::string& to, size_t max_bytes);
   // Open links and those under way.
   size_t connections() const { return connections_.size(); }
   uint64_t frames_delivered() const { return frames_delivered_; }
@@ -123,7 +126,8 @@ class SimNetwork final : private Simulation::NodeObserver {
   std::map<Endpoint, Listener> listeners_;
   std::map<Endpoint, std::string> owners_;
   std::set<std::string> without_power_;
-  std::map<std::pair<std::string, std::string>, Duration> delays_;  // by sender and receiver
+  std::map<std::pair<std::string, std::string>, Duration> delays_;      // by sender and receiver
+  std::map<std::pair<std::string, std::string>, size_t> frame_limits_;  // likewise
   std::map<uint64_t, ConnectionPtr> connections_;
   uint64_t last_connection_ = 0;
   uint16_t next_port_ = 20000;

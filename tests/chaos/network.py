@@ -43,11 +43,13 @@ class Network:
             f"link set eth0 up\nroute add default via {CLIENTS} dev eth0 onlink\n")
         return address, prefix
 
-    def drop(self, links: Iterable[tuple[list[str], list[str]]], percent: int = 100) -> str:
+    def drop(self, links: Iterable[tuple[list[str], list[str]]], percent: int = 100, over_bytes: int = 0) -> str:
         """Drops packets from each link's sources to its destinations. Returns a handle for restore()."""
         table = f"fault{next(self.tables)}"
         chance = f"numgen random mod 100 < {percent}" if percent < 100 else ""
-        rules = "".join(f"ip saddr {address_set(sources)} ip daddr {address_set(destinations)} {chance} counter drop\n"
+        size = f"meta length gt {over_bytes}" if over_bytes else ""
+        rules = "".join(f"ip saddr {address_set(sources)} ip daddr {address_set(destinations)} {size} {chance} "
+                        "counter drop\n"
                         for sources, destinations in links)
         # Each packet passes exactly one of these hooks.
         run("nft", "-f", "-", stdin=f"table ip {table} {{\n" + "".join(

@@ -18,7 +18,7 @@ from checks.findings import Example, Findings
 
 NEVER = 1 << 63
 ISOLATING_FAULTS = ("pause", "partition", "packet", "slow-disk", "gray-link", "gray-controller-cut", "gray-leader-cut",
-                    "gray-slow", "gray-flapping")
+                    "gray-slow", "gray-flapping", "gray-large-packets", "gray-stalling-disk", "gray-hang-loop")
 # How long after healing a replaced coordinator may still not know.
 REJOIN_NANOSECONDS = 3_000_000_000
 

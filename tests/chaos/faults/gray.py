@@ -5,6 +5,7 @@ import itertools
 import random
 import signal
 import threading
+from collections.abc import Callable
 
 from testbed import NODES_PER_ROLE, NoTarget, Server, Testbed
 
@@ -15,6 +16,9 @@ DISK_STALL_SECONDS = 2
 LINK_DELAY_MS = 500
 # A pause outlasts the broker session timeout of 2 s. Both together must fit into outage.WINDOW_NS.
 PAUSED_SECONDS, RUNNING_SECONDS = 3, 2
+STALL_SECONDS, BETWEEN_STALLS_SECONDS = 1.5, 2  # too short for a session timeout or for `cut_off`
+HANGS, RESTARTED_SECONDS = 3, 3
+WRONG_MTU_BYTES = 1000
 # Each pair of nodes by their places in by_role(): one way, the other way, and both ways.
 LINKS = [link for one, other in itertools.combinations(range(2 * NODES_PER_ROLE), 2)
          for link in ((one, other, False), (other, one, False), (one, other, True))]
@@ -70,27 +74,82 @@ def slow_link(bed: Testbed, rng: random.Random) -> Steps:
     return packet_delay.delay_to(follower, LINK_DELAY_MS, rng, source=leader)
 
 
+def recur(bed: Testbed, text: str, episode: Callable[[threading.Event], bool], between: float) -> Steps:
+    """Repeats `episode` until the fault is healed. It gets the event of the healing, and returns whether it struck."""
+    healed, strikes = threading.Event(), 0
+
+    def repeat() -> None:
+        nonlocal strikes
+        while not healed.is_set():
+            strikes += episode(healed)
+            healed.wait(between)
+
+    def heal() -> None:
+        healed.set()
+        thread.join()
+
+    thread = threading.Thread(target=repeat, daemon=True)
+    thread.start()
+    bed.cleanup.callback(heal)
+    yield text
+    heal()
+    yield Effect(strikes > 1, f"it took effect {strikes} times")
+
+
 def flap(bed: Testbed, rng: random.Random) -> Steps:
-    node, healed, pauses = bed.pick(rng, "leader"), threading.Event(), 0
+    node = bed.pick(rng, "leader")
     child = node.child
     assert child
 
-    def pause_repeatedly() -> None:
-        nonlocal pauses
-        while not healed.is_set():
-            child.send_signal(signal.SIGSTOP)
-            healed.wait(PAUSED_SECONDS)
-            pauses += node.state() == "paused"
-            child.send_signal(signal.SIGCONT)
-            healed.wait(RUNNING_SECONDS)
+    def pause(healed: threading.Event) -> bool:
+        child.send_signal(signal.SIGSTOP)
+        healed.wait(PAUSED_SECONDS)
+        is_paused = node.state() == "paused"
+        child.send_signal(signal.SIGCONT)
+        return bool(is_paused)
 
-    thread = threading.Thread(target=pause_repeatedly, daemon=True)
-    thread.start()
-    bed.cleanup.callback(healed.set)
-    yield f"paused {node.name} for {PAUSED_SECONDS} s of every {PAUSED_SECONDS + RUNNING_SECONDS}"
-    healed.set()
-    thread.join()
-    yield Effect(pauses > 1, f"the kernel showed it as stopped {pauses} times")
+    return recur(bed, f"paused {node.name} for {PAUSED_SECONDS} s of every {PAUSED_SECONDS + RUNNING_SECONDS}",
+                 pause, RUNNING_SECONDS)
+
+
+def hang_loop(bed: Testbed, rng: random.Random) -> Steps:
+    """The last restart is over before the round is judged: only one thread may start and kill nodes."""
+    node, kills = bed.pick(rng, "leader"), 0
+    for _ in range(HANGS):
+        if node.child:
+            node.child.send_signal(signal.SIGSTOP)
+        bed.poll_until(lambda: False, PAUSED_SECONDS)
+        kills += len(bed.kill_nodes([node]))
+        bed.start_nodes([node])
+        bed.poll_until(lambda: False, RESTARTED_SECONDS)
+    yield f"paused {node.name} for {PAUSED_SECONDS} s, killed and restarted it, {HANGS} times"
+    yield Effect(kills == HANGS, f"it died of SIGKILL {kills} times")
+
+
+def flap_link(bed: Testbed, rng: random.Random) -> Steps:
+    network, (one, other) = bed.network, rng.sample(bed.of("broker"), 2)
+    assert network
+
+    def interrupt(healed: threading.Event) -> bool:
+        rules = network.drop([([one.address], [other.address]), ([other.address], [one.address])])
+        healed.wait(STALL_SECONDS)
+        return bool(network.restore(rules))
+
+    return recur(bed, f"kept cutting {one.name} off from {other.name} for {STALL_SECONDS} s", interrupt,
+                 BETWEEN_STALLS_SECONDS)
+
+
+def stall_disk_repeatedly(bed: Testbed, rng: random.Random) -> Steps:
+    return slow_disk.stall(bed, bed.pick_disk(bed.pick(rng, "leader"), rng), STALL_SECONDS, BETWEEN_STALLS_SECONDS)
+
+
+def lose_large_packets(bed: Testbed, rng: random.Random) -> Steps:
+    assert bed.network
+    leader = bed.pick(rng, "leader")
+    rules = bed.network.drop([([leader.address], addresses(bed.of("broker"), leader))], over_bytes=WRONG_MTU_BYTES)
+    yield f"dropped the packets over {WRONG_MTU_BYTES} bytes from {leader.name} to the other brokers"
+    dropped = bed.network.restore(rules)
+    yield Effect(dropped > 0, f"{dropped} packets dropped")
 
 
 def controller_disk(bed: Testbed, rng: random.Random) -> Steps:
@@ -106,5 +165,10 @@ FAULTS = [
     Fault("gray-full-disk", functools.partial(fill_disk, "leader"), "disk", gray=Gray.PROGRESS),
     Fault("gray-controller-disk", controller_disk, "disk", gray=Gray.PROGRESS),
     Fault("gray-flapping", flap, gray=Gray.DEMOTION),
+    Fault("gray-large-packets", lose_large_packets, "network", gray=Gray.DEMOTION),
+    # On a busy machine, the other brokers' stalls or a slow restart can rightly prevent these demotions.
+    Fault("gray-stalling-disk", stall_disk_repeatedly, "disk", gray=Gray.PROGRESS),
+    Fault("gray-flapping-link", flap_link, "network", gray=Gray.PROGRESS),
+    Fault("gray-hang-loop", hang_loop, gray=Gray.PROGRESS),
 ]
 EVERY_LINK = [Fault("gray-link", functools.partial(cut_link, link), "network", gray=Gray.PROGRESS) for link in LINKS]

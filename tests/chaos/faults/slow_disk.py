@@ -16,8 +16,8 @@ STALL = """
 import fcntl, select, signal, sys
 signal.signal(signal.SIGPIPE, signal.SIG_DFL)
 FIFREEZE, FITHAW = 0xC0045877, 0xC0045878
-descriptor, seconds, stalls = int(sys.argv[1]), float(sys.argv[2]), 0
-while not select.select([0], [], [], 0.02)[0]:
+descriptor, seconds, between, stalls = int(sys.argv[1]), float(sys.argv[2]), float(sys.argv[3]), 0
+while not select.select([0], [], [], between)[0]:
     fcntl.ioctl(descriptor, FIFREEZE, 0)
     select.select([0], [], [], seconds)
     fcntl.ioctl(descriptor, FITHAW, 0)
@@ -31,10 +31,11 @@ def slow(bed: Testbed, rng: random.Random) -> Steps:
     return stall(bed, bed.pick_disk(node, rng), seconds)
 
 
-def stall(bed: Testbed, disk: Disk, seconds: float) -> Steps:
+def stall(bed: Testbed, disk: Disk, seconds: float, between: float = 0.02) -> Steps:
     descriptor = disk.open()
-    staller = subprocess.Popen([sys.executable, "-c", STALL, str(descriptor), str(seconds)], pass_fds=[descriptor],
-                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True)
+    staller = subprocess.Popen([sys.executable, "-c", STALL, str(descriptor), str(seconds), str(between)],
+                               pass_fds=[descriptor], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                               start_new_session=True)
     os.close(descriptor)
     bed.cleanup.callback(lambda: staller.poll() is None and staller.communicate())
     yield f"stalled writes to the disk {disk.path.name} for {seconds:g} s at a time"

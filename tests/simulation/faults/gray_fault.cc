@@ -8,16 +8,33 @@
 namespace barnabas::simulation {
 namespace {
 
-void flap(Cluster& cluster, const GrayFault& fault, const std::weak_ptr<char>& lasts, bool pauses) {
-  if (lasts.expired()) return;
-  if (!pauses) {
+constexpr size_t kWrongMtuBytes = 1000;
+
+// Begins or ends one episode of a recurring fault.
+void set_episode(Cluster& cluster, const GrayFault& fault, bool begins) {
+  if (fault.kind == GrayFault::Kind::kStallingDisk) {
+    cluster.disk(fault.node, fault.disk)
+        .set_sync_latency(begins ? fault.delay : cluster.options().sync_latency);
+  } else if (fault.kind == GrayFault::Kind::kFlappingLink) {
+    Reachability& reachability = cluster.network().reachability();
+    if (begins) return reachability.partition({fault.node}, fault.peers);
+    for (const auto& peer : fault.peers) reachability.mend(fault.node, peer);
+  } else if (begins) {
+    if (!cluster.paused(fault.node)) cluster.pause(fault.node);
+  } else if (fault.kind == GrayFault::Kind::kHangLoop && cluster.paused(fault.node)) {
+    cluster.kill(fault.node);
+    cluster.start(fault.node);
+  } else {
     cluster.resume(fault.node);
-  } else if (!cluster.paused(fault.node)) {
-    cluster.pause(fault.node);
   }
+}
+
+void flap(Cluster& cluster, const GrayFault& fault, const std::weak_ptr<char>& lasts, bool begins) {
+  if (lasts.expired()) return;
+  set_episode(cluster, fault, begins);
   cluster.simulation().after(
-      pauses ? fault.delay : fault.between_pauses,
-      [&cluster, fault, lasts, pauses] { flap(cluster, fault, lasts, !pauses); });
+      begins ? fault.delay : fault.between_pauses,
+      [&cluster, fault, lasts, begins] { flap(cluster, fault, lasts, !begins); });
 }
 
 }  // namespace
@@ -38,6 +55,14 @@ std::string to_string(const GrayFault& fault) {
       return absl::StrCat("disk ", fault.disk, " of ", fault.node, " is full");
     case GrayFault::Kind::kFlapping:
       return absl::StrCat(fault.node, " keeps pausing for ", delay);
+    case GrayFault::Kind::kLargeFramesLost:
+      return absl::StrCat("large frames from ", fault.node, " to ", peers, " are lost");
+    case GrayFault::Kind::kStallingDisk:
+      return absl::StrCat("disk ", fault.disk, " of ", fault.node, " keeps stalling for ", delay);
+    case GrayFault::Kind::kFlappingLink:
+      return absl::StrCat(fault.node, " keeps losing ", peers, " for ", delay);
+    case GrayFault::Kind::kHangLoop:
+      return absl::StrCat(fault.node, " keeps hanging for ", delay, " and restarting");
   }
   return "";
 }
@@ -62,8 +87,14 @@ InjectedGrayFault::InjectedGrayFault(Cluster& cluster, GrayFault fault)
     case GrayFault::Kind::kFullDisk:
       fill_disk();
       break;
+    case GrayFault::Kind::kLargeFramesLost:
+      for (const auto& peer : fault_.peers) network.limit_frames(fault_.node, peer, kWrongMtuBytes);
+      break;
     case GrayFault::Kind::kFlapping:
-      flap(cluster_, fault_, lasts_, /*pauses=*/true);
+    case GrayFault::Kind::kStallingDisk:
+    case GrayFault::Kind::kFlappingLink:
+    case GrayFault::Kind::kHangLoop:
+      flap(cluster_, fault_, lasts_, /*begins=*/true);
       break;
   }
 }
@@ -96,8 +127,14 @@ void InjectedGrayFault::heal() {
       cluster_.disk(fault_.node, fault_.disk).set_capacity(UINT64_MAX);
       if (!Cluster::is_broker(fault_.node)) cluster_.store(fault_.node).set_full(false);
       break;
+    case GrayFault::Kind::kLargeFramesLost:
+      for (const auto& peer : fault_.peers) network.limit_frames(fault_.node, peer, 0);
+      break;
     case GrayFault::Kind::kFlapping:
-      cluster_.resume(fault_.node);
+    case GrayFault::Kind::kStallingDisk:
+    case GrayFault::Kind::kFlappingLink:
+    case GrayFault::Kind::kHangLoop:
+      set_episode(cluster_, fault_, /*begins=*/false);
       break;
   }
 }

@@ -17,7 +17,12 @@ struct GrayFault {
     kSlowLink,   // frames from `node` to `peers` take `delay` longer
     kSlowDisk,   // each sync takes `delay`
     kFullDisk,
-    kFlapping,  // `node` is paused for `delay`, again and again
+    kFlapping,         // `node` is paused for `delay`, again and again
+    kLargeFramesLost,  // from `node` to `peers`
+    // These recur too, with `between_pauses` of health in between.
+    kStallingDisk,  // a sync takes `delay`
+    kFlappingLink,  // cut for `delay`
+    kHangLoop,      // `node` is paused for `delay`, killed and started
   };
 
   Kind kind = Kind::kCut;

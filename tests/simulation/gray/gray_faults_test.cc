@@ -139,6 +139,15 @@ class GrayFaultTest : public ScenarioTest {
     });
   }
 
+  void expect_demotion_during(const GrayFault& fault, Duration limit, int32_t broker) {
+    for_each_seed([&] {
+      InjectedGrayFault injected(cluster(), fault);
+      ASSERT_EQ(complaints_after(limit), "") << run_->report();
+      EXPECT_EQ(run_->demotions().ever_demoted(), std::set{BrokerId(broker)}) << run_->report();
+      injected.heal();
+    });
+  }
+
   void expect_no_demotion_during(const std::function<std::vector<GrayFault>()>& make_faults) {
     for_each_seed([&] {
       std::vector<InjectedGrayFault> injected;
@@ -290,6 +299,42 @@ TEST_F(GrayFaultTest, I69_ABrokerWithASlowLinkServesAgainWhenTheThirdDies) {
 
 TEST_F(GrayFaultTest, I69_ABrokerThatIsCutOffServesAgainWhenTheLinksOtherEndDies) {
   expect_progress_without_second_broker({GrayKind::kCut, "b1", {"b2"}}, {"b1", "b2"});
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileLargeFramesToBothFollowersAreLost) {
+  expect_demotion_during({GrayKind::kLargeFramesLost, "b1", {"b2", "b3"}}, kRecoveryLimit, 1);
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileLargeFramesToOneFollowerAreLost) {
+  expect_demotion_during({GrayKind::kLargeFramesLost, "b1", {"b3"}}, kRecoveryLimit, 3);
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileADiskKeepsStalling) {
+  expect_demotion_during({GrayKind::kStallingDisk, "b3", {}, seconds(1)}, kFlappingRecoveryLimit,
+                         3);
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileALinkFlaps) {
+  expect_demotion_during({GrayKind::kFlappingLink, "b1", {"b3"}, milliseconds(1500)},
+                         kFlappingRecoveryLimit, 3);
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileABrokerKeepsPausingBriefly) {
+  expect_demotion_during({GrayKind::kFlapping, "b1", {}, milliseconds(800)}, kFlappingRecoveryLimit,
+                         1);
+}
+
+TEST_F(GrayFaultTest, I69_ClientsWorkWhileABrokerKeepsHangingAndRestarting) {
+  expect_demotion_during({.kind = GrayKind::kHangLoop,
+                          .node = "b3",
+                          .delay = seconds(3),
+                          .between_pauses = seconds(3)},
+                         kFlappingRecoveryLimit, 3);
+}
+
+TEST_F(GrayFaultTest, I68_NoBrokerIsDemotedWhileAllDisksKeepStalling) {
+  expect_no_demotion_during(
+      [&] { return on_each(cluster().broker_names(), GrayKind::kStallingDisk, seconds(1)); });
 }
 
 // This also shows that the other cases would notice a policy that does nothing.
