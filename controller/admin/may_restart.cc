@@ -86,8 +86,8 @@ void check_broker_restart(const metadata::Image& image, BrokerId broker,
   }
   if (!demoted.empty()) {
     answer.add_reasons(absl::StrCat("broker ", absl::StrJoin(demoted, ", "),
-                                    " is demoted: repair or restart it first, or let it rejoin "
-                                    "with broker.demotion.enable=false"));
+                                    " is demoted: repair the fault that barnabas status shows, "
+                                    "and wait until it is back in the ISR"));
   }
   if (unavoidable > 0) {
     answer.add_warnings(absl::StrCat(

@@ -45,7 +45,9 @@ TEST(MayRestart, ADemotedBrokerMayRestartAndTheOthersWaitForIt) {
   cluster.demote(1);
   EXPECT_EQ(broker_verdict(cluster, 1).ByteSizeLong(), 0u);
   ASSERT_EQ(broker_verdict(cluster, 2).reasons_size(), 2);
-  EXPECT_TRUE(broker_verdict(cluster, 2).reasons(1).starts_with("broker 1 is demoted"));
+  EXPECT_EQ(broker_verdict(cluster, 2).reasons(1),
+            "broker 1 is demoted: repair the fault that barnabas status shows, "
+            "and wait until it is back in the ISR");
 }
 
 TEST(MayRestart, ALeaderThatIsCutOffMayRestartIfItsFollowersCanTakeOver) {
