@@ -134,11 +134,11 @@ class RollingRestart:
             raise NotYet("the active controller has not heard from its new process")
 
     def next_node(self) -> Node | None:
-        """Stopped and sick brokers come first, because the others may have to wait for them."""
+        """Stopped, demoted and sick brokers come first, in that order, because the others may wait for them."""
         nodes = []
         if self.options.broker:
-            brokers = sorted(self.cluster()["brokers"],
-                             key=lambda one: (one["state"] == "running", not one.get("health"), one["id"]))
+            brokers = sorted(self.cluster()["brokers"], key=lambda one: (
+                one["state"] == "running", not one.get("health", {}).get("demoted"), not one.get("health"), one["id"]))
             nodes += [Node("broker", one["id"], next(iter(one["listeners"]), "")) for one in brokers]
         if self.options.controller:
             quorum = self.wait("for the controllers", self.quorum_now)

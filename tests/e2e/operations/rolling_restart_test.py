@@ -1,5 +1,6 @@
 """`barnabas node may-restart` and deploy/rolling_restart.py."""
 
+import json
 import os
 import re
 import shlex
@@ -80,6 +81,19 @@ class RollingRestart(CliTest):
         self.run_cli("node", "may-restart", down.number, "--role", "controller")
         self.cluster.start(down)
         self.run_cli(*words, "--wait", "--timeout", "30s")
+
+    def test_a_demoted_broker_comes_before_one_that_is_only_reported(self):
+        cluster = self.asked("node", "list")
+        cluster["brokers"][1]["health"] = {"demoted": False}
+        cluster["brokers"][2]["health"] = {"demoted": True}
+        cli = os.path.join(self.cluster.directory, "fixed-node-list")
+        with open(cli, "w", encoding="utf-8") as file:
+            file.write(f"#!/bin/sh\nprintf %s {shlex.quote(json.dumps(cluster))}\n")
+        os.chmod(cli, 0o700)
+        output = subprocess.check_output(
+            [sys.executable, "-B", os.path.join(harness.ROOT, "deploy/rolling_restart.py"), "--dry-run",
+             "--broker", "true", "--barnabas", cli], text=True, timeout=60)
+        self.assertEqual(re.findall(r"^broker-(\d):", output, re.MULTILINE), ["3", "2", "1"])
 
     def test_a_failed_command_ends_it_and_a_dry_run_runs_none(self):
         ran = self.roll(restart="false {host}")
