@@ -1,12 +1,14 @@
 """The chart's default cluster under a checked load: install, roll, scale, lose volumes, uninstall and reinstall."""
 
 import contextlib
+import json
 import sys
 
 import harness
 from checked_load import Load
 from control_plane import ApiError
-from kubecase import KubernetesTest
+from kubecase import CHART, KubernetesTest
+from pod_network import ip
 
 PARTITIONS = 12
 ORDERS = {"topics": [{"name": "orders", "partitions": PARTITIONS}],
@@ -65,6 +67,50 @@ class ClusterLife(KubernetesTest):
         self.load.check()
         self.assertEqual(self.identity(), identity)
         self.refuse_to_start_fewer()
+
+    def test_demoted_broker_restarts_first(self):
+        self.helm("install", controllers={"replicas": 1}, **ORDERS)
+        self.wait_settled()
+        load = Load(self.client_config("shop"), "orders", PARTITIONS)
+        self.addCleanup(load.stop)
+        sick, healthy = self.cut_off(0)
+
+        self.helm("upgrade", users=[*ORDERS["users"], {"name": "other"}])
+        self.assertTrue(all(map(self.is_wanted, [sick, *healthy])), "the template is the same")
+        self.assertEqual(self.update_strategy(), "RollingUpdate")
+
+        missing = {"name": "X", "valueFrom": {"secretKeyRef": {"name": "none", "key": "x"}}}
+        ran = self.tool("helm", "upgrade", "kafka", CHART, "--values=-", "--timeout=30s", check=False,
+                        stdin=json.dumps(self.values | {"brokers": {"env": [missing]}}))
+        self.assertIn("post-upgrade", ran.stderr)
+        self.wait("the demoted pod is replaced", lambda: self.pod("broker-0") is not sick)
+        self.assertIn(missing, self.pod("broker-0").spec["env"])
+        self.assertTrue(all(map(self.is_wanted, healthy)), "broker 0 has not recovered")
+        self.tool("helm", "rollback", "kafka", 2)
+        self.wait_settled()
+        self.assertTrue(all(map(self.is_wanted, healthy)), "they have the old template")
+
+        self.cut_off(1)
+        self.tool("helm", "upgrade", "kafka", CHART, "--values=-", "--wait",
+                  stdin=json.dumps(self.values | {"brokers": {"podAnnotations": {"repaired": "yes"}}}))
+        restarted = [pod for pod in self.pods() if "repaired" in pod.pod["metadata"].get("annotations", {})]
+        self.assertEqual([(pod.name, pod.is_ready) for pod in restarted],
+                         [(f"kafka-broker-{number}", True) for number in (1, 2, 0)])
+        self.assertEqual(self.update_strategy(), "RollingUpdate")
+        load.check()
+
+    def cut_off(self, number):
+        """Returns the demoted pod and the others. The routes end with the pod, so a restart repairs the broker."""
+        healthy = [self.pod(f"broker-{one}") for one in range(3)]
+        sick = healthy.pop(number)
+        ip(*(f"route add blackhole {pod.network.address}" for pod in healthy), prefix=sick.network.enter)
+        self.wait(f"broker {number} is demoted",
+                  lambda: self.barnabas("node", "list")["brokers"][number].get("health", {}).get("demoted"))
+        return sick, healthy
+
+    def update_strategy(self):
+        path = f"/apis/apps/v1/namespaces/{self.namespace}/statefulsets/kafka-broker"
+        return self.api.call("GET", path)["spec"]["updateStrategy"]["type"]
 
     def refuse_to_start_fewer(self):
         self.tool("kubectl", "scale", "--replicas=0", "statefulset/kafka-broker")

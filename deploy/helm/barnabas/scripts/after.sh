@@ -4,11 +4,26 @@
 source "${0%/*}/hook.sh"
 # shellcheck source=deploy/helm/barnabas/scripts/users.sh
 source "$here/users.sh"
+# shellcheck source=deploy/helm/barnabas/scripts/rollout.sh
+source "$here/rollout.sh"
 
 has_rolled_out() {
   stateful_set broker | jq -e '.status.observedGeneration == .metadata.generation and
     ([.spec.replicas, .status.replicas, .status.updatedReplicas, .status.readyReplicas] | unique | length) == 1'
 }
+
+strategy=$(stateful_set broker | jq -r .spec.updateStrategy.type)
+if [[ $strategy == OnDelete ]]; then
+  echo "restarting demoted brokers first. The other brokers keep running until the cluster can spare them"
+  within "$(wanted .upgrade.timeoutSeconds)" replace_demoted_pods
+  outdated=$(broker_pods | jq 'map(select(.outdated)) | length') || outdated=1
+  resume_rollout
+  # `helm --wait` does not wait for a paused StatefulSet.
+  if ((outdated > 0)); then
+    echo "restarting the other brokers"
+    within "$(wanted .upgrade.timeoutSeconds)" has_rolled_out
+  fi
+fi
 
 brokers=$(wanted .brokers)
 recorded=$(jq '.brokers // 0' <<<"$state")

@@ -5,6 +5,8 @@
 source "${0%/*}/hook.sh"
 # shellcheck source=deploy/helm/barnabas/scripts/secrets.sh
 source "$here/secrets.sh"
+# shellcheck source=deploy/helm/barnabas/scripts/rollout.sh
+source "$here/rollout.sh"
 
 # A wrong setting would otherwise stop the rollout only after a node is down.
 check_settings() {
@@ -38,12 +40,12 @@ has_failed_rollout() {
   jq -e "map(select(.ready | not) | IN(.revision; ${revisions}[])) | any and all" <<<"$pods" >/dev/null
 }
 
-# A rollout begins with the highest broker, and goes on only once that one is back in every ISR.
+# Demoted brokers are no obstacle: the upgrade may repair them, and they restart first.
 is_fit_for_rollout() {
   barnabas status && return
-  { barnabas status --format json || true; } | jq -e '(.cluster.brokers // [] | max_by(.id)) as $first |
-    $first.health.demoted and all(.reasons[];
-      test("^(the disk of )?broker \($first.id) ") or endswith("a replica that is not in sync"))' >/dev/null
+  { barnabas status --format json || true; } | jq -e '[.cluster.brokers[]? | select(.health.demoted).id] as $ids |
+    $ids != [] and all(.reasons[];
+      test("^(the disk of )?broker (\($ids | join("|"))) ") or endswith("a replica that is not in sync"))' >/dev/null
 }
 
 check_settings
@@ -80,3 +82,5 @@ if [[ $(wanted .upgrade.force) != true ]] && ! { [[ ${1-} == rollback ]] && has_
 fi
 replicas=$(get "$apps/statefulsets/$RELEASE-broker" | jq '.spec.replicas // 0')
 if ((replicas > brokers || recorded > brokers)); then remove_extra_brokers; fi
+# A forced upgrade must also work without the controllers.
+if ((replicas > 0)) && demoted=$(demoted_brokers) && [[ $demoted != '[]' ]]; then pause_rollout; fi

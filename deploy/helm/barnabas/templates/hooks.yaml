@@ -30,6 +30,15 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ .Release.Name }}-broker, {{ .Release.Name }}-controller]
     verbs: [get]
+  # To restart demoted brokers first.
+  - {apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ .Release.Name }}-broker], verbs: [patch]}
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [delete]
+    resourceNames:
+      {{- range until $brokers }}
+      - {{ $.Release.Name }}-broker-{{ . }}
+      {{- end }}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ .Release.Name }}-state], verbs: [get, create, patch]}
   {{- with $generated }}
   - {apiGroups: [""], resources: [secrets], resourceNames: {{ toJson . }}, verbs: [get, create, patch]}
@@ -65,7 +74,7 @@ data:
   {{ . }}.properties: |
     {{- include "barnabas.serverProperties" (list $ .) | trim | nindent 4 }}
   {{- end }}
-  {{- (.Files.Glob "scripts/{kube,hook,before,after,secrets,users}.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "scripts/{kube,hook,before,after,rollout,secrets,users}.sh").AsConfig | nindent 2 }}
 {{- range $step, $when := $events }}
 ---
 apiVersion: batch/v1
