@@ -10,6 +10,7 @@ import urllib.request
 from typing import Any
 
 from cluster import Cluster, Failure, Partition
+from positions import Began
 
 # The worker answers some requests only after it has stopped a task, and gives up after 90 s.
 REST_TIMEOUT_SECONDS = 120
@@ -111,7 +112,14 @@ class Connector:
                 positions.setdefault(partition, 0)
         return positions
 
-    def resume_at(self, positions: dict[Partition, int]) -> None:
+    def beginnings(self) -> dict[Partition, Began]:
+        """They are stored with the connector's offsets, under aliases that it does not read."""
+        stored = {(one["partition"]["cluster"], one["partition"]["partition"]): one["offset"]["offset"]
+                  for one in self.worker.call("GET", f"/{self.name}/offsets")["offsets"]}
+        return {key: Began(*(stored[f"{self.alias}-began-{side}", key[1]] for side in Began._fields))
+                for key in self.partitions if (f"{self.alias}-began-target", key[1]) in stored}
+
+    def resume_at(self, positions: dict[Partition, int], beginnings: dict[Partition, Began]) -> None:
         # The connector stores the offset of the last copied record, and refuses -1. Position 0 has its own key.
         offsets = []
         for (topic, number), position in positions.items():
@@ -119,6 +127,10 @@ class Connector:
             offsets.append({"partition": key, "offset": {"offset": position - 1} if position else None})
             if not position:
                 offsets.append({"partition": {**key, "cluster": f"{self.alias}-from-zero"}, "offset": {"offset": 0}})
+        for (topic, number), began in beginnings.items():
+            for side, offset in began._asdict().items():
+                key = {"cluster": f"{self.alias}-began-{side}", "topic": topic, "partition": number}
+                offsets.append({"partition": key, "offset": {"offset": offset}})
         self.worker.call("PATCH", f"/{self.name}/offsets", {"offsets": offsets})
         self.worker.call("PUT", f"/{self.name}/resume")
 

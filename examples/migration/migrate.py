@@ -12,7 +12,7 @@ from pathlib import Path
 from cluster import Cluster, Failure, Partition, PartitionLog, label
 from confluent_kafka import KafkaException, TopicPartition
 from connector import Connector, Worker, route
-from positions import resume_offset, translate
+from positions import Began, first_missing, has_gaps, resume_offset, shared_end, translate, uncopied_offsets
 
 # These name the source's brokers, or would change or reject the timestamps of copied records.
 NOT_COPIED = re.compile(r".*\.replication\.throttled\.replicas|message\.timestamp\..*")
@@ -94,19 +94,31 @@ class Migration:
             raise Failure(f"the source deleted offsets {position} to {log.start - 1} of {label(log.partition)} "
                           "before they were copied, unless they were transaction markers; --skip-deleted accepts that")
 
+    def is_compacted(self, topic: str) -> bool:
+        return "compact" in self.target.settings(topic, defaults=True)["cleanup.policy"]
+
     def resume(self, connector: Connector, stored: dict[Partition, int]) -> None:
         targets, positions = self.target.logs(connector.partitions), {}
+        beginnings = connector.beginnings()
         for partition, log in self.source.logs(connector.partitions).items():
-            position = resume_offset(log, targets[partition], stored.get(partition))
+            target = targets[partition]
+            position = resume_offset(log, target, stored.get(partition))
             if position is None:
                 if not self.options.from_end:
                     raise Failure("the target's topic is not new; if it has the source's history, add --from-end")
-                position = min(targets[partition].end, log.end)  # A mirror keeps the offsets.
-                if has_records(log, position):
+                position = shared_end(log, target)
+                if position < target.end:
                     warn(f"{label(partition)}: the source lacks the target's last record; copying from {position}")
+            if self.options.from_missing:
+                missing = first_missing(log, target, beginnings.get(partition, Began()),
+                                        self.is_compacted(connector.topic))
+                position = position if missing is None else min(position, missing)
             self.check_not_deleted(log, position)
             positions[partition] = next((record.offset for record in log.records(position)), log.end)
-        connector.resume_at(positions)
+            began = beginnings.get(partition)
+            if partition not in stored or position < log.start or (began and target.end < began.target):
+                beginnings[partition] = Began(positions[partition], target.end)
+        connector.resume_at(positions, beginnings)
 
     def start(self) -> None:
         self.split_shared_connector()
@@ -186,7 +198,7 @@ class Migration:
         is_absent = not connector.exists()
         if is_absent:  # Only a connector that exists shows its offsets.
             connector.create_stopped(self.options.connector_config)
-        stored = connector.positions()
+        stored, beginnings = connector.positions(), connector.beginnings()
         if is_absent:
             self.worker.call("DELETE", f"/{connector.name}")
         targets = self.target.logs(connector.partitions)
@@ -200,6 +212,20 @@ class Migration:
             if has_records(log, position):
                 raise Failure(f"{label(partition)}: the target lacks the records from offset {position} on; "
                               "run `start`, and then this again")
+            self.require_no_gap(log, targets[partition], beginnings.get(partition))
+
+    def require_no_gap(self, log: PartitionLog, target: PartitionLog, began: Began | None) -> None:
+        """Reads all that was copied. Without `began`, it reads the whole logs."""
+        name = label(log.partition)
+        if (missing := first_missing(log, target, began or Began(), self.is_compacted(log.partition[0]))) is not None:
+            raise Failure(f"{name}: the target lacks the record at offset {missing}; run `start --from-missing`, "
+                          "which repeats the later records, and then this again")
+        if began is None or self.options.skip_deleted or not (count := uncopied_offsets(log, target, began)):
+            return
+        problem = f"{name}: the source deleted {count} offsets that were not copied, unless they were markers"
+        if count > 1 and not has_gaps(log):  # A promotion's marker takes one offset.
+            raise Failure(f"{problem}; --skip-deleted accepts that")
+        warn(problem)
 
     def translate_group(self, group: str, partitions: list[Partition]) -> list[tuple[int, TopicPartition]]:
         """Pairs of the group's offset on the source and its commit for the target."""
@@ -274,7 +300,7 @@ def properties(path: str) -> dict[str, str]:
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.set_defaults(from_end=False)
+    parser.set_defaults(from_end=False, from_missing=False)
     commands = parser.add_subparsers(dest="command", required=True)
     topics = commands.add_parser("topics", help="print the topics and their settings for `barnabas topic apply`")
     start = commands.add_parser("start", help="start copying records, or continue after a restart or a failure")
@@ -299,6 +325,8 @@ def parse_options() -> argparse.Namespace:
     topics.add_argument("--replicas", type=int, default=3, help="replication factor on the target (default: 3)")
     start.add_argument("--from-end", action="store_true",
                        help="the target has the topics' history: copy only the records that follow it")
+    start.add_argument("--from-missing", action="store_true",
+                       help="compare the logs, and copy again from the first record that the target lacks")
     finish.add_argument("--groups", nargs="+", default=[], metavar="GROUP")
     return parser.parse_args()
 

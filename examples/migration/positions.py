@@ -6,6 +6,7 @@ from typing import NamedTuple, Protocol
 
 # How many records from a group's position on must be equal in both logs for the position to count as exact.
 COMPARED_RECORDS = 100
+MAX_HELD_RECORDS = 4096
 
 
 class Content(NamedTuple):
@@ -17,6 +18,13 @@ class Content(NamedTuple):
 class Record(NamedTuple):
     offset: int
     content: Content
+
+
+class Began(NamedTuple):
+    """The offsets of both logs at which the copy began."""
+
+    source: int = 0
+    target: int = 0
 
 
 class Log(Protocol):
@@ -84,6 +92,56 @@ def resume_offset(source: Log, target: Log, stored: int | None) -> int | None:
         return original.offset + 1 if original and original.content == last.content else found + 1
     # When the target rejects a batch, it may still accept the next ones. The rejected batch must not be skipped.
     return found + 1 if stored is None or ends_with(target, source, stored, found + 1) else stored
+
+
+def shared_end(source: Log, target: Log) -> int:
+    """The offset after the last record that both logs have at the same offset, as a mirror leaves them."""
+    end, step = min(source.end, target.end), 4
+    while end > (lowest := max(source.start, target.start)):
+        start = max(lowest, end - step)
+        ours = set(between(source, start, end))
+        if shared := [one.offset for one in between(target, start, end) if one in ours]:
+            return shared[-1] + 1
+        end, step = start, min(4 * step, MAX_HELD_RECORDS)
+    return min(source.start, target.end)
+
+
+def last_identical(record: Record, other: Log) -> int | None:
+    """The latest possible counterpart of a log's oldest record: retention may have deleted identical ones before it."""
+    later = other.records(other.offset_at(record.content.timestamp))
+    return max((one.offset for one in later if one.content == record.content), default=None)
+
+
+def first_missing(source: Log, target: Log, began: Began, compacted: bool) -> int | None:
+    """The offset of the first record whose copy the target lacks. The target may have other records in between."""
+    start = began.source
+    if target.start > began.target:  # The target's retention has deleted copies.
+        if (oldest := next(target.records(target.start), None)) is None:
+            return None
+        found = last_identical(oldest, source)
+        start = max(start, source.offset_at(oldest.content.timestamp) if found is None else found)
+    latest = {one.content.key: one.offset for one in source.records(start)} if compacted else {}
+    copies = (one.content for one in target.records(began.target))
+    for offset, content in source.records(start):
+        may_be_removed = compacted and (content.value is None or latest[content.key] != offset)
+        if not may_be_removed and content not in copies:  # The search consumes `copies`.
+            return offset
+    return None
+
+
+def uncopied_offsets(source: Log, target: Log, began: Began) -> int:
+    """How many more offsets the source has deleted than the target has taken for them. Markers count too."""
+    if source.start <= began.source:
+        return 0
+    first = next(source.records(source.start), None)
+    copy = target.end if first is None else last_identical(first, target)
+    return 0 if copy is None else max(0, source.start - began.source - (copy - began.target))
+
+
+def has_gaps(log: Log) -> bool:
+    """Whether markers or compaction leave offsets without a record among the oldest ones."""
+    end = min(log.end, log.start + MAX_HELD_RECORDS)
+    return sum(1 for _ in between(log, log.start, end)) < end - log.start
 
 
 def translate(source: Log, target: Log, offset: int, earlier: int | None) -> tuple[int, bool]:

@@ -10,7 +10,16 @@ import harness
 
 sys.path.insert(0, os.path.join(harness.ROOT, "examples", "migration"))
 
-from positions import Content, Record, resume_offset, translate  # noqa: E402
+from positions import (  # noqa: E402
+    Began,
+    Content,
+    Record,
+    first_missing,
+    resume_offset,
+    shared_end,
+    translate,
+    uncopied_offsets,
+)
 
 SEEDS = 3000
 
@@ -117,6 +126,50 @@ class Positions(unittest.TestCase):
             self.assertEqual(list(pair.source.records(position)), pair.new)
 
         self.for_each_seed(case)
+
+    def test_late_writes_to_the_target_hide_no_new_record(self):
+        def case(pair):
+            for _ in range(pair.random.randrange(30)):
+                pair.target.append(Content(pair.clock, b"0", b"late"))
+            self.assertEqual(list(pair.source.records(shared_end(pair.source, pair.target))), pair.new)
+
+        self.for_each_seed(case)
+
+    def test_a_gap_in_the_copy_is_found_until_it_is_copied_again(self):
+        def case(pair):
+            began = pair.random.choice((Began(), Began(pair.cutover, pair.target.end)))
+            lost = pair.source.end
+            pair.source.append(Content(pair.clock, b"key", b"lost"))
+            pair.write(pair.random.randrange(5))
+            pair.target.append(Content(pair.clock, b"other", b"late"))
+            pair.copy(record for record in pair.source.records(pair.cutover) if record.offset != lost)
+            if compacted := pair.random.random() < 0.5:
+                pair.target.compact(pair.random.randint(0, pair.target.end))
+            self.assertEqual(first_missing(pair.source, pair.target, began, compacted), lost)
+            pair.copy(pair.source.records(lost))
+            self.assertIsNone(first_missing(pair.source, pair.target, began, compacted))
+
+        self.for_each_seed(case)
+
+    def test_retention_leaves_no_gap_in_a_complete_copy(self):
+        def case(pair):
+            began = Began(pair.cutover, pair.target.end)
+            pair.copy(pair.new)
+            for log in (pair.source, pair.target):
+                log.trim(pair.random.randint(0, log.end))
+            self.assertIsNone(first_missing(pair.source, pair.target, began, False))
+
+        self.for_each_seed(case)
+
+    def test_records_that_were_deleted_before_their_copy_are_counted(self):
+        for skipped in (0, 4):
+            source, target = Log(), Log()
+            for offset in range(20):
+                source.append(content := Content(offset, None, b"value"))
+                if not 6 <= offset < 6 + skipped:
+                    target.append(content)
+            source.trim(10)
+            self.assertEqual(uncopied_offsets(source, target, Began(2, 2)), skipped)
 
     def test_a_group_continues_with_its_first_unread_record(self):
         def case(pair):
