@@ -31,7 +31,11 @@ void LateWrites::update(const metadata::Image& image, const TopicPartition& id) 
   const Watched* known = find(id);
   if (known != nullptr) {
     if (is_watched(state) && known->state->copied_end == state->mirror->copied_end) return;
-    watched_.erase(id);
+    auto next = watched_.erase(watched_.find(id));
+    while (id.index == PartitionIndex{0} && next != watched_.end() &&
+           next->first.topic == id.topic) {
+      next = next->second.is_gained ? watched_.erase(next) : std::next(next);
+    }
     summary_.reset();
   }
   if (!is_watched(state)) return;
@@ -42,12 +46,17 @@ void LateWrites::update(const metadata::Image& image, const TopicPartition& id) 
 }
 
 void LateWrites::drop_others(const metadata::Image& image) {
-  std::erase_if(watched_, [&](const auto& one) { return !is_watched(image.partition(one.first)); });
+  std::erase_if(watched_, [&](const auto& one) {
+    const metadata::PartitionImage* state = image.partition(one.first);
+    if (!one.second.is_gained) return !is_watched(state);
+    return state != nullptr || !is_watched(image.partition({one.first.topic, PartitionIndex{0}}));
+  });
   summary_.reset();
 }
 
 void LateWrites::start_over(Watched& watched, Offset copied_end) const {
-  if (context_.link.prefix.empty() && watched.name == metadata::kSchemasTopic) {
+  if (context_.link.prefix.empty() && !watched.is_gained &&
+      watched.name == metadata::kSchemasTopic) {
     watched.check = std::make_unique<LateSchemas>(copied_end);
   } else {
     watched.check = std::make_unique<LateRecords>(copied_end);
@@ -60,6 +69,9 @@ LateWrites::Watched* LateWrites::find(const TopicPartition& id) {
 }
 
 std::optional<LocalLog> LateWrites::local_log(const TopicPartition& id) {
+  if (watched_.at(id).is_gained) {
+    return LocalLog{.offset_at = [](int64_t) -> absl::StatusOr<Offset> { return kNoOffset; }};
+  }
   const std::shared_ptr<partition::Partition> replica =
       context_.broker.services.partitions.find(id);
   const std::optional<CopyPosition> position =
@@ -122,7 +134,28 @@ void LateWrites::call_ended() {
   rounds_.end(/*succeeded=*/true, context_.loop.now());
 }
 
+void LateWrites::watch_gained(const SourceView& view) {
+  context_.with_image([&](const metadata::Image& image) {
+    for (const auto& [id, first] : watched_) {
+      const auto source = view.topics.find(first.name);
+      const metadata::TopicImage* topic = image.topic(id.topic);
+      if (id.index != PartitionIndex{0} || source == view.topics.end() || topic == nullptr)
+        continue;
+      for (size_t i = topic->partitions.size(); i < source->second.partitions.size(); ++i) {
+        const TopicPartition gained{id.topic, PartitionIndex{static_cast<int32_t>(i)}};
+        if (watched_.contains(gained)) continue;
+        watched_.emplace(gained, Watched{.name = first.name,
+                                         .state = first.state,
+                                         .source_topic = first.source_topic,
+                                         .check = std::make_unique<LateRecords>(Offset{0}),
+                                         .is_gained = true});
+      }
+    }
+  });
+}
+
 void LateWrites::find_leaders(const SourceView& view) {
+  watch_gained(view);
   std::map<Endpoint, Ids> by_leader;
   for (auto& [id, watched] : watched_) {
     const auto found = view.topics.find(watched.name);
@@ -131,7 +164,7 @@ void LateWrites::find_leaders(const SourceView& view) {
     const auto index = static_cast<size_t>(id.index.value());
     if (topic.error_code == static_cast<int16_t>(kafka::ErrorCode::kUnknownTopicOrPartition) ||
         (topic.error_code == 0 && index >= topic.partitions.size())) {
-      start_over(watched, watched.state->copied_end);
+      start_over(watched, watched.copied_end());
       watched.source_topic = watched.state->source_topic;
       watched.checked_in = round_;
       continue;
@@ -284,7 +317,7 @@ const LateWrites::Summary& LateWrites::summary() {
   Summary& out = summary_.emplace();
   int64_t others = 0;
   for (const auto& [id, watched] : watched_) {
-    if (watched.checked_in >= finished_round_ && watched.checked_in > 0) {
+    if (!watched.is_gained && watched.checked_in >= finished_round_ && watched.checked_in > 0) {
       out.report.set_checked_partitions(out.report.checked_partitions() + 1);
     }
     const LateFinding finding = watched.check->finding();

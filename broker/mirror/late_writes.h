@@ -58,6 +58,10 @@ class LateWrites {
     // The numbers of rounds.
     uint64_t checked_in = 0;
     uint64_t fetched_in = 0;
+    // Only the source has the partition. The leader of the topic's first partition watches it.
+    bool is_gained = false;
+
+    Offset copied_end() const { return is_gained ? Offset{0} : state->copied_end; }
   };
 
   bool is_watched(const metadata::PartitionImage* state) const;
@@ -65,6 +69,7 @@ class LateWrites {
   Watched* find(const metadata::TopicPartition& id);
   std::optional<LocalLog> local_log(const metadata::TopicPartition& id);
 
+  void watch_gained(const SourceView& view);
   void find_leaders(const SourceView& view);
   void check_ends(const Endpoint& leader, const Ids& ids);
   void check_starts(const Endpoint& leader, const Ids& ids);

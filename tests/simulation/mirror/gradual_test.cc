@@ -120,6 +120,20 @@ TEST(GradualMirror, S114_EachPromotionOfAnEmptyRegistryLeavesAGap) {
   EXPECT_GE(last_schema_id(sites.a), first + registry::Store::kIdGap);
 }
 
+TEST(GradualMirror, ALateWriteToAPartitionThatTheSourceHasGainedIsReported) {
+  TwoSites sites;
+  start_mirror(sites, 3);
+  ASSERT_EQ(sites.b.promote(), "");
+  proto::AdminRequest grow;
+  grow.mutable_create_partitions()->add_topics()->set_name("t");
+  grow.mutable_create_partitions()->mutable_topics(0)->set_count(2);
+  sites.a.change(grow);
+  ASSERT_EQ(sites.a.write("t", {"k"}, nullptr, /*index=*/1).error, kafka::ErrorCode::kNone);
+  const proto::MirrorView view =
+      sites.b.view_once([](const auto& seen) { return seen.late_records() == 1; });
+  EXPECT_THAT(view.problems(), testing::ElementsAre(testing::HasSubstr("t-1: the source has")));
+}
+
 TEST(GradualMirror, ALateWriteIsReportedButNeitherAReversalNorARetiredSource) {
   TwoSites sites;
   Site &a = sites.a, &b = sites.b;
