@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -25,6 +26,16 @@ inline constexpr int32_t kMaxRelayedFetchBytes = 1 << 20;  // beyond the first b
 inline constexpr int32_t kMaxRelayedFetchWaitMs = 500;
 // Later versions name topics by id, which the broker cannot authorize.
 inline constexpr int16_t kNewestRelayedFetch = 12;
+// The only broker config that is relayed.
+inline constexpr std::string_view kRelayedBrokerConfig = "allow.everyone.if.no.acl.found";
+
+// Empty. If an OffsetFetch request has it, so has each partition whose offset a mirror committed.
+inline constexpr uint32_t kCopiedOffsetTag = 15076;
+
+inline bool has_copied_offset_tag(const UnknownTags& tags) {
+  return std::ranges::any_of(tags.all(),
+                             [](const UnknownTag& field) { return field.tag == kCopiedOffsetTag; });
+}
 
 inline std::optional<std::string_view> source_relay_bytes(const UnknownTags& tags) {
   for (const UnknownTag& field : tags.all()) {

@@ -25,8 +25,9 @@ void respond_from_source(Responder& responder, const proto::SourceRelayAnswer& a
 // Encodes each request again, so that the source gets only what was checked here.
 class SourceRequestFilter {
  public:
-  SourceRequestFilter(const Request& carrier, const acl::Access& access, const std::string& prefix)
-      : carrier_(carrier), access_(access), prefix_(prefix) {}
+  SourceRequestFilter(const Request& carrier, const acl::Access& access, Services& services,
+                      const metadata::MirrorLink& link)
+      : carrier_(carrier), access_(access), services_(services), link_(link), selection_(link) {}
 
   // Returns the refusal, if there is one.
   std::optional<proto::SourceRelayAnswer> apply(proto::SourceRelayRequest& call) {
@@ -42,6 +43,21 @@ class SourceRequestFilter {
  private:
   void refuse(const std::string& why, kafka::ErrorCode error = kafka::ErrorCode::kInvalidRequest) {
     if (!refusal_) refusal_ = source_relay_error(error, why);
+  }
+
+  // The mirror's credentials may reach more topics than it selects. A copy outlasts a change of the
+  // selection, but once it is promoted, the source's records are no longer relayed.
+  void require_selected(std::string_view topic, bool reads_records) {
+    if (topic == metadata::kSchemasTopic || selection_.has_topic(topic)) return;
+    bool has_copy = false;
+    services_.session.with_image([&](const metadata::Image& image) {
+      const metadata::TopicImage* copy = image.topic_by_name(link_.prefix + std::string(topic));
+      if (copy == nullptr) return;
+      const metadata::Mirror& state = copy->partitions[0].mirror;
+      has_copy = state && state->id == link_.id && !(reads_records && state->is_promoted());
+    });
+    if (!has_copy)
+      refuse("The mirror does not select this topic.", kafka::ErrorCode::kTopicAuthorizationFailed);
   }
 
   template <class Message>
@@ -69,16 +85,25 @@ class SourceRequestFilter {
   // A version that cannot carry this fails to encode.
   void restrict(kafka::MetadataRequest& message) { message.allow_auto_topic_creation = false; }
 
-  void restrict(kafka::ListOffsetsRequest& message) { message.replica_id = -1; }
+  void restrict(kafka::ListOffsetsRequest& message) {
+    message.replica_id = -1;
+    for (const auto& topic : message.topics) require_selected(topic.name, /*reads_records=*/false);
+  }
 
   void restrict(kafka::FindCoordinatorRequest& message) {
     if (message.key_type != 0) refuse("Only the coordinators of groups are looked up.");
   }
 
   void restrict(kafka::DescribeConfigsRequest& message) {
-    constexpr int8_t kTopic = 2;
+    constexpr int8_t kTopic = 2, kBroker = 4;
     for (const auto& resource : message.resources) {
-      if (resource.resource_type != kTopic) refuse("Only the configs of topics are described.");
+      const auto& keys = resource.configuration_keys;
+      if (resource.resource_type == kTopic) {
+        require_selected(resource.resource_name, /*reads_records=*/false);
+      } else if (resource.resource_type != kBroker || !keys.has_value() || keys->size() != 1 ||
+                 (*keys)[0] != kafka::kRelayedBrokerConfig) {
+        refuse("Only the configs of topics, and allow.everyone.if.no.acl.found, are described.");
+      }
     }
   }
 
@@ -92,9 +117,10 @@ class SourceRequestFilter {
     plain.topics = std::move(message.topics);
     message = std::move(plain);
     for (const auto& topic : message.topics) {
+      require_selected(topic.topic, /*reads_records=*/true);
       // The source's schemas are compared with this cluster's own.
       const std::string copy =
-          (topic.topic == metadata::kSchemasTopic ? "" : prefix_) + std::string(topic.topic);
+          (topic.topic == metadata::kSchemasTopic ? "" : link_.prefix) + std::string(topic.topic);
       if (access_.check(acl::Operation::kRead, acl::Resource::kTopic, copy)) continue;
       return refuse(acl::denial_message(carrier_.connection->principal.name, acl::Operation::kRead,
                                         acl::Resource::kTopic),
@@ -104,7 +130,9 @@ class SourceRequestFilter {
 
   const Request& carrier_;
   const acl::Access& access_;
-  const std::string& prefix_;
+  Services& services_;
+  const metadata::MirrorLink& link_;
+  const metadata::MirrorSelection selection_;
   EntryCount entries_{.limit = carrier_.max_entries};
   int16_t version_ = 0;
   std::optional<proto::SourceRelayAnswer> refusal_;
@@ -136,7 +164,7 @@ void relay_to_source(Services& services, const Request& request, std::string_vie
   if (!link.has_value() || link->endpoints.empty() || services.source_relay == nullptr) {
     return refuse(kResourceNotFound, "This broker does not know the mirror.");
   }
-  if (const auto refusal = SourceRequestFilter(request, access, link->prefix).apply(call)) {
+  if (const auto refusal = SourceRequestFilter(request, access, services, *link).apply(call)) {
     return respond_from_source(responder, *refusal);
   }
   services.source_relay->send(

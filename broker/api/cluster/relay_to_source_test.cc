@@ -18,8 +18,11 @@ class RelayToSource : public testing::Test, public SourceRelay {
   RelayToSource() : client(port.connect()) {
     port.services.source_relay = this;
     proto::Decision decision;
-    for (const auto& [key, value] : metadata::values_of(
-             {.name = "m", .id = port.add_topic("any"), .bootstrap = "old:9092", .prefix = "e."})) {
+    for (const auto& [key, value] : metadata::values_of({.name = "m",
+                                                         .id = port.add_topic("any"),
+                                                         .bootstrap = "old:9092",
+                                                         .exclude = "salaries",
+                                                         .prefix = "e."})) {
       auto& record = *decision.add_records()->mutable_config();
       record.set_type(proto::RESOURCE_MIRROR);
       record.set_name("m");
@@ -92,6 +95,31 @@ TEST_F(RelayToSource, OnlyRequestsThatChangeNothingReachTheSource) {
   EXPECT_EQ(follower.replica_id, -1);
   EXPECT_EQ(follower.max_wait_ms, kafka::kMaxRelayedFetchWaitMs);
   EXPECT_EQ(follower.max_bytes, kafka::kMaxRelayedFetchBytes);
+}
+
+TEST_F(RelayToSource, OnlySelectedTopicsAndTheSchemasAreRead) {
+  for (const auto& [name, error] :
+       {std::pair("orders", 0), std::pair("_schemas", 0), std::pair("salaries", 29),
+        std::pair("__consumer_offsets", 29)}) {
+    kafka::FetchRequest fetch;
+    fetch.topics.emplace_back().topic = name;
+    EXPECT_EQ(relay(fetch, 12), error) << name;
+    kafka::ListOffsetsRequest offsets;
+    offsets.topics.emplace_back().name = name;
+    EXPECT_EQ(relay(offsets, 7), error) << name;
+  }
+}
+
+TEST_F(RelayToSource, OneBrokerConfigIsRead) {
+  for (const auto& [key, error] :
+       {std::pair("allow.everyone.if.no.acl.found", 0), std::pair("super.users", 42)}) {
+    kafka::DescribeConfigsRequest request;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = 4;
+    resource.configuration_keys.emplace();
+    resource.configuration_keys->emplace_back(key);
+    EXPECT_EQ(relay(request, 4), error) << key;
+  }
 }
 
 TEST_F(RelayToSource, ItNeedsAlterOnTheClusterAndAFetchNeedsReadOnTheCopy) {

@@ -16,6 +16,7 @@
 
 #include "broker/api/table.h"
 #include "broker/group/coordinator.h"
+#include "kafka/extensions/source_relay.h"
 
 namespace barnabas::api {
 namespace {
@@ -126,11 +127,15 @@ void FetchOffsetsCall::run() {
 }
 
 template <class Partition>
-void copy(const group::FetchedOffset& from, Partition& to) {
+void copy(const group::FetchedOffset& from, Partition& to,
+          const kafka::OffsetFetchRequest& request) {
   to.partition_index = from.partition;
   to.committed_offset = from.offset;
   to.committed_leader_epoch = from.leader_epoch;
   to.metadata = from.metadata;
+  if (from.is_copied && kafka::has_copied_offset_tag(request.unknown_tags)) {
+    to.unknown_tags.add({kafka::kCopiedOffsetTag, ""});
+  }
   to.error_code = code(from.error);
 }
 
@@ -141,7 +146,7 @@ void FetchOffsetsCall::fill_one(const group::FetchOffsetsAnswer& answer) {
     auto& out = response_.topics.emplace_back();
     out.name = topic.topic;
     for (const group::FetchedOffset& offset : topic.partitions) {
-      copy(offset, out.partitions.emplace_back());
+      copy(offset, out.partitions.emplace_back(), message_);
     }
   }
   if (answer.error == ErrorCode::kNone || request_.version >= kTopErrors) return;
@@ -185,7 +190,7 @@ void FetchOffsetsCall::fill_group(const OffsetFetchRequest::OffsetFetchRequestGr
     }
     for (const group::FetchedOffset& offset : topic.partitions) {
       auto& partition = to.partitions.emplace_back();
-      copy(offset, partition);
+      copy(offset, partition, message_);
       if (!known) {
         partition.error_code = code(ErrorCode::kUnknownTopicId);
         note(ErrorCode::kUnknownTopicId);
