@@ -183,6 +183,24 @@ TEST_F(MirrorVerbTest, APromotionWaitsOnlyBrieflyForAFindingThatMayPass) {
   EXPECT_EQ(err.str().find("it is down"), err.str().rfind("it is down"));
 }
 
+TEST_F(MirrorVerbTest, APromotionWaitsForLagThatTheControllerDoesNotSee) {
+  const Output printed = output();
+  const CommonOptions common;
+  const Context context{client, brokers, printed, common, patience, 0};
+  bool lags = true;
+  PromotionCheck check(context, "m", /*force=*/false, [&]() -> Result<MirrorCheck> {
+    MirrorCheck compared;
+    if (lags) compared.report.add({"lag", verify::Level::kBehind, "", "", "", false, true});
+    return compared;
+  });
+  EXPECT_EQ(check.objection().value().problem.exit, ExitCode::kTimedOut);
+  now += PromotionCheck::kGrace;
+  EXPECT_TRUE(check.objection().value().may_pass);
+  lags = false;
+  now += PromotionCheck::kRetryAfter;
+  EXPECT_FALSE(check.objection().has_value());
+}
+
 TEST_F(MirrorVerbTest, DoctorNamesAMirrorWithoutTopicsOrOffsets) {
   const auto advice_for = [&](const std::string& fields) {
     given_mirror("state: 'running' discovered: true " + fields);

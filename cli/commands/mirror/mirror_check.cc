@@ -34,6 +34,10 @@ verify::Copy copy_of_view(const proto::MirroredTopic& topic) {
   verify::Copy copy{topic.promoted(), Uuid::from_bytes(topic.source_id()).value_or(Uuid()), {}, {}};
   for (const proto::MirroredPartition& one : topic.partitions()) {
     if (topic.promoted()) copy.ends.push_back(one.end());
+    if (one.index() == 0) {
+      copy.end = one.end();
+      copy.problem = one.problem();
+    }
     if (!one.cause().empty()) copy.stopped[one.index()] = one.cause();
   }
   return copy;

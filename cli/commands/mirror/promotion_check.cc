@@ -28,6 +28,13 @@ std::optional<PromotionCheck::Objection> PromotionCheck::objection() {
     return last_;
   }
   objecting_since_.reset();
+  for (const verify::Finding& finding : report_.findings()) {
+    if (force_ || !finding.rule.delays_promotion) continue;
+    return last_ = Objection{
+               {ExitCode::kTimedOut, "promote mirror " + name_, escape_text(finding.text()),
+                finding.rule.cause, finding.remedy_for(name_)},
+               true};
+  }
   const verify::Facts& facts = check.value().facts;
   const std::optional<Problem>& unseen = facts.source.failure;
   if (check.value().is_skipped) {

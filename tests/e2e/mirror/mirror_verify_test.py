@@ -87,6 +87,15 @@ class Verify(MirrorTest):
         self.assertEqual(verdict(self.cluster, "lagging"), (DIFFERENT, {"paused_lag", "offsets_paused"}))
         self.assertIsNone(status(self.cluster, "lagging")["eta_seconds"])
 
+    def test_a_group_that_is_rewound_in_the_source_is_not_unsafe(self):
+        self.fill("rewound")
+        self.source.commit("rewound", "rewound", 80)
+        self.mirror("rewound", "rewound")
+        self.wait_equal_report("rewound")
+        self.cluster.barnabas("mirror", "pause", "rewound")
+        self.source.commit("rewound", "rewound", 10)
+        self.assertLessEqual(verdict(self.cluster, "rewound")[1], {"offsets_paused"})
+
     def test_a_list_in_place_of_a_pattern_is_refused_until_it_is_corrected(self):
         self.fill("comma")
         self.source.commit("billing", "comma", 40)

@@ -42,7 +42,7 @@ constexpr Rule kExcludeIdle{"exclude_idle", Level::kNote, "--exclude matches no 
 constexpr Rule kNamedTopicsMissing{
     "named_topics_missing", Level::kUnknown,
     "the source does not show these topics, which a pattern names",
-    "the name is misspelt, or the mirror's user may not describe the topic",
+    "the name is misspelt, the topic was deleted, or the mirror's user may not describe the topic",
     "correct the pattern, or grant Read and DescribeConfigs in the source"};
 constexpr Rule kTopicsFiltered{
     "topics_filtered", Level::kUnknown, "the source may have more topics than it shows",
@@ -70,16 +70,26 @@ void compare_exclusion(const Facts& facts, Report& report) {
   std::set<std::string> absent = listed_names(pattern).value_or(std::set<std::string>());
   std::erase_if(absent, [&](const std::string& name) {
     return name.starts_with("_") || facts.source.topics.contains(name) ||
-           facts.source.denied_topics.contains(name);
+           facts.source.denied_topics.contains(name) || facts.mirror.copies.contains(name);
   });
   if (matches_a_source_topic(facts, pattern)) {
     for (const std::string& name : absent) report.add(kNamedTopicsMissing, name);
     return;
   }
   const std::string meant = with_bars_for_commas(pattern);
-  const bool is_mistake =
-      !absent.empty() || (!meant.empty() && matches_a_source_topic(facts, meant));
-  report.add(is_mistake ? kExcludeUnmatched : kExcludeIdle, quote_pattern(pattern));
+  // The source may have deleted an excluded topic since the mirror was created.
+  const auto is_wrong = [&](const std::string& name) {
+    return facts.mirror.purpose == Purpose::kCreate ||
+           name.find_first_of(", ") != std::string::npos ||
+           std::ranges::any_of(
+               facts.topics, [&](const std::string& topic) { return is_misspelling(name, topic); });
+  };
+  if (std::ranges::any_of(absent, is_wrong) ||
+      (!meant.empty() && matches_a_source_topic(facts, meant))) {
+    return report.add(kExcludeUnmatched, quote_pattern(pattern));
+  }
+  for (const std::string& name : absent) report.add(kNamedTopicsMissing, name);
+  if (absent.empty()) report.add(kExcludeIdle, quote_pattern(pattern));
 }
 
 void compare_destination(const Facts& facts, Report& report) {

@@ -52,6 +52,16 @@ constexpr Rule kSourceDeniesAcls{
 constexpr Rule kAclsUnknown{"acls_unknown", Level::kUnknown, "ACLs could not be compared",
                             "a cluster does not serve DescribeAcls, or the request has failed",
                             "compare the ACLs of the topics and groups yourself"};
+constexpr Rule kSourceDefaultUnknown{
+    "source_default_unknown", Level::kUnknown,
+    "this cluster allows every user this access, and the source may deny it",
+    "no ACL of the source covers the resource, and its allow.everyone.if.no.acl.found is not known",
+    "check that setting in the source. If it is false, add an ACL for the resource here"};
+constexpr Rule kDefaultUnknown{
+    "default_unknown", Level::kUnknown,
+    "no ACL covers these resources here, and allow.everyone.if.no.acl.found is not known",
+    "the brokers did not show their settings",
+    "run it as a user with DescribeConfigs on the cluster"};
 
 using acl::Operation;
 using acl::Resource;
@@ -66,6 +76,7 @@ class AccessComparison {
       : facts_(facts),
         config_(facts.here.acls.config.value_or(AuthorizerConfig())),
         report_(report) {
+    config_.allow_everyone_if_no_acl_found = facts.here.acls.allows_uncovered.value_or(false);
     for (const acl::Acl& one : facts.source.acls.acls) insert_valid(source_, one);
     for (const acl::Acl& one : facts.here.acls.acls) insert_valid(here_, one);
     after_copy_ = here_;
@@ -82,7 +93,8 @@ class AccessComparison {
     }
   }
 
-  bool source_covers_a_topic() const {
+  bool source_restricts_a_topic() const {
+    if (!facts_.source.acls.allows_uncovered.value_or(true)) return true;
     return std::ranges::any_of(facts_.topics, [&](const std::string& topic) {
       return source_.match({"", "", Operation::kRead, Resource::kTopic, topic}).covered;
     });
@@ -131,12 +143,18 @@ class AccessComparison {
 
   void compare_action(const acl::Action& there, const acl::Action& here) {
     const acl::Match source = source_.match(there);
-    const bool was_allowed = source.allow != nullptr && source.deny == nullptr;
+    const std::optional<bool>& by_default = facts_.source.acls.allows_uncovered;
+    const bool is_known = source.covered || by_default.has_value();
+    const bool was_allowed = source.covered ? source.allow != nullptr && source.deny == nullptr
+                                            : by_default.value_or(false);
     const acl::Verdict now = acl::decide(config_, &here_, here);
-    if (now.allowed == was_allowed || now.reason == acl::Reason::kSuperUser) return;
     const acl::Verdict later = acl::decide(config_, &after_copy_, here);
-    // The source's own allow.everyone.if.no.acl.found is not known.
-    if (!source.covered && later.reason == acl::Reason::kNoAclOnResource) return;
+    if (!facts_.here.acls.allows_uncovered.has_value() && !after_copy_.match(here).covered) {
+      if (here.principal != acl::kWildcardPrincipal || here.operation != Operation::kRead) return;
+      return report_.add(kDefaultUnknown, absl::StrCat(std::string(name_of(here.resource)), " ",
+                                                       std::string(here.name)));
+    }
+    if (now.allowed == was_allowed || now.reason == acl::Reason::kSuperUser) return;
     const std::string subject =
         absl::StrCat(std::string(here.principal), " ", std::string(name_of(here.operation)), " on ",
                      std::string(name_of(here.resource)), " ", std::string(here.name),
@@ -148,13 +166,14 @@ class AccessComparison {
     if (was_allowed) return report_.add(kAccessMissing, subject);
     // A grant to a named principal is deliberate, and users may have other names here.
     const bool is_for_all = later.acl == nullptr || later.acl->principal == acl::kWildcardPrincipal;
-    const bool exposes = is_for_all && source.covered && here.resource == Resource::kTopic &&
-                         here.operation == Operation::kRead;
+    if (is_for_all && !is_known) return report_.add(kSourceDefaultUnknown, subject);
+    const bool exposes =
+        is_for_all && here.resource == Resource::kTopic && here.operation == Operation::kRead;
     report_.add(exposes ? kOpenToAll : kAccessAdded, subject);
   }
 
   const Facts& facts_;
-  const AuthorizerConfig config_;
+  AuthorizerConfig config_;
   Report& report_;
   acl::AclSet source_, here_;
   acl::AclSet after_copy_;  // this cluster's, once the mirror has copied the source's
@@ -175,7 +194,7 @@ void compare_acls(const Facts& facts, Report& report) {
   AccessComparison comparison(facts, report);
   if (here.is_enforced) {
     if (source.sight == Sight::kSeen) comparison.run();
-  } else if (source.sight == Sight::kDenied || comparison.source_covers_a_topic()) {
+  } else if (source.sight == Sight::kDenied || comparison.source_restricts_a_topic()) {
     report.add(kAclsNotEnforced);
   } else if (!source.acls.empty() || !facts.mirror.link.source_config.empty()) {
     // Redpanda lists an empty set even if it enforces nothing.

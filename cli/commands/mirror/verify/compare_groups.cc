@@ -39,6 +39,10 @@ constexpr Rule kOffsetsAhead{
     "an operator has set a later offset here, and the mirror does not lower it",
     "barnabas group seek sets the source's offset",
     true};
+constexpr Rule kRewindBlocked{
+    "rewind_not_copied", Level::kUnsafe,
+    "these groups were rewound in the source, and would skip records here", kOffsetsMissing.cause,
+    kOffsetsMissing.remedy};
 constexpr Rule kUnreadDeleted{"unread_records_missing",
                               Level::kUnsafe,
                               "these groups have unread records below the copy's log start",
@@ -131,14 +135,25 @@ class GroupComparison {
     }
   }
 
+  // A registry reads _schemas without a group's offsets.
+  bool lacks_readers() const {
+    const auto needs_reader = [&](const std::string& topic) {
+      return facts_.is_moving(topic) && topic != metadata::kSchemasTopic;
+    };
+    return std::ranges::any_of(facts_.topics, needs_reader) &&
+           std::ranges::none_of(facts_.groups, [&](const auto& group) {
+             return group.second.has_offsets && selection_.has_group(group.first);
+           });
+  }
+
   void check_listing(const std::optional<std::set<std::string>>& names) {
     for (const std::string& name : listing_.denied) report_.add(kGroupsDenied, name);
     if (!listing_.leaderless.empty() || !listing_.failures.empty()) return;
     const bool is_complete = facts_.sees_all_source_groups() || names.has_value();
     const bool has_match = std::ranges::any_of(
         listing_.groups, [&](const auto& group) { return selection_.has_group(group.first); });
-    if (!has_match && !is_complete && listing_.denies_unlisted) {
-      return report_.add(kGroupsDenied, "it shows none that is selected");
+    if (!is_complete && listing_.denies_unlisted && lacks_readers()) {
+      return report_.add(kGroupsDenied, "it shows no selected group that reads the topics");
     }
     if (!has_match && !selects_all(link_.groups) && listing_.denied.empty()) {
       return report_.add(kGroupsUnmatched, quote_pattern(link_.groups));
@@ -197,12 +212,17 @@ class GroupComparison {
     const bool has_unread = !source.is_known() || next < source.end;
     if (source.is_known() && has_unread && next < copy.start) return &kUnreadDeleted;
     if (at.here > std::max({next, at.source, copy.start})) {
+      if (at.is_copied) return group.has_members ? &kRewindBlocked : pending_copy();
       const bool has_consumed = group.has_had_members || group.is_share || at.has_epoch;
       return has_consumed ? &kConsumedHere : &kOffsetsAhead;
     }
     // Below the log start, a consumer would reset its position instead.
     if (at.here >= next || (at.here == at.source && at.here >= copy.start)) return nullptr;
     if (group.has_members) return at.here < 0 && has_unread ? &kOffsetsMissing : &kOffsetsKept;
+    return pending_copy();
+  }
+
+  const Rule* pending_copy() const {
     return link_.state == metadata::MirrorLink::State::kPaused ? &kOffsetsPaused : &kOffsetsBehind;
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cli/commands/mirror/verify/compare.h"
+#include "metadata/schema_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {
@@ -64,6 +65,20 @@ constexpr Rule kRecordsUnknown{"records_unknown", Level::kUnknown,
                                "no records could be compared in these topics",
                                "a fetch has failed, or the batches are too large or cannot be read",
                                "check the brokers of both clusters, and run this again"};
+constexpr Rule kLateWrites{
+    "late_writes", Level::kDifferent, "the source has records that these promoted partitions lack",
+    "a producer still writes to the source, or a failover left them there",
+    "see \"The source took writes after a promotion\" in docs/guide/runbooks.md"};
+constexpr Rule kSourceGrew{
+    "source_grew", Level::kUnknown, "the source has grown since the promotion of these partitions",
+    "its new records are late writes, or were copied back from this cluster",
+    "barnabas mirror status NAME tells them apart within seconds, unless the mirror is paused"};
+constexpr Rule kCopiedEndUnknown{"copied_end_unknown",
+                                 Level::kUnknown,
+                                 "the end of the copy is not recorded yet for",
+                                 "a partition's leader records it just after the promotion",
+                                 "barnabas status",
+                                 true};
 
 bool is_paused(const Facts& facts) {
   return facts.mirror.link.state == metadata::MirrorLink::State::kPaused;
@@ -86,6 +101,37 @@ void compare_range(const Facts& facts, const std::string& name, const PartitionF
   report.add(is_paused(facts) ? kPausedLag : kLag, absl::StrCat(name, " (", lag, ")"));
 }
 
+// The source may have gained partitions since the promotion, or have created the topic again.
+void compare_promoted(const Facts& facts, const std::string& topic, Report& report) {
+  const auto found = facts.source.topics.find(topic);
+  if (found == facts.source.topics.end()) return;
+  // A registry also writes records that hold no schema, so compare_schemas() compares the ids.
+  if (facts.name_here(topic) == metadata::kSchemasTopic) return;
+  const std::vector<int64_t>& ends = facts.mirror.copies.at(topic).ends;
+  const TopicFacts* copy = facts.copy(topic);
+  const bool is_replaced = facts.original(topic) == nullptr;
+  for (int32_t i = 0; i < std::ssize(found->second.partitions); ++i) {
+    const PartitionFacts source = partition_of(&found->second, i), here = partition_of(copy, i);
+    const std::string name = partition_name(facts.name_here(topic), i);
+    const int64_t copied = i < std::ssize(ends) ? ends[static_cast<size_t>(i)] : 0;
+    if (!source.is_known()) {
+      if (is_replaced) report.add(kSourceOffsetsUnknown, partition_name(topic, i));
+      continue;
+    }
+    if (copied < 0) {
+      report.add(kCopiedEndUnknown, name);
+      continue;
+    }
+    const int64_t from = std::max(is_replaced ? 0 : copied, source.start);
+    if (source.end <= from) continue;
+    // Only a partition with records of its own can have had them copied back.
+    const bool has_none = copy != nullptr && (i >= std::ssize(copy->partitions) ||
+                                              (here.is_known() && here.end <= copied));
+    report.add(has_none ? kLateWrites : kSourceGrew,
+               absl::StrCat(name, " (offsets ", from, " to ", source.end - 1, ")"));
+  }
+}
+
 void compare_partitions(const Facts& facts, const std::string& topic, Report& report) {
   const TopicFacts& original = *facts.original(topic);
   const TopicFacts* copy = facts.copy(topic);
@@ -104,7 +150,6 @@ void compare_partitions(const Facts& facts, const std::string& topic, Report& re
       continue;
     }
     ++report.compared.partitions;
-    // The brokers watch the source of a promoted topic for late writes.
     if (facts.is_moving(topic) && !mirrored->second.stopped.contains(i)) {
       compare_range(facts, name, source, here, report);
     }
@@ -128,6 +173,7 @@ void compare_topic(const Facts& facts, const std::string& topic, Report& report)
   } else if (original == nullptr && facts.is_moving(topic)) {
     report.add(kOriginalGone, topic);
   }
+  if (!facts.is_moving(topic)) compare_promoted(facts, topic, report);
   if (original == nullptr) return;
   compare_partitions(facts, topic, report);
   if (facts.mirror.purpose == Purpose::kCreate) return;

@@ -45,6 +45,21 @@ constexpr Rule kSchemasUnknown{
     "schemas_unknown", Level::kUnknown, "schema ids could not be compared",
     "the comparison reads the topic _schemas in both clusters",
     "grant Read on _schemas, or compare the output of barnabas schema export for both registries"};
+constexpr Rule kSchemasFailing{"schemas_failing",
+                               Level::kUnsafe,
+                               "the copy of _schemas does not advance",
+                               "this cluster's registry may lack the ids in the topics' records",
+                               "barnabas mirror status NAME names the cause",
+                               true};
+constexpr Rule kSchemasBehind{.kind = "schemas_behind",
+                              .level = Level::kBehind,
+                              .what = "the latest schemas are not copied yet",
+                              .cause = "the copy of _schemas lags",
+                              .remedy = "if it lasts, barnabas mirror status NAME names the cause",
+                              .delays_promotion = true};
+constexpr Rule kUnusedIdsLate{"schemas_late", Level::kDifferent,
+                              "this cluster's registry lacks these ids", kIdsLate.cause,
+                              kIdsLate.remedy};
 
 std::string describe_id(const SchemaId& id, const StoredSchema& schema) {
   return absl::StrCat(id.first, id.second, " (", *schema.subjects.begin());
@@ -82,12 +97,17 @@ void compare_ids(const Facts& facts, const SchemaUse& use, Report& report) {
   const auto& ours = facts.here.schemas.by_id;
   const bool has_moved =
       facts.mirror.link.prefix.empty() && !facts.is_moving(metadata::kSchemasTopic);
+  const bool compares_all = std::ranges::count(facts.topics, metadata::kSchemasTopic) > 0;
+  const Rule& if_missing = facts.awaits_schemas() ? kSchemasBehind : kIdsMissing;
   for (const auto& [id, theirs] : facts.source.schemas.by_id) {
     ++report.compared.schema_ids;
     const auto found = ours.find(id);
     if (found == ours.end()) {
+      const std::string subject = describe_id(id, theirs) + ")";
       if (use.has(id, theirs)) {
-        report.add(has_moved ? kIdsLate : kIdsMissing, describe_id(id, theirs) + ")");
+        report.add(has_moved ? kIdsLate : if_missing, subject);
+      } else if (has_moved && compares_all) {
+        report.add(kUnusedIdsLate, subject);
       }
       continue;
     }
@@ -107,10 +127,35 @@ void compare_ids(const Facts& facts, const SchemaUse& use, Report& report) {
   }
 }
 
+// The controller's view stands in for a user who may not describe _schemas here.
+void check_schemas_copy(const Facts& facts, Report& report) {
+  const std::string topic = metadata::kSchemasTopic;
+  const auto found = facts.mirror.copies.find(topic);
+  const Copy copy = found == facts.mirror.copies.end() ? Copy() : found->second;
+  if (!copy.stopped.empty()) {
+    Rule stopped = kSchemasFailing;
+    stopped.may_pass = false;
+    return report.add(stopped, "it has stopped, " + copy.stopped.begin()->second);
+  }
+  if (!copy.problem.empty()) return report.add(kSchemasFailing, copy.problem);
+  const PartitionFacts source = partition_of(facts.original(topic), 0);
+  if (!source.is_known()) return report.add(kSchemasFailing, "the source reports no offsets");
+  const int64_t end = std::max({partition_of(facts.copy(topic), 0).end, copy.end, source.start});
+  if (end >= source.end) return;
+  if (facts.mirror.link.state == metadata::MirrorLink::State::kPaused) {
+    return report.add(kSchemasFailing, "the mirror is paused");
+  }
+  report.add(kSchemasBehind, absl::StrCat(topic, " (", source.end - end, ")"));
+}
+
 }  // namespace
 
 void compare_schemas(const Facts& facts, Report& report) {
-  if (facts.copies_schemas()) return;
+  if (facts.awaits_schemas()) {
+    check_schemas_copy(facts, report);
+  } else if (facts.copies_schemas()) {
+    return;  // compared and promoted like the other topics
+  }
   const SchemaFacts &source = facts.source.schemas, &here = facts.here.schemas;
   const bool source_has_topic = facts.source.topics.contains(metadata::kSchemasTopic);
   if (facts.mirror.purpose == Purpose::kCreate && source_has_topic) {

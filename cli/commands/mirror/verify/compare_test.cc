@@ -68,7 +68,7 @@ class MirrorComparisonTest : public testing::Test {
   }
   void enforce(std::vector<acl::Acl> source, std::vector<acl::Acl> here) {
     facts.source.acls = {Sight::kSeen, true, std::move(source), {}};
-    facts.here.acls = {Sight::kSeen, true, std::move(here), {}};
+    facts.here.acls = {Sight::kSeen, true, std::move(here), {}, false};
   }
   static acl::Acl reads(const std::string& user, const std::string& topic = "orders",
                         acl::Pattern pattern = acl::Pattern::kLiteral) {
@@ -275,7 +275,8 @@ TEST_F(MirrorComparisonTest, AnIdThatIsMissingHereIsUnsafeOnceTheRegistryHasMove
   EXPECT_THAT(found(), ElementsAre("different schema_ids_missing"));
   facts.mirror.chosen = {"orders"};
   facts.mirror.copies["_schemas"] = {};
-  EXPECT_THAT(found(), IsEmpty());
+  facts.source.topics["_schemas"].partitions = {{1, 0, 1}};
+  EXPECT_THAT(found(), ElementsAre("behind schemas_behind"));
   facts.mirror.copies["_schemas"].is_promoted = true;
   EXPECT_THAT(found(), ElementsAre("unsafe schema_ids_late"));
 }
@@ -289,6 +290,7 @@ TEST_F(MirrorComparisonTest, AccessIsComparedAndNotItsSpelling) {
   facts.mirror.link.acls = true;
   EXPECT_THAT(found(), ElementsAre("different access_added", "behind acls_behind"));
   facts.mirror.copies["orders"].is_promoted = true;
+  facts.mirror.copies["orders"].ends = {100};
   EXPECT_THAT(found(), UnorderedElementsAre("different access_missing", "different access_added"));
 }
 
@@ -296,7 +298,7 @@ TEST_F(MirrorComparisonTest, ARestrictedTopicThatAllMayReadHereIsExposed) {
   enforce({reads("app")}, {reads("*")});
   EXPECT_THAT(found(), ElementsAre("unsafe topics_exposed"));
   enforce({reads("app")}, {});
-  facts.here.acls.config.emplace().allow_everyone_if_no_acl_found = true;
+  facts.here.acls.allows_uncovered = true;
   EXPECT_EQ(found().at(0), "unsafe topics_exposed");
   facts.mirror.link.acls = true;  // the copied ACL closes the topic
   EXPECT_THAT(found(), ElementsAre("behind acls_behind"));
@@ -304,6 +306,76 @@ TEST_F(MirrorComparisonTest, ARestrictedTopicThatAllMayReadHereIsExposed) {
   EXPECT_THAT(found(), ElementsAre("unsafe acls_not_enforced"));
   facts.source.acls.is_enforced = false;
   EXPECT_THAT(found(), ElementsAre("different no_acls_to_copy"));
+}
+
+TEST_F(MirrorComparisonTest, ATopicWithoutAclsDependsOnBothDefaults) {
+  enforce({}, {});
+  EXPECT_THAT(found(), IsEmpty());
+  facts.here.acls.allows_uncovered = true;
+  EXPECT_THAT(found(), ElementsAre("unknown source_default_unknown"));
+  facts.source.acls.allows_uncovered = true;
+  EXPECT_THAT(found(), IsEmpty());
+  facts.source.acls.allows_uncovered = false;
+  EXPECT_EQ(found().at(0), "unsafe topics_exposed");
+  facts.here.acls.allows_uncovered.reset();
+  EXPECT_THAT(found(), ElementsAre("unknown default_unknown"));
+  facts.here.acls.is_enforced = false;
+  EXPECT_THAT(found(), ElementsAre("unsafe acls_not_enforced"));
+}
+
+TEST_F(MirrorComparisonTest, ChosenTopicsWaitForTheSchemasUnlessTheirCopyFails) {
+  facts.mirror.chosen = {"orders"};
+  facts.source.topics["_schemas"].partitions = {{1, 0, 5}};
+  Copy& schemas = facts.mirror.copies["_schemas"];
+  schemas.end = 5;
+  EXPECT_THAT(found(), IsEmpty());
+  schemas.end = 4;
+  EXPECT_THAT(found(), ElementsAre("behind schemas_behind"));
+  EXPECT_TRUE(report().findings().at(0).rule.delays_promotion);
+  schemas.problem = "the source responds TOPIC_AUTHORIZATION_FAILED";
+  EXPECT_THAT(found(), ElementsAre("unsafe schemas_failing"));
+  schemas.stopped[0] = "source_truncated";
+  EXPECT_THAT(text_of("schemas_failing"), HasSubstr("source_truncated"));
+}
+
+TEST_F(MirrorComparisonTest, AGroupOfOtherTopicsDoesNotShowThatGroupsAreVisible) {
+  enforce({}, {});
+  facts.source.acls.sight = Sight::kDenied;
+  facts.source.listing.denies_unlisted = true;
+  facts.groups["billing"].has_offsets = false;
+  EXPECT_THAT(found(), ElementsAre("unsafe groups_denied", "unknown source_denies_acls"));
+}
+
+TEST_F(MirrorComparisonTest, ASourceThatGrowsAfterThePromotionIsNeverEqual) {
+  facts.mirror.copies["orders"].is_promoted = true;
+  facts.mirror.copies["orders"].ends = {100};
+  original().partitions.push_back({1, 0, 0});
+  EXPECT_THAT(found(), IsEmpty());
+  original().partitions[1].end = 3;
+  EXPECT_THAT(text_of("late_writes"), HasSubstr("orders-1 (offsets 0 to 2)"));
+  original().partitions = {{1, 10, 101}};
+  EXPECT_THAT(found(), ElementsAre("different late_writes"));
+  copy().partitions[0].end = 120;
+  EXPECT_THAT(found(), ElementsAre("unknown source_grew"));
+}
+
+TEST_F(MirrorComparisonTest, AnExcludedTopicThatTheSourceHasDeletedRefusesNothing) {
+  facts.mirror.link.exclude = "retired";
+  EXPECT_THAT(found(), ElementsAre("unknown named_topics_missing"));
+  facts.mirror.copies["retired"].is_promoted = true;
+  EXPECT_THAT(found(), IsEmpty());
+  for (const char* typo : {"Orders", "order", "ordars", "odrers"}) {
+    EXPECT_TRUE(is_misspelling(typo, "orders")) << typo;
+  }
+  EXPECT_FALSE(is_misspelling("orders-v1", "orders-v2"));
+}
+
+TEST_F(MirrorComparisonTest, ACopiedOffsetFollowsARewindUnlessTheGroupHasMembers) {
+  set_offsets(40, 90);
+  facts.groups["billing"].unsettled[0].is_copied = true;
+  EXPECT_THAT(found(), ElementsAre("behind offsets_behind"));
+  facts.here.listing.groups["billing"].has_members = true;
+  EXPECT_THAT(found(), ElementsAre("unsafe rewind_not_copied"));
 }
 
 TEST(MirrorReportTest, AFindingCountsAllSubjectsAndKeepsTheFirst) {

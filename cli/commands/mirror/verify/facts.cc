@@ -41,6 +41,11 @@ bool Facts::copies_schemas() const {
          !here.topics.contains(topic) && !mirror.own_topics.contains(topic);
 }
 
+bool Facts::awaits_schemas() const {
+  return copies_schemas() && !mirror.chosen.empty() &&
+         !mirror.chosen.contains(metadata::kSchemasTopic);
+}
+
 std::vector<std::string> compared_topics(const Facts& facts) {
   const MirrorFacts& mirror = facts.mirror;
   std::set<std::string> names;

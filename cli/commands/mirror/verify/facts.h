@@ -66,7 +66,8 @@ struct AclFacts {
   Sight sight = Sight::kFailed;
   bool is_enforced = true;  // by every broker that has responded
   std::vector<acl::Acl> acls;
-  std::optional<AuthorizerConfig> config;  // only here, and with DescribeConfigs on the cluster
+  std::optional<AuthorizerConfig> config;     // only here, and with DescribeConfigs on the cluster
+  std::optional<bool> allows_uncovered = {};  // allow.everyone.if.no.acl.found, if it is known
 };
 
 struct StoredSchema {
@@ -100,6 +101,9 @@ struct Copy {
   Uuid source_id;                          // none: the source has no topic ids
   std::vector<int64_t> ends;               // once promoted, where each partition's copy ends
   std::map<int32_t, std::string> stopped;  // causes by partition
+  // Of the first partition, for _schemas.
+  int64_t end = -1;
+  std::string problem = {};
 };
 
 enum class Purpose { kCreate, kVerify, kPromote };
@@ -123,6 +127,7 @@ struct Position {
   int64_t source = 0;
   int64_t here = -1;       // -1: none
   bool has_epoch = false;  // a consumer has committed `here`
+  bool is_copied = false;  // the mirror has committed `here`, and will replace it
 };
 
 // A group that the source lists.
@@ -162,6 +167,8 @@ struct Facts {
   const TopicFacts* copy(const std::string& topic) const;
   // Whether this cluster's registry serves the source's schemas, or will.
   bool copies_schemas() const;
+  // Whether the chosen topics depend on a copy of _schemas that is not chosen with them.
+  bool awaits_schemas() const;
   // Only a user with Describe on the cluster is known to see every group.
   bool sees_all_source_groups() const { return source.acls.sight == Sight::kSeen; }
 };

@@ -2,17 +2,20 @@
 
 #include "cli/commands/mirror/verify/gather.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include "cli/commands/mirror/verify/patterns.h"
 #include "client/acls/cluster_acls.h"
 #include "common/topic_names.h"
 #include "kafka/errors.h"
+#include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/list_offsets.h"
 #include "metadata/schema_settings.h"
 #include "metadata/source_settings.h"
+#include "security/acl/acl_set.h"
 
 namespace barnabas::cli::verify {
 namespace {
@@ -22,6 +25,7 @@ using TopicNames = std::vector<std::string>;
 
 constexpr client::Versions kMetadataVersions{4, 12};
 constexpr client::Versions kConfigsVersions{1, 4};
+constexpr int8_t kBrokerResource = 4;
 
 void take_topics(const kafka::MetadataResponse& response, ClusterFacts& cluster) {
   for (const auto& topic : response.topics) {
@@ -202,9 +206,57 @@ Sight describe_acls(Reader& reader, int32_t broker, acl::Resource resource, AclF
   return sight;
 }
 
+// Whether this user may describe a topic that no ACL covers. nullopt if that is not known.
+std::optional<bool> probe_uncovered(Reader& reader, const AclFacts& facts) {
+  const std::string name = probe_name("");
+  acl::AclSet acls;
+  for (const acl::Acl& one : facts.acls) {
+    if (acl::problem_of(one).empty()) acls.insert(one);
+  }
+  if (acls.match({"", "", acl::Operation::kDescribe, acl::Resource::kTopic, name}).covered)
+    return std::nullopt;
+  kafka::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.topics.emplace();
+  request.topics->emplace_back().name = name;
+  std::optional<bool> is_allowed;
+  reader.ask(reader.any(), kMetadataVersions, request,
+             [&](const kafka::MetadataResponse& response) {
+               if (response.topics.empty()) return;
+               const auto error = static_cast<ErrorCode>(response.topics[0].error_code);
+               if (error == ErrorCode::kTopicAuthorizationFailed) is_allowed = false;
+               if (error == ErrorCode::kUnknownTopicOrPartition) is_allowed = true;
+             });
+  return is_allowed;
+}
+
+// Apache Kafka does not show the setting's value, and a probe that is allowed proves nothing: the
+// mirror's user may be a super user.
+void read_source_default(Reader& reader, AclFacts& out) {
+  if (out.sight != Sight::kSeen || !out.is_enforced) return;
+  const int32_t broker = reader.any();
+  const std::string name = absl::StrCat(broker);
+  kafka::DescribeConfigsRequest request;
+  auto& resource = request.resources.emplace_back();
+  resource.resource_type = kBrokerResource;
+  resource.resource_name = name;
+  resource.configuration_keys.emplace();
+  resource.configuration_keys->emplace_back(kafka::kRelayedBrokerConfig);
+  reader.ask(broker, kConfigsVersions, request,
+             [&](const kafka::DescribeConfigsResponse& response) {
+               if (response.results.empty() || response.results[0].error_code != 0) return;
+               for (const auto& one : response.results[0].configs) {
+                 if (one.name != kafka::kRelayedBrokerConfig || !one.value.has_value()) continue;
+                 out.allows_uncovered = absl::EqualsIgnoreCase(std::string(*one.value), "true");
+               }
+             });
+  if (!out.allows_uncovered.has_value() && !probe_uncovered(reader, out).value_or(true)) {
+    out.allows_uncovered = false;
+  }
+}
+
 // One broker without an authorizer is enough to expose a topic.
 void read_enforcement(Reader& reader, AclFacts& out) {
-  constexpr int8_t kBrokerResource = 4;
   if (out.sight != Sight::kSeen || !out.is_enforced) return;
   for (const int32_t broker : reader.brokers()) {
     describe_acls(reader, broker, acl::Resource::kCluster, out);
@@ -216,15 +268,22 @@ void read_enforcement(Reader& reader, AclFacts& out) {
   resource.resource_type = kBrokerResource;
   resource.resource_name = name;
   resource.configuration_keys.reset();
+  bool is_denied = false;
   reader.ask(broker, kConfigsVersions, request,
              [&](const kafka::DescribeConfigsResponse& response) {
-               if (response.results.empty() || response.results[0].error_code != 0) return;
+               if (response.results.empty()) return;
+               const auto error = static_cast<ErrorCode>(response.results[0].error_code);
+               is_denied = error == ErrorCode::kClusterAuthorizationFailed;
+               if (error != ErrorCode::kNone) return;
                std::map<std::string, std::string> settings;
                for (const auto& one : response.results[0].configs) {
                  settings.emplace(one.name, one.value.value_or(""));
                }
                out.config = client::broker_access(settings).authorizer;
+               out.allows_uncovered = out.config->allow_everyone_if_no_acl_found;
              });
+  // This user is no super user, so the probe gets the default.
+  if (is_denied) out.allows_uncovered = probe_uncovered(reader, out);
 }
 
 void gather_topics(Readers readers, Facts& facts) {
@@ -262,6 +321,7 @@ Facts gather(MirrorFacts mirror, Channel& source, Channel& here) {
 
   facts.source.acls.sight =
       describe_acls(readers.source, readers.source.any(), acl::Resource::kAny, facts.source.acls);
+  read_source_default(readers.source, facts.source.acls);
   if (!facts.here.failure.has_value()) {
     facts.here.acls.sight =
         describe_acls(readers.here, readers.here.any(), acl::Resource::kAny, facts.here.acls);

@@ -8,6 +8,7 @@
 #include "cli/commands/mirror/verify/patterns.h"
 #include "common/topic_names.h"
 #include "kafka/errors.h"
+#include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_share_group_offsets.h"
 #include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/list_groups.h"
@@ -28,6 +29,7 @@ struct GroupOffset {
   int32_t partition = 0;
   int64_t offset = -1;
   bool has_epoch = false;
+  bool is_copied = false;
 
   bool operator<(const GroupOffset& other) const {
     return std::tie(topic, partition) < std::tie(other.topic, other.partition);
@@ -42,7 +44,8 @@ struct GroupOffsets {
 // Fetches the offsets of some groups in the topics of an index.
 class OffsetReader {
  public:
-  OffsetReader(Reader& reader, const TopicIndex& topics) : reader_(reader), topics_(topics) {}
+  OffsetReader(Reader& reader, const TopicIndex& topics, bool asks_for_marks = false)
+      : reader_(reader), topics_(topics), asks_for_marks_(asks_for_marks) {}
 
   // From the brokers that have listed them. The other groups are left out.
   std::map<std::string, GroupOffsets> of_listed(const GroupNames& names,
@@ -87,6 +90,7 @@ class OffsetReader {
     if (!version.ok()) return version.problem();
     const bool is_batched = version.value() >= kFirstWithManyGroups;
     std::vector<kafka::OffsetFetchRequest> requests(is_batched ? 1 : names.size());
+    if (is_batched && asks_for_marks_) requests[0].unknown_tags.add({kafka::kCopiedOffsetTag, ""});
     for (size_t i = 0; i < names.size(); ++i) {
       if (is_batched) {
         requests[0].groups.emplace_back().group_id = names[i];
@@ -114,7 +118,7 @@ class OffsetReader {
       for (const auto& one : topic.partitions) {
         add(group, one.error_code,
             {index->second, one.partition_index, one.committed_offset,
-             one.committed_leader_epoch >= 0});
+             one.committed_leader_epoch >= 0, kafka::has_copied_offset_tag(one.unknown_tags)});
       }
     }
   }
@@ -148,6 +152,7 @@ class OffsetReader {
 
   Reader& reader_;
   const TopicIndex& topics_;
+  const bool asks_for_marks_;  // of copied offsets
   std::map<std::string, GroupOffsets> found_;
 };
 
@@ -227,7 +232,7 @@ class PositionGatherer {
       : facts_(facts),
         selection_(facts.mirror.link),
         source_(readers.source, source_topics_),
-        here_(readers.here, topics_here_) {
+        here_(readers.here, topics_here_, /*asks_for_marks=*/true) {
     for (uint32_t i = 0; i < facts.topics.size(); ++i) {
       const std::string& topic = facts.topics[i];
       copies_.push_back(facts.copy(topic));
@@ -287,8 +292,8 @@ class PositionGatherer {
         continue;
       }
       ++unsettled_;
-      group.unsettled.push_back(
-          {theirs.topic, theirs.partition, theirs.offset, ours.offset, ours.has_epoch});
+      group.unsettled.push_back({theirs.topic, theirs.partition, theirs.offset, ours.offset,
+                                 ours.has_epoch, ours.is_copied});
     }
   }
 

@@ -195,10 +195,12 @@ void fetch_samples(RecordFetcher& fetcher, std::list<Wanted> queue, RecordDigest
 // The lowest partitions of all topics come first, in case a limit ends the sampling.
 std::vector<Sample> common_ranges(const Facts& facts) {
   std::vector<Sample> ranges;
+  const metadata::MirrorSelection selection(facts.mirror.link);
   for (const std::string& topic : facts.topics) {
     const TopicFacts *original = facts.original(topic), *copy = facts.copy(topic);
     if (original == nullptr || copy == nullptr) continue;
     const Copy& mirrored = facts.mirror.copies.at(topic);
+    if (mirrored.is_promoted && !selection.has_topic(topic)) continue;  // the relay refuses it
     for (int32_t i = 0; i < std::ssize(copy->partitions); ++i) {
       const PartitionFacts source = partition_of(original, i), here = partition_of(copy, i);
       Sample range{topic, i, std::max(source.start, here.start), std::min(source.end, here.end)};
@@ -293,7 +295,7 @@ void gather_samples(Readers readers, Facts& facts) {
 }
 
 void gather_schemas(Readers readers, Facts& facts) {
-  if (facts.here.failure.has_value() || facts.copies_schemas()) return;
+  if (facts.here.failure.has_value() || (facts.copies_schemas() && !facts.awaits_schemas())) return;
   const auto has_ids = [](const auto& topic) { return !topic.second.schema_ids.empty(); };
   if (!facts.source.topics.contains(metadata::kSchemasTopic) &&
       std::ranges::none_of(facts.source.topics, has_ids)) {

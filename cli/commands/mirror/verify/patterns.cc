@@ -5,6 +5,7 @@
 #include <absl/strings/str_split.h>
 #include <absl/strings/strip.h>
 
+#include <algorithm>
 #include <string_view>
 
 namespace barnabas::cli::verify {
@@ -58,6 +59,19 @@ std::string probe_name(const std::string& pattern) {
 std::string with_bars_for_commas(const std::string& pattern) {
   if (pattern.find(',') == std::string::npos || pattern.find('{') != std::string::npos) return "";
   return absl::StrReplaceAll(pattern, {{", ", "|"}, {",", "|"}});
+}
+
+bool is_misspelling(const std::string& a, const std::string& b) {
+  std::string x = absl::AsciiStrToLower(a), y = absl::AsciiStrToLower(b);
+  while (!x.empty() && !y.empty() && x.back() == y.back()) {
+    x.pop_back();
+    y.pop_back();
+  }
+  const auto [in_x, in_y] = std::ranges::mismatch(x, y);
+  x.erase(x.begin(), in_x);
+  y.erase(y.begin(), in_y);
+  if ((x + y).find_first_of("0123456789") != std::string::npos) return false;
+  return (x.size() <= 1 && y.size() <= 1) || (x.size() == 2 && y == std::string{x[1], x[0]});
 }
 
 std::string quote_pattern(const std::string& pattern) {

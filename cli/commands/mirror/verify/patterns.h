@@ -18,6 +18,9 @@ std::optional<std::set<std::string>> listed_names(const std::string& pattern);
 std::string probe_name(const std::string& pattern);
 // "a|b" for "a, b", which is a list in MirrorMaker. Empty if the pattern has no such comma.
 std::string with_bars_for_commas(const std::string& pattern);
+// Whether the names differ only in case, or by one changed, added or swapped character. Names that
+// differ in their digits, such as "orders-v1" and "orders-v2", are no misspelling.
+bool is_misspelling(const std::string& a, const std::string& b);
 // For a message: "'a,b' (is 'a|b' meant?)".
 std::string quote_pattern(const std::string& pattern);
 

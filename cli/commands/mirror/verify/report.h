@@ -27,7 +27,8 @@ struct Rule {
   const char* what;
   const char* cause;
   const char* remedy;
-  bool may_pass = false;  // an election or the mirror's next round can end it
+  bool may_pass = false;          // an election or the mirror's next round can end it
+  bool delays_promotion = false;  // lag that the controller does not wait for
 };
 
 struct Finding {
