@@ -85,6 +85,7 @@ class Compiler {
     graph_.root = node_for(root);
     // A queue, because a chain of references can be far longer than the text is deep.
     for (size_t i = 0; i < jobs_.size(); ++i) RETURN_IF_ERROR(fill(jobs_[i]));
+    graph_.uses_meta_schema = resolver_.has_used_meta_schema();
     for (const Job& job : jobs_) {
       if (job.node->height == 0) RETURN_IF_ERROR(measure(job, 1));
     }
@@ -178,7 +179,9 @@ class Compiler {
         const JsonValue* items = schema.find("items");
         if (!items || type_of(*items) != kArray) continue;
       }
-      RETURN_IF_ERROR(report(job, member.key, member.value, add(job, *spelling, member.value)));
+      const absl::Status added = add(job, *spelling, member.value);
+      if (!added.ok()) node.skip(spelling->keyword);
+      RETURN_IF_ERROR(report(job, member.key, member.value, added));
     }
     node.sort_rules();
     return absl::OkStatus();
@@ -306,6 +309,7 @@ class Compiler {
     for (Rule& rule : node.rules) {
       if (!applies_in_place(rule.keyword)) continue;
       rule.text = absl::StrCat("\"", node.name(rule.keyword), "\": ", status.message());
+      node.skip(rule.keyword);
       rule.keyword = kUnsupported;
     }
     node.sort_rules();
@@ -317,7 +321,7 @@ class Compiler {
   Graph& graph_;
   Resolver resolver_;
   const Document* document_ = nullptr;
-  StepBudget pattern_memory_{regex::kMaxPatternMemory};
+  regex::PatternMemory pattern_memory_;
   std::deque<Job> jobs_;
   absl::flat_hash_map<const JsonValue*, Node*> nodes_;
   absl::flat_hash_map<const Node*, const Job*> job_of_;

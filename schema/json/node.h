@@ -32,6 +32,7 @@ struct Rule {
 struct Node {
   std::vector<Rule> rules = {};  // by keyword, then by text, then as written
   uint64_t keywords = 0;         // a bit for each keyword of `rules`
+  uint64_t skipped = 0;          // the same for the keywords that became kUnsupported rules
   // Has a kDynamicRef rule for each dynamic anchor of this node's resource.
   const Node* anchors = nullptr;
   Types types = kAnyType;
@@ -45,6 +46,8 @@ struct Node {
   void sort_rules();
 
   bool has(Keyword keyword) const { return (keywords >> static_cast<int>(keyword) & 1) != 0; }
+  void skip(Keyword keyword) { skipped |= uint64_t{1} << static_cast<int>(keyword); }
+  bool skips(Keyword keyword) const { return (skipped >> static_cast<int>(keyword) & 1) != 0; }
   std::span<const Rule> all(Keyword keyword) const;
   const Rule* find(Keyword keyword) const { return has(keyword) ? all(keyword).data() : nullptr; }
   const Rule* find(Keyword keyword, std::string_view text) const;
@@ -65,6 +68,7 @@ struct Graph {
   const Node* root = nullptr;
   std::string id;           // of the root
   bool is_dynamic = false;  // the target of some reference depends on the path to it
+  bool uses_meta_schema = false;
   std::deque<Node> nodes;
   std::vector<std::unique_ptr<Pattern>> patterns;
   std::vector<Reference> references;  // `nodes` point into these

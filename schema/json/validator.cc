@@ -5,6 +5,7 @@
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "schema/json/location.h"
@@ -41,6 +42,17 @@ void mark(Marks& marks, size_t index) {
 
 size_t characters(const std::string& utf8) {
   return std::ranges::count_if(utf8, [](char c) { return (c & 0xC0) != 0x80; });
+}
+
+bool skips_subschemas(const Node& node) {
+  for (uint64_t bits = node.skipped; bits != 0; bits &= bits - 1) {
+    const auto keyword = static_cast<Keyword>(std::countr_zero(bits));
+    if (applies_in_place(keyword) || keyword == kProperties || keyword == kPatternProperties ||
+        keyword == kPrefixItems) {
+      return true;
+    }
+  }
+  return false;
 }
 
 // A keyword that cannot be evaluated passes, and adds a doubt. So a check has three results: false,
@@ -91,7 +103,6 @@ class Validator {
   bool check(const Node& node, const Instance& at, Marks& outer) {
     const bool is_number = at.value.is(JsonValue::Kind::kNumber);
     if (!spend(at, 1 + (is_number ? at.value.text.size() / 8 : 0))) return false;
-    if (const Rule* rule = node.find(kUnsupported)) return doubt(node, *rule, at);
     const Types type = type_of(at.value);
     if ((node.types & type) == 0) {
       return explains_ && fail(node, kType, at, "expected ", describe_types(node.types), ", found ",
@@ -112,7 +123,8 @@ class Validator {
               (type != kArray || check_array(node, at, marks)) &&
               (type != kObject || check_object(node, at, marks)) && check_in_place(node, at, marks);
     // A keyword in doubt may have evaluated any part.
-    if (doubts_ != doubts) rest = nullptr;
+    if (doubts_ != doubts || skips_subschemas(node)) rest = nullptr;
+    if (const Rule* rule = node.find(kUnsupported); rule && ok) doubt(node, *rule, at);
     for (size_t i = 0; ok && rest && i < marks.size(); ++i) {
       ok = marks[i] || check_part(node, *rest, at.part(i), marks);
     }
@@ -208,7 +220,7 @@ class Validator {
   bool check_array(const Node& node, const Instance& at, Marks& marks) {
     for (size_t i = 0; i < at.size(); ++i) {
       const Rule* rule = node.item_rule(i);
-      if (!rule) break;
+      if (!rule || node.skips(kPrefixItems)) break;
       if (!check_part(node, *rule, at.part(i), marks)) return false;
     }
     return (!node.has(kUniqueItems) || check_unique(node, at)) &&
@@ -235,7 +247,7 @@ class Validator {
       if (answer == Answer::kYes) ++sure_matches;
       if (node.draft == Draft::k2020) mark(marks, i);
     }
-    if (matches == 0 && !node.has(kMinContains))
+    if (matches == 0 && !node.has(kMinContains) && !node.skips(kMinContains))
       return fail(node, kContains, at, "no item matches");
     for (const auto& [keyword, beyond] : {std::pair(kMinContains, -1), {kMaxContains, 1}}) {
       const Rule* limit = node.find(keyword);
@@ -293,7 +305,8 @@ class Validator {
     }
     const Rule* named = node.find(kProperties, key);
     if (named && !check_part(node, *named, at, marks)) return false;
-    bool is_known = named != nullptr;
+    // A keyword that is skipped may have meant this property.
+    bool is_known = named != nullptr || node.skips(kProperties) || node.skips(kPatternProperties);
     for (const Rule& rule : node.all(kPatternProperties)) {
       const Answer answer = search(node, rule, key, at);
       is_known |= answer != Answer::kNo;

@@ -152,6 +152,27 @@ TEST(JsonValidator, RefusesOnlyWhatFailsWhateverAnUnknownKeywordSays) {
   }
 }
 
+TEST(JsonValidator, SkipsOnlyAnInvalidKeyword) {
+  // Each has a value that may be valid, and one that cannot be.
+  const Example examples[] = {
+      {"{'required':true,'properties':{'a':{'type':'integer'}}}", "{'a':1}", "{'a':'x'}"},
+      {"{'items':{'required':true,'type':'integer'}}", "[1]", "['x']"},
+      {"{'$ref':'#/$defs/a','$defs':{'a':{'type':'any','maximum':1}}}", "1", "2"},
+      {"{'properties':['a'],'additionalProperties':false,'required':['a']}", "{'a':1}", "{}"},
+      {in_2020("'required':true,'unevaluatedProperties':false"), "{}", "{'a':1}"},
+      {in_2020("'$ref':'a.json','unevaluatedProperties':false,'type':'object'"), "{'a':1}", "1"},
+      {in_2020("'prefixItems':{},'items':false,'maxItems':1"), "[1]", "[1,2]"},
+      {in_2020("'contains':false,'minContains':'0','maxItems':1"), "[1]", "[1,2]"},
+  };
+  for (const Example& example : examples) {
+    const SchemaPtr schema = stored_schema(example.schema);
+    EXPECT_TRUE(absl::IsUnimplemented(schema->validate(with_quotes(example.valid))))
+        << example.schema;
+    EXPECT_TRUE(absl::IsInvalidArgument(schema->validate(with_quotes(example.invalid))))
+        << example.schema;
+  }
+}
+
 TEST(JsonValidator, KnowsTheMetaSchemas) {
   for (const std::string draft :
        {"draft-04", "draft-06", "draft-07", "draft/2019-09", "draft/2020-12"}) {

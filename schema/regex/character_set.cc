@@ -50,6 +50,7 @@ void CharacterSet::add(char32_t first, char32_t last) {
   if (first >= kFirstSurrogate && first <= kLastSurrogate) first = kLastSurrogate + 1;
   if (last >= kFirstSurrogate && last <= kLastSurrogate) last = kFirstSurrogate - 1;
   if (first > last) return;
+  span_ += last - first + 1;
   items_ += spell_character(first);
   if (last != first) items_ += "-" + spell_character(last);
   is_one_character_ = ++size_ == 1 && first == last;

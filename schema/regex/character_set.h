@@ -20,11 +20,14 @@ class CharacterSet {
   [[nodiscard]] bool add_property(std::string_view name, bool is_negated, bool ignores_case);
 
   size_t size() const { return size_; }
+  // The code points in its ranges, with repetitions.
+  size_t span() const { return span_; }
   std::string text(bool is_negated = false) const;
 
  private:
   std::string items_;
   size_t size_ = 0;
+  size_t span_ = 0;
   bool is_one_character_ = false;
 };
 

@@ -17,15 +17,17 @@
 namespace barnabas::schema::regex {
 namespace {
 
-// RE2's program and the states that it caches, for a narrow and for a wide pattern.
-constexpr size_t kNarrowProgramBytes = 64 << 10, kWideProgramBytes = 1 << 20;
-constexpr size_t kMaxNarrowWidth = 2048;
+// RE2's program and the states that it caches. A pattern gets the first size that is enough.
+constexpr size_t kLinearProgramBytes[] = {64 << 10, 1 << 20};
+// Under (?i), PCRE2 looks up each code point of a range, and RE2 each run in its table of cases.
+constexpr size_t kFoldedPerByte = 8, kLinearFoldedPerByte = 32;
 constexpr size_t kMaxCompiledBytes = 64 << 10;  // PCRE2's own limit
 // A call of a subroutine takes time for each one that is open.
 constexpr uint32_t kMaxStepBackDepth = 4000;
 
 // PCRE2's work is counted in ticks. One is about the time to match one character.
 constexpr size_t kTicksPerStep = 16;
+constexpr size_t kMinTrialSteps = 32;  // enough for a short search
 constexpr size_t kTicksPerCallout = 8;
 constexpr size_t kComparedBytesPerTick = 4;
 
@@ -66,7 +68,9 @@ class Backtracker {
   // Takes the program's size from `memory`, also for a failure, which has taken as long.
   static absl::StatusOr<Backtracker> compile(const Syntax& syntax, StepBudget& memory) {
     Backtracker program;
-    const absl::Status status = program.build(syntax);
+    const absl::StatusOr<BacktrackingForm> form = backtracking_form(syntax);
+    if (form.ok() && !memory.take(form->folded / kFoldedPerByte)) return too_many_patterns();
+    const absl::Status status = form.ok() ? program.build(syntax, *form) : form.status();
     if (!memory.take(status.ok() ? program.bytes_ : kMaxCompiledBytes)) return too_many_patterns();
     RETURN_IF_ERROR(status);
     return program;
@@ -92,8 +96,7 @@ class Backtracker {
   }
 
  private:
-  absl::Status build(const Syntax& syntax) {
-    ASSIGN_OR_RETURN(const BacktrackingForm form, backtracking_form(syntax));
+  absl::Status build(const Syntax& syntax, const BacktrackingForm& form) {
     int error = 0;
     size_t offset = 0;
     // The analyses behind the last two options take time that the pattern's size does not bound.
@@ -122,26 +125,47 @@ class Backtracker {
   bool steps_back_ = false;
 };
 
+std::unique_ptr<RE2> compile_linear(const LinearForm& form, size_t bytes) {
+  RE2::Options options(RE2::Quiet);
+  options.set_max_mem(static_cast<int64_t>(bytes));
+  return std::make_unique<RE2>(form.text, options);
+}
+
+// Returns the bytes that RE2 may use, or 0 if it cannot run the pattern.
+size_t reserve_linear(const LinearForm& form, StepBudget& memory) {
+  // RE2 takes quadratic time to compile x{0,n}.
+  const size_t surcharge =
+      form.repetitions * form.repetitions / 8 + form.folded / kLinearFoldedPerByte;
+  for (const size_t bytes : kLinearProgramBytes) {
+    if (memory.left() < bytes + surcharge || !memory.take(bytes + surcharge)) break;
+    const RE2::ErrorCode error = compile_linear(form, bytes)->error_code();
+    if (error == RE2::NoError) return bytes;
+    if (error != RE2::ErrorPatternTooLarge) break;
+  }
+  return 0;
+}
+
 }  // namespace
 
 struct Pattern::Programs {
-  Backtracker backtracker;
-  std::unique_ptr<RE2> linear = nullptr;
+  std::optional<Backtracker> backtracker;
+  std::unique_ptr<RE2> linear;
   size_t width = 0;  // of `linear`
+  bool differs_in_re2 = false;
 };
 
-Pattern::Pattern(std::string_view source, StepBudget& memory) : source_(source) {
+Pattern::Pattern(std::string_view source, PatternMemory& memory) : source_(source) {
   const absl::StatusOr<Syntax> syntax = parse_syntax(source);
   status_ = syntax.status();
-  if (memory.is_spent()) status_.Update(too_many_patterns());
-  if (status_.ok()) status_ = Backtracker::compile(*syntax, memory).status();
   if (!status_.ok()) return;
-  // RE2 leaves half of the memory to the patterns that follow.
-  const std::optional<LinearForm> form = linear_form(*syntax);
-  const size_t bytes =
-      form && form->width > kMaxNarrowWidth ? kWideProgramBytes : kNarrowProgramBytes;
-  if (form && memory.left() >= kMaxPatternMemory / 2 + bytes && memory.take(bytes))
-    linear_bytes_ = bytes;
+  const absl::Status compiled = memory.backtracking.is_spent()
+                                    ? too_many_patterns()
+                                    : Backtracker::compile(*syntax, memory.backtracking).status();
+  backtracks_ = compiled.ok();
+  if (const std::optional<LinearForm> form = linear_form(*syntax)) {
+    linear_bytes_ = reserve_linear(*form, memory.linear);
+  }
+  if (!runs_on_re2()) status_ = compiled;
 }
 
 Pattern::~Pattern() = default;
@@ -151,24 +175,35 @@ std::optional<bool> Pattern::search(const std::string& text, StepBudget& budget)
   std::call_once(once_, [this] {
     const Syntax syntax = parse_syntax(source_).value();
     StepBudget taken_before(SIZE_MAX);
-    Programs programs{Backtracker::compile(syntax, taken_before).value()};
-    if (linear_bytes_ > 0) {
+    Programs programs;
+    if (backtracks_) programs.backtracker = Backtracker::compile(syntax, taken_before).value();
+    if (runs_on_re2()) {
       const LinearForm form = linear_form(syntax).value();
-      RE2::Options options(RE2::Quiet);
-      options.set_max_mem(static_cast<int64_t>(linear_bytes_));
-      programs.linear = std::make_unique<RE2>(form.text, options);
-      programs.width = std::min<size_t>(form.width, programs.linear->ProgramSize());
-      if (!programs.linear->ok()) programs.linear = nullptr;
+      programs.linear = compile_linear(form, linear_bytes_);
+      programs.width = std::min({form.width, source_.size() * form.copies,
+                                 static_cast<size_t>(programs.linear->ProgramSize())});
+      programs.differs_in_re2 = syntax.differs_in_re2;
     }
     programs_ = std::make_unique<const Programs>(std::move(programs));
   });
-  // RE2 is charged for its worst case, which must leave most of a record's steps to other keywords.
-  const size_t steps = 1 + text.size() * (4 + std::min(programs_->width, text.size())) / 32;
-  if (programs_->linear == nullptr || steps > 1 + text.size() * kRecordStepsPerByte / 4) {
-    return programs_->backtracker.search(text, budget);
+  const auto& [backtracker, linear, width, differs_in_re2] = *programs_;
+  // RE2 is charged for its worst case.
+  const size_t steps = 1 + text.size() * (4 + std::min(width, text.size())) / 32;
+  if (backtracker && (linear == nullptr || steps > budget.left())) {
+    return backtracker->search(text, budget);
   }
-  if (!budget.take(steps)) return std::nullopt;
-  return RE2::PartialMatch(text, *programs_->linear);
+  // PCRE2 goes first if RE2's answer may differ, or if it may leave many more of a record's steps
+  // to other keywords. Both attempts together are charged once.
+  const size_t allowed =
+      std::min(steps + (differs_in_re2 ? kMinTrialSteps + text.size() : 0), budget.left());
+  if (backtracker && (differs_in_re2 || steps > 1 + text.size() * kRecordStepsPerByte / 4)) {
+    StepBudget trial(allowed);
+    if (const std::optional<bool> found = backtracker->search(text, trial)) {
+      return budget.take(allowed - trial.left()) ? found : std::nullopt;
+    }
+  }
+  if (!budget.take(std::max(steps, allowed))) return std::nullopt;
+  return RE2::PartialMatch(text, *linear);
 }
 
 }  // namespace barnabas::schema::regex

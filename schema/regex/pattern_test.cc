@@ -10,7 +10,8 @@ namespace {
 
 // "yes", "no", "over the limit", or the status.
 std::string search_in(const std::string& source, const std::string& text) {
-  StepBudget memory(kMaxPatternMemory), steps = StepBudget::for_record(text.size());
+  PatternMemory memory;
+  StepBudget steps = StepBudget::for_record(text.size());
   const Pattern pattern(source, memory);
   if (!pattern.status().ok()) return pattern.status().ToString();
   const std::optional<bool> found = pattern.search(text, steps);
@@ -85,6 +86,46 @@ TEST(RegexPattern, TakesLongRepeats) {
   EXPECT_EQ(search_in(R"(^(\p{L}+\s?){1,100}$)", times(98, "word ")), "yes");
   EXPECT_EQ(search_in(R"(^(\p{L}*\s?){1,40000}$)", times(98, "word ")), "yes");
   EXPECT_EQ(search_in("^(?:[A-Za-z0-9+/]{4})*$", times(500'000, "QUJD")), "yes");
+}
+
+TEST(RegexPattern, ALongRepeatOfAnAmbiguousGroupMatchesGreedily) {
+  for (const size_t words : {1, 255, 256, 257, 258, 360, 513, 1281, 1500}) {
+    const std::string text = times(words - 1, "word ") + "end.";
+    for (const char* source : {R"(^(\S+\s*){1,1500}$)", R"(^(\S*\s*){0,2000}$)",
+                               R"(^(\S+\s*){1,1500}\.$)", R"(^([a-z]+[ .,]*){1,70000}$)"}) {
+      EXPECT_EQ(search_in(source, text), "yes") << source << " " << words;
+    }
+  }
+}
+
+TEST(RegexPattern, Re2TakesOverWhenBacktrackingCostsMore) {
+  const std::string text = times(20, "The quick brown fox jumps over the lazy dog. ");
+  EXPECT_EQ(search_in(R"(.{1,300}\.pdf$)", text + "a.pdf"), "yes");
+  EXPECT_EQ(search_in(R"(.{1,300}\.pdf$)", text), "no");
+  for (const char* source :
+       {".{1,500}$", ".{1,1000}$", R"([\p{L} .]{1,40}$)", "(?m).{1,500}$", R"(.{1,500}\B$)"}) {
+    EXPECT_EQ(search_in(source, text), "yes") << source;
+  }
+  EXPECT_EQ(search_in(R"(^(\p{L}+\s?)*$)", times(50, "word ") + "!"), "no");
+  EXPECT_EQ(search_in(R"( .{1,300}\.pdf$)", times(900, " ") + "a.pdf"), "yes");
+  // Too large for PCRE2.
+  EXPECT_EQ(search_in(times(3000, "[a-z]"), "abc"), "no");
+}
+
+TEST(RegexPattern, ALeadingRepeatCostsOnlyItsMinimum) {
+  EXPECT_EQ(search_in(".{0,500}END", times(5000, "a") + "END"), "yes");
+  EXPECT_EQ(search_in(R"(.{2,3000}\.pdf$)", times(5000, "a") + ".pdf"), "yes");
+  EXPECT_EQ(search_in(R"(.{2,3000}\.pdf$)", "a.pdf"), "no");
+}
+
+TEST(RegexPattern, FoldingWideRangesIsChargedBeforeCompiling) {
+  const std::string wide = "[\u0100-\U0010FFF0]";
+  for (const std::string& source : {"(?i)" + times(1000, wide), "(?i)" + times(1000, "[\\S]"),
+                                    std::string(R"((?i)(?<=^[\S\D]{1,200}))")}) {
+    EXPECT_TRUE(search_in(source, "").starts_with("RESOURCE_EXHAUSTED")) << source.substr(0, 40);
+  }
+  EXPECT_EQ(search_in("(?i)^a" + wide + "$", "A李"), "yes");
+  EXPECT_EQ(search_in("(?i)(?=)" + times(300, "\\S"), times(300, "a")), "yes");
 }
 
 TEST(RegexPattern, ALongRepeatTakesExactlyItsCounts) {

@@ -95,8 +95,7 @@ class SyntaxParser {
     }
     for (const char* anchor : {"\\A", "\\z", "\\b", "\\B"}) {
       if (!skip(anchor)) continue;
-      // RE2 also finds it between the bytes of one character.
-      if (anchor[1] == 'B') syntax_.is_regular = false;
+      if (anchor[1] == 'B') syntax_.differs_in_re2 = true;
       return {Term::kAnchor, anchor};
     }
     if (skip("\\k<")) return backreference(0, std::string(take_until('>')));
@@ -104,13 +103,15 @@ class SyntaxParser {
       skip("\\");
       return backreference(*number(10), "");
     }
+    // These have every case already, and are slow to fold.
+    const bool has_all_cases = rest_.starts_with("\\S") || rest_.starts_with("\\D");
     CharacterSet set;
     if (const std::optional<char32_t> one = character(set)) set.add(*one, *one);
-    return term_of(set, false);
+    return term_of(set, false, flags_.ignores_case && !has_all_cases);
   }
 
   Term line_anchor(const char* opening) {
-    syntax_.is_regular = false;
+    syntax_.differs_in_re2 = true;
     return {Term::kAnchor, absl::StrCat(opening, kLineEnds, "])")};
   }
 
@@ -192,14 +193,15 @@ class SyntaxParser {
       if (first && last && *first > *last) unsupported("a range of characters is out of order");
       if (first || last) set.add(first ? *first : *last, last ? *last : *first);
     }
-    return term_of(set, is_negated);
+    return term_of(set, is_negated, flags_.ignores_case);
   }
 
-  Term term_of(const CharacterSet& set, bool is_negated) {
+  Term term_of(const CharacterSet& set, bool is_negated, bool ignores_case) {
     syntax_.largest_set = std::max(syntax_.largest_set, set.size());
     return {.kind = Term::kCharacter,
             .text = set.text(is_negated),
-            .ignores_case = flags_.ignores_case};
+            .ignores_case = ignores_case,
+            .folded = ignores_case ? set.span() : 0};
   }
 
   // Returns one character, or else adds a class such as \d to `set`.
@@ -215,7 +217,7 @@ class SyntaxParser {
       return std::nullopt;
     }
     if (letter == 'p' || letter == 'P') {
-      syntax_.is_regular = false;
+      syntax_.differs_in_re2 = true;
       const std::string_view name = skip("{") ? take_until('}') : take_bytes(1);
       if (!set.add_property(name, letter == 'P', flags_.ignores_case))
         unsupported("a Unicode property is malformed");

@@ -41,15 +41,17 @@ struct Term {
   bool is_lazy = false;
   bool is_negated = false;  // a lookaround
   bool ignores_case = false;
+  size_t folded = 0;  // the code points whose other case an engine looks up to compile it
 };
 
 struct Syntax {
   Term root;
   std::set<uint32_t> referenced_groups;
   size_t largest_set = 1;  // the ranges and properties of one character
-  // Without lookarounds, backreferences and Unicode properties. RE2 then reads each Term::text as
-  // PCRE2 does.
-  bool is_regular = true;
+  bool is_regular = true;  // without lookarounds and backreferences
+  // RE2 differs in rare cases: it has its own Unicode tables, ends a line only at \n, and finds \B
+  // between the bytes of one character.
+  bool differs_in_re2 = false;
 };
 
 // INVALID_ARGUMENT if no engine could run it, and UNIMPLEMENTED if it is over a limit or has

@@ -1,6 +1,7 @@
 #include "schema/regex/translate.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
 
 #include <algorithm>
 #include <set>
@@ -9,8 +10,10 @@
 namespace barnabas::schema::regex {
 namespace {
 
-constexpr size_t kMaxLinearCharacters = 4096;  // with all repeats written out
-constexpr uint32_t kMaxLinearCount = 256;      // RE2 takes quadratic time to compile x{0,n}
+// RE2's limit on memory applies only after it has expanded repeats and Unicode properties.
+constexpr size_t kMaxLinearCopies = 1000;  // RE2's own limit
+constexpr size_t kMaxLinearRepetitions = 8000;
+constexpr int kMaxLinearProperties = 16;
 
 constexpr size_t kMaxTranslatedBytes = 256 << 10;
 constexpr size_t kMaxGroups = 256;
@@ -18,6 +21,7 @@ constexpr size_t kMaxGroups = 256;
 constexpr size_t kMaxCopiedBytes = 512;
 constexpr uint32_t kMaxCopiedCalls = 1024;
 constexpr uint32_t kMaxGroupCount = 256;
+constexpr uint32_t kMaxEmptyRounds = 4096;  // that a search may make before it goes on
 constexpr uint32_t kMaxCharacterCount = 32768;
 // The characters, and the alternatives, between two callouts.
 constexpr size_t kMaxUnmetered = 16;
@@ -33,25 +37,35 @@ std::string with_case(const Term& term, const std::string& text) {
   return term.ignores_case ? "(?i)" + text + "(?-i)" : text;
 }
 
-// Returns the characters of `term` with its repeats written out, or more than the limit.
-size_t append_linear(const Term& term, std::string& out) {
+std::string linear_text(const Term& term) {
+  if (term.kind == Term::kAnchor && term.text.starts_with("(?")) {
+    return term.text.starts_with("(?<") ? "(?m:^)" : "(?m:$)";
+  }
+  const std::string text = absl::StrReplaceAll(term.text, {{"{Script=", "{"}, {"{sc=", "{"}});
+  return with_case(term, term.ignores_case ? absl::StrReplaceAll(text, {{"{L&}", "{Lu}"}}) : text);
+}
+
+// The repeats around `term` make `copies` of it.
+void append_linear(const Term& term, size_t copies, LinearForm& form) {
+  form.copies = std::max(form.copies, copies);
   if (term.kind == Term::kCharacter || term.kind == Term::kAnchor) {
-    out += with_case(term, term.text);
-    return 1;
+    form.text += linear_text(term);
+    form.width += 4 * copies;
+    form.folded += term.folded;
+    return;
   }
-  size_t characters = 0;
-  out += "(?:";
+  const size_t count = term.max == kUnbounded ? term.min : term.max;
+  if (count > 1) {
+    form.repetitions += count;
+    copies = std::min(copies * count, kMaxLinearCopies + 1);
+  }
+  form.text += "(?:";
   for (const Term& part : term.parts) {
-    if (term.kind == Term::kChoice && &part != &term.parts[0]) out += '|';
-    characters += append_linear(part, out);
+    if (term.kind == Term::kChoice && &part != &term.parts[0]) form.text += '|';
+    append_linear(part, copies, form);
   }
-  out += ')';
-  if (term.kind != Term::kRepeat) return characters;
-  out += count_text(term.min, term.max);
-  const size_t copies = term.max == kUnbounded ? size_t{term.min} + 1 : term.max;
-  const size_t total = std::max<size_t>(characters, 1) * copies;
-  return copies > kMaxLinearCount || total > kMaxLinearCharacters ? kMaxLinearCharacters + 1
-                                                                  : total;
+  form.text += ')';
+  if (term.kind == Term::kRepeat) form.text += count_text(term.min, term.max);
 }
 
 // The fewest and the most characters that a term matches. Both saturate at kUnbounded.
@@ -89,7 +103,7 @@ class BacktrackingWriter {
   absl::StatusOr<BacktrackingForm> run() && {
     form_.groups = syntax_.referenced_groups.size();
     check_captures(syntax_.root, false, false);
-    form_.text = kCallout + write(syntax_.root) + kCallout;
+    form_.text = kCallout + write(searched_root()) + kCallout;
     if (!definitions_.empty()) absl::StrAppend(&form_.text, "(?(DEFINE)", definitions_, ")");
     check_size(form_.text.size());
     if (!status_.ok()) return status_;
@@ -97,6 +111,14 @@ class BacktrackingWriter {
   }
 
  private:
+  // A search may start anywhere, so the optional rounds of a leading repeat only cost time.
+  Term searched_root() const {
+    Term root = syntax_.root;
+    Term& first = root.kind == Term::kSequence && !root.parts.empty() ? root.parts[0] : root;
+    if (first.kind == Term::kRepeat && !captures(first)) first.max = first.min;
+    return root;
+  }
+
   bool is_referenced(const Term& term) const {
     return term.kind == Term::kCapture && syntax_.referenced_groups.contains(term.group);
   }
@@ -128,6 +150,7 @@ class BacktrackingWriter {
     switch (term.kind) {
       case Term::kCharacter:
       case Term::kAnchor:
+        form_.folded += term.folded;
         return with_case(term, term.text) + (++unmetered_ % kMaxUnmetered == 0 ? kCallout : "");
       case Term::kSequence:
         break;
@@ -187,7 +210,13 @@ class BacktrackingWriter {
     if (is_in_capturing_lookahead_) refuse("a lookahead has both a long repeat and a capture");
     const std::string required = kCallout + exactly(called, term.min);
     if (term.max == kUnbounded) return required + counted(called, 0, kUnbounded);
-    return required + up_to(called, term.max - term.min);
+    const uint32_t optional = term.max - term.min;
+    const std::string any_count = up_to(called, optional);
+    if (is_character || optional <= kMaxGroupCount ||
+        (lengths_of(*body).first == 0 && optional > kMaxEmptyRounds)) {
+      return required + any_count;
+    }
+    return absl::StrCat(required, "(?:", greedily(called, optional), "|", kCallout, any_count, ")");
   }
 
   // Text that a count may follow.
@@ -198,7 +227,7 @@ class BacktrackingWriter {
     uint32_t max_count() const { return character ? kMaxCharacterCount : kMaxGroupCount; }
   };
 
-  static std::string counted(const Unit& unit, uint32_t min, uint32_t max, bool is_lazy = false) {
+  std::string counted(const Unit& unit, uint32_t min, uint32_t max, bool is_lazy = false) {
     const std::string text = unit.text + count_text(min, max, is_lazy);
     if (unit.character == nullptr) return text + kCallout;
     // A scan that ends before its minimum reaches no callout, so a lookahead measures it first.
@@ -206,6 +235,7 @@ class BacktrackingWriter {
         min <= kMaxUnmetered
             ? ""
             : absl::StrCat("(?=", unit.text, count_text(0, min), "+", kCallout, ")");
+    form_.folded += unit.character->folded * (measured.empty() ? 1 : 2);
     return with_case(*unit.character, measured + text) + kCallout;
   }
 
@@ -231,6 +261,16 @@ class BacktrackingWriter {
         up_to(block, count / base - 1, true) + up_to(unit, base - 1, is_block);
     const std::string more = exactly(block, count / base) + up_to(unit, count % base, is_block);
     return absl::StrCat("(?:", fewer, "|", kCallout, more, ")");
+  }
+
+  // The ways to match that a plain greedy loop tries first. up_to() reaches them only after all
+  // ways with fewer blocks, of which (\S+\s*) has exponentially many. Here a round inside a block
+  // never backtracks, so an incomplete block fails in linear time.
+  std::string greedily(const Unit& unit, uint32_t count) {
+    const Unit block = block_of(define(absl::StrCat("(?!\\z)(?>", unit.text, ")")));
+    const uint32_t blocks = std::min(count / kMaxGroupCount - 1, kMaxGroupCount);
+    return (blocks == 0 ? "" : counted(block, 0, blocks)) +
+           counted(unit, 0, kMaxGroupCount + count % kMaxGroupCount);
   }
 
   Unit define(const std::string& text) { return define(++form_.groups, text); }
@@ -337,10 +377,18 @@ class BacktrackingWriter {
 
 std::optional<LinearForm> linear_form(const Syntax& syntax) {
   if (!syntax.is_regular) return std::nullopt;
-  std::string text;
-  const size_t characters = append_linear(syntax.root, text);
-  if (characters > kMaxLinearCharacters) return std::nullopt;
-  return LinearForm{std::move(text), 4 * characters + syntax.largest_set};
+  LinearForm form{.text = "", .width = syntax.largest_set};
+  append_linear(syntax.root, 1, form);
+  // A literal backslash is spelled as a number.
+  int properties = 0;
+  for (size_t i = 1; i < form.text.size(); ++i) {
+    if (form.text[i - 1] == '\\' && (form.text[i] == 'p' || form.text[i] == 'P')) ++properties;
+  }
+  if (form.copies > kMaxLinearCopies || form.repetitions > kMaxLinearRepetitions ||
+      properties > kMaxLinearProperties) {
+    return std::nullopt;
+  }
+  return form;
 }
 
 absl::StatusOr<BacktrackingForm> backtracking_form(const Syntax& syntax) {

@@ -14,10 +14,13 @@ namespace barnabas::schema::regex {
 
 struct LinearForm {
   std::string text;
-  size_t width;  // the positions in the pattern that RE2 may track for one byte of text
+  size_t width = 0;        // the positions in the pattern that RE2 may track for one byte of text
+  size_t copies = 1;       // the most that repeats make of one character
+  size_t repetitions = 0;  // the sum of the counts
+  size_t folded = 0;       // the sum of Term::folded
 };
 
-// For RE2. Empty unless the expression is regular, and small once its repeats are written out.
+// For RE2. Empty unless the expression is regular, and within the limits on RE2's parsing.
 std::optional<LinearForm> linear_form(const Syntax& syntax);
 
 // The number of the callout before a backreference. All others have 0.
@@ -26,6 +29,7 @@ inline constexpr unsigned kBackreferenceCallout = 1;
 struct BacktrackingForm {
   std::string text;
   size_t groups = 0;        // each one enlarges every backtracking frame
+  size_t folded = 0;        // Term::folded, for each time that `text` has the term
   bool steps_back = false;  // a lookbehind recurses once for each character
 };
 
