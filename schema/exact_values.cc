@@ -74,14 +74,17 @@ template absl::StatusOr<float> nearest_float(std::string_view);
 template absl::StatusOr<double> nearest_float(std::string_view);
 
 template <class Float>
-absl::StatusOr<Float> exact_float(std::string_view number) {
+absl::StatusOr<Float> checked_float(std::string_view number) {
   absl::StatusOr<Float> value = nearest_float<Float>(number);
-  if (!value.ok() || agrees_in_digits(Decimal(number), *value)) return value;
+  if (!value.ok()) return value;
+  const Decimal written(number);
+  const bool is_integer = written.is_whole() && number.find_first_of("eE") == number.npos;
+  if (!is_integer || agrees_in_digits(written, *value)) return value;
   return absl::InvalidArgumentError(absl::StrCat("has more digits than a ", kFloatName<Float>,
                                                  " keeps; the nearest is ", print_float(*value)));
 }
-template absl::StatusOr<float> exact_float(std::string_view);
-template absl::StatusOr<double> exact_float(std::string_view);
+template absl::StatusOr<float> checked_float(std::string_view);
+template absl::StatusOr<double> checked_float(std::string_view);
 
 template <class Float>
 bool is_representable(std::string_view number) {
@@ -90,6 +93,13 @@ bool is_representable(std::string_view number) {
 }
 template bool is_representable<float>(std::string_view);
 template bool is_representable<double>(std::string_view);
+
+bool survives_as_double(std::string_view number) {
+  const Decimal written(number);
+  const absl::StatusOr<double> value = nearest_float<double>(number);
+  return is_representable<double>(number) ||
+         (value.ok() && !written.is_whole() && written.compare(Decimal(print_float(*value))) == 0);
+}
 
 std::optional<absl::Time> exact_time(const std::string& format, const std::string& text) {
   absl::Time time;

@@ -1,4 +1,4 @@
-// Reads numbers and times from text. Only nearest_float() drops a digit that was written.
+// Reads numbers and times from text. Only a float or a double drops a digit that was written.
 
 #pragma once
 
@@ -27,17 +27,19 @@ std::optional<Integer> exact_integer(std::string_view text) {
   return value;
 }
 
-// These three take a float or a double, and require is_number_text(number). An error continues a
+// These take a float or a double, and require is_number_text(number). An error continues a
 // sentence that starts with the number.
 template <class Float>
 absl::StatusOr<Float> nearest_float(std::string_view number);
-// The nearest one, if it agrees with `number` in every digit that is written. So a float takes 0.1
-// and 0.10000000149011612, but not 16777217.
+// The nearest one, unless that changes a digit of an integer without an exponent. So a float takes
+// 0.3333333333333333 and 6.02214076e23, but not 16777217.
 template <class Float>
-absl::StatusOr<Float> exact_float(std::string_view number);
+absl::StatusOr<Float> checked_float(std::string_view number);
 // Whether a float or double equals `number`: 0.5 does, and 0.1 does not.
 template <class Float>
 bool is_representable(std::string_view number);
+// Whether a double equals `number`, or prints as that fraction: 0.1 does.
+bool survives_as_double(std::string_view number);
 
 // absl::ParseTime() in UTC, except that it refuses a leap second and a fraction of a nanosecond.
 std::optional<absl::Time> exact_time(const std::string& format, const std::string& text);

@@ -23,16 +23,20 @@ TEST(ExactValues, AnIntegerHasSeveralSpellings) {
   }
 }
 
-TEST(ExactValues, AFloatKeepsEveryWrittenDigit) {
+TEST(ExactValues, AFloatRoundsFractionsButNotIntegers) {
   for (const char* text :
-       {"0.1", "0.10000000149011612", "16777216", "-0", "1e-45", "3.4028235e38", "6.0837066E25"}) {
-    EXPECT_TRUE(exact_float<float>(text).ok()) << text;
+       {"0.1", "0.10000000149011612", "16777216", "-0", "1e-45", "3.4028235e38", "6.0837066E25",
+        "0.3333333333333333", "52.5200066", "1234567.89", "6.02214076e23"}) {
+    EXPECT_TRUE(checked_float<float>(text).ok()) << text;
   }
-  for (const char* text : {"16777217", "1234567.89", "3.141592653589793", "1e39", "1e-50"}) {
-    EXPECT_FALSE(exact_float<float>(text).ok()) << text;
+  for (const char* text : {"16777217", "16777217.0", "1e39", "1e-50"}) {
+    EXPECT_FALSE(checked_float<float>(text).ok()) << text;
   }
-  EXPECT_THAT(exact_float<double>("9007199254740993").status().ToString(),
+  EXPECT_THAT(checked_float<double>("9007199254740993").status().ToString(),
               testing::HasSubstr("the nearest is 9007199254740992"));
+  EXPECT_EQ(checked_float<double>("1700000000.123456789").value(), 1700000000.123456789);
+  EXPECT_TRUE(survives_as_double("12.10"));
+  EXPECT_FALSE(survives_as_double("1700000000.123456789"));
   EXPECT_TRUE(is_representable<float>("0.5"));
   EXPECT_FALSE(is_representable<double>("0.1"));
 }
@@ -44,8 +48,8 @@ TEST(ExactValues, APrintedFloatIsReadBack) {
     const auto narrow = std::bit_cast<float>(static_cast<uint32_t>(random->next()));
     if (!std::isfinite(wide) || !std::isfinite(narrow)) continue;
     const int digits = 17 + static_cast<int>(random->below(10));
-    ASSERT_EQ(exact_float<double>(absl::StrFormat("%.*g", digits, wide)).value(), wide);
-    ASSERT_EQ(exact_float<float>(absl::StrFormat("%.*g", digits - 8, narrow)).value(), narrow);
+    ASSERT_EQ(checked_float<double>(absl::StrFormat("%.*g", digits, wide)).value(), wide);
+    ASSERT_EQ(checked_float<float>(absl::StrFormat("%.*g", digits - 8, narrow)).value(), narrow);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <utility>
@@ -58,7 +59,10 @@ bool is_floating(const Node& node) {
 // Avro's JSON encoding has the bytes of a logical type as a string. They differ from mistyped text,
 // such as "12,50", only by a control character. Text in the wrong character set can have those from
 // U+0080 on, as in an amount with a euro sign.
-bool is_surely_binary(std::string_view bytes) {
+bool is_surely_binary(const std::string& bytes) {
+  // An amount with a stray control character behind it, such as DOS's end of file.
+  static const RE2* const amount = new RE2(R"([-+]?\d+([.,]\d+)+[[:cntrl:] ]+)", RE2::Latin1);
+  if (RE2::FullMatch(bytes, *amount)) return false;
   const bool has_digit = std::ranges::any_of(bytes, absl::ascii_isdigit);
   return std::ranges::any_of(bytes, [&](unsigned char byte) {
     return byte < 0x80 ? absl::ascii_iscntrl(byte) && !absl::ascii_isspace(byte)
@@ -87,7 +91,7 @@ Fit fit_of(const Node& node, const JsonValue& json) {
     case Type::kFloat:
       return is_representable<float>(json.text) ? Fit::kExact : Fit::kRoundedToFloat;
     case Type::kDouble:
-      return is_representable<double>(json.text) ? Fit::kExact : Fit::kRoundedToDouble;
+      return survives_as_double(json.text) ? Fit::kExact : Fit::kRoundedToDouble;
     case Type::kBytes:
     case Type::kFixed:
       return Fit::kConverted;
@@ -141,7 +145,7 @@ bool Encoder::value(const Node& node, const JsonValue& json, int depth) {
     case Type::kDouble:
       return floating<double>(node, json);
     case Type::kString:
-      return is_string ? put_sized(json.text) : mismatch(node, json);
+      return is_string ? string_value(node, json) : mismatch(node, json);
     case Type::kBytes:
     case Type::kFixed:
       return (is_string && source_ == Source::kDefaultCheck) || bytes(node, json);
@@ -166,6 +170,14 @@ bool Encoder::value(const Node& node, const JsonValue& json, int depth) {
                                     : collection(node, json, depth + 1);
 }
 
+bool Encoder::string_value(const Node& node, const JsonValue& json) {
+  if (node.annotation == Annotation::kUuidString && checks_logical_values() &&
+      !is_uuid_text(json.text)) {
+    return failure_.invalid("expected a UUID with hyphens, found " + quote(json.text));
+  }
+  return put_sized(json.text);
+}
+
 bool Encoder::integer(const Node& node, const JsonValue& json) {
   std::optional<int64_t> number = json.integer();
   if (!number && source_ == Source::kRecord && json.is(JsonKind::kNumber)) {
@@ -178,6 +190,14 @@ bool Encoder::integer(const Node& node, const JsonValue& json) {
   }
   if (!number || (node.type == Type::kInt && !std::in_range<int32_t>(*number))) {
     return mismatch(node, json);
+  }
+  if (node.is_time() && checks_logical_values() && !is_valid_time(node, *number)) {
+    std::string example;
+    append_time(example, node, 0);
+    return failure_.invalid(absl::StrFormat(
+        "%s is outside the range of %s; a number counts from %s, and a string has that form",
+        describe_json(json), node.logical == Logical::kTime ? "one day" : "the years 1 to 9999",
+        example));
   }
   append_long(out_, *number);
   return true;
@@ -193,7 +213,7 @@ bool Encoder::floating(const Node& node, const JsonValue& json) {
     return mismatch(node, json);
   } else {
     // Every reader rounds a default.
-    const absl::StatusOr<Float> read = source_ == Source::kRecord ? exact_float<Float>(json.text)
+    const absl::StatusOr<Float> read = source_ == Source::kRecord ? checked_float<Float>(json.text)
                                                                   : nearest_float<Float>(json.text);
     if (!read.ok()) {
       return failure_.invalid(
@@ -222,6 +242,14 @@ bool Encoder::bytes(const Node& node, const JsonValue& json) {
 absl::StatusOr<std::string> Encoder::bytes_of(const Node& node, const JsonValue& json) const {
   if (json.is(JsonKind::kNumber)) return parse_logical_bytes(node, json.text);
   std::optional<std::string> raw = to_latin1(json.text);
+  if (node.annotation == Annotation::kInvalidDecimal && checks_logical_values() &&
+      !(raw && is_surely_binary(*raw))) {
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "%s would be stored as text, because the schema's decimal is invalid: it needs an integer "
+        "precision of at least 1, and an integer scale from 0 to the precision. Correct the "
+        "schema, or pass --avro-json if the string holds the bytes",
+        quote(json.text)));
+  }
   if (node.logical != Logical::kNone && dialect_ == JsonDialect::kReadable) {
     absl::StatusOr<std::string> readable = parse_logical_bytes(node, json.text);
     const bool has_form = !absl::IsNotFound(readable.status());

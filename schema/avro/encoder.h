@@ -1,5 +1,6 @@
 // Turns JSON into Avro's binary encoding. Checking a default is a trial of the same walk.
-// It refuses a value that it would have to round, and one whose meaning it would have to guess.
+// It refuses an integer or decimal that it would have to round, and a value whose meaning it would
+// have to guess.
 
 #pragma once
 
@@ -37,6 +38,7 @@ class Encoder {
   };
 
   bool value(const Node& node, const JsonValue& json, int depth);
+  bool string_value(const Node& node, const JsonValue& json);
   bool integer(const Node& node, const JsonValue& json);
   template <class Float>
   bool floating(const Node& node, const JsonValue& json);
@@ -49,6 +51,10 @@ class Encoder {
   bool plain_branch(const Node& node, const JsonValue& json, int depth,
                     std::optional<Failure> best);
   bool try_branch(const Node& node, size_t index, const JsonValue& json, int depth);
+  // Avro's own JSON encoding has only the underlying types, and is copied as it is.
+  bool checks_logical_values() const {
+    return source_ == Source::kRecord && dialect_ == JsonDialect::kReadable;
+  }
   bool ends_search() const { return is_ambiguous_ || failure_.is_over_limit(); }
 
   bool put_sized(std::string_view data);

@@ -74,8 +74,7 @@ absl::Status not_in_form(const char* form, const std::string& text) {
 }
 
 absl::StatusOr<std::string> parse_uuid(const std::string& text) {
-  static const RE2* const syntax = new RE2("(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-  if (!RE2::FullMatch(text, *syntax)) return not_in_form("a UUID with hyphens", text);
+  if (!is_uuid_text(text)) return not_in_form("a UUID with hyphens", text);
   return hex_to_bytes(absl::StrReplaceAll(text, {{"-", ""}}));
 }
 
@@ -124,6 +123,7 @@ void set_logical_type(Node& node, const JsonValue& definition) {
   }
   const bool is_fixed = node.type == Type::kFixed;
   if (name->text == "uuid" && is_fixed && node.size == kUuidBytes) node.logical = Logical::kUuid;
+  if (name->text == "uuid" && node.type == Type::kString) node.annotation = Annotation::kUuidString;
   if (name->text == "duration" && is_fixed && node.size == sizeof(DurationParts)) {
     node.logical = Logical::kDuration;
   }
@@ -135,8 +135,11 @@ void set_logical_type(Node& node, const JsonValue& definition) {
   };
   const int64_t precision = std::min<int64_t>(integer("precision"), INT32_MAX);
   const int64_t scale = integer("scale");
-  if (precision <= 0 || scale < 0 || scale > precision) return;
   if (node.type != Type::kBytes && !(is_fixed && node.size > 0)) return;
+  if (precision <= 0 || scale < 0 || scale > precision) {
+    node.annotation = Annotation::kInvalidDecimal;
+    return;
+  }
   node.logical = Logical::kDecimal;
   node.precision = static_cast<uint32_t>(precision);
   node.scale = static_cast<uint32_t>(scale);
@@ -161,6 +164,17 @@ absl::StatusOr<int64_t> parse_time(const Node& node, const std::string& text) {
   append_time(example, node, 0);
   return absl::InvalidArgumentError(
       absl::StrFormat("expected an integer or a string like %s, found %s", example, quote(text)));
+}
+
+bool is_valid_time(const Node& node, int64_t value) {
+  const absl::Duration since_epoch = time_unit(node) * value;
+  return is_printable_time(node, since_epoch) &&
+         absl::ToCivilYear(absl::UnixEpoch() + since_epoch, absl::UTCTimeZone()).year() > 0;
+}
+
+bool is_uuid_text(const std::string& text) {
+  static const RE2* const syntax = new RE2("(?i)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  return RE2::FullMatch(text, *syntax);
 }
 
 bool append_logical_bytes(std::string& out, const Node& node, std::string_view bytes) {

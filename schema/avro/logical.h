@@ -26,6 +26,10 @@ void set_logical_type(Node& node, const JsonValue& definition);
 bool append_time(std::string& out, const Node& node, int64_t value);
 // Accepts any UTC offset for a timestamp, and fewer digits after the point.
 absl::StatusOr<int64_t> parse_time(const Node& node, const std::string& text);
+// Whether it is a time of day, or in the years 1 to 9999. Many readers fail on other values.
+bool is_valid_time(const Node& node, int64_t value);
+
+bool is_uuid_text(const std::string& text);
 
 // For the logical types on bytes and on a fixed type.
 bool append_logical_bytes(std::string& out, const Node& node, std::string_view bytes);

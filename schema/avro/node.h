@@ -47,6 +47,9 @@ enum class Logical : uint8_t {
   kLocalTimestamp
 };
 
+// A logical type that changes neither decoding nor validation. Only the encoder checks it.
+enum class Annotation : uint8_t { kNone, kUuidString, kInvalidDecimal };
+
 struct FieldAlias {
   uint32_t field;
   std::string name;
@@ -64,6 +67,7 @@ struct Named {
 struct Node {
   Type type = Type::kNull;
   Logical logical = Logical::kNone;
+  Annotation annotation = Annotation::kNone;
   bool has_default_symbol = false;
   // Of a union: the shape_bit()s that at least one branch has, and that several have.
   uint8_t shapes = 0;

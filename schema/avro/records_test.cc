@@ -48,7 +48,8 @@ TEST(AvroRecords, EachTypeHasBothForms) {
 
 TEST(AvroRecords, LogicalTypesAreReadable) {
   expect_forms(logical_text("int", "date"), varlong(19782), R"("2024-02-29")");
-  expect_forms(logical_text("int", "date"), varlong(9'000'000), "9000000");
+  EXPECT_EQ(outcome(must_parse(logical_text("int", "date"))->to_json(varlong(9'000'000))),
+            "9000000");
   expect_forms(logical_text("int", "time-millis"), varlong(49'500'250), R"("13:45:00.250")");
   expect_forms(logical_text("long", "timestamp-micros"), varlong(-1),
                R"("1969-12-31T23:59:59.999999Z")");

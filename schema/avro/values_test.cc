@@ -48,10 +48,39 @@ TEST(AvroValues, TextForADecimalIsANumberOrIsRefused) {
     }
     for (const char* json :
          {R"("12,50")", R"(" 12.5")", R"("12.5\n")", R"("N/A")", R"("")", R"("£5")", R"("5 €")",
-          R"("12.5\u0080")", R"("BOI=")", R"("1.005")", "1e7", "true"}) {
+          R"("12.5\u0080")", R"("1,5\u001a")", R"("BOI=")", R"("1.005")", "1e7", "true"}) {
       EXPECT_THAT(stored(type, json), StartsWith("field v: ")) << json;
       EXPECT_THAT(stored("[\"null\"," + type + "]", json), StartsWith("field v: ")) << json;
     }
+  }
+}
+
+TEST(AvroValues, AnInvalidDecimalTakesNoText) {
+  for (const char* keys :
+       {R"("precision":9,"scale":"2")", R"("scale":2)", R"("precision":2,"scale":4)"}) {
+    const std::string type = absl::StrCat(R"({"type":"bytes","logicalType":"decimal",)", keys, "}");
+    for (const char* json : {R"("12,50")", R"("12.50")"}) {
+      EXPECT_THAT(stored(type, json), testing::AllOf(StartsWith("field v: "), HasSubstr("scale")));
+      EXPECT_THAT(stored("[\"null\"," + type + "]", json), StartsWith("field v: "));
+    }
+    EXPECT_EQ(stored(type, R"("\u0004a")"), R"("\u0004a")");
+  }
+}
+
+TEST(AvroValues, OnlyTheEncoderRefusesInvalidUuidsAndTimes) {
+  const char* cases[][3] = {{"string", "uuid", R"("not-a-uuid")"},
+                            {"int", "date", "20240115"},
+                            {"int", "date", "-719163"},
+                            {"int", "time-millis", "86400000"},
+                            {"long", "time-micros", "-5"},
+                            {"long", "timestamp-millis", "1700000000000000"}};
+  for (const auto& [base, name, json] : cases) {
+    const std::string type = absl::StrFormat(R"({"type":"%s","logicalType":"%s"})", base, name);
+    EXPECT_THAT(stored(type, json), StartsWith("field v: ")) << json;
+    EXPECT_THAT(stored("[\"null\"," + type + "]", json), StartsWith("field v: ")) << json;
+    const SchemaPtr schema = must_parse(type);
+    EXPECT_EQ(schema->validate(encode_avro(*schema, json, JsonDialect::kAvro).value()),
+              absl::OkStatus());
   }
 }
 
@@ -102,7 +131,9 @@ TEST(AvroValues, TextOfTheRightLengthIsNoUuidOrDuration) {
   }
 }
 
-TEST(AvroValues, NumbersAreNeverRounded) {
+TEST(AvroValues, IntegersAreNeverRounded) {
+  EXPECT_EQ(stored(R"(["null","float"])", "52.5200066"), "52.520008");
+  EXPECT_EQ(stored(R"("double")", "1700000000.123456789"), "1700000000.1234567");
   EXPECT_EQ(stored(R"("long")", "1.0"), "1");
   EXPECT_EQ(stored(R"("long")", "9.007199254740993e15"), "9007199254740993");
   EXPECT_THAT(stored(R"("int")", "1.5"), StartsWith("field v: expected int"));
@@ -122,7 +153,9 @@ TEST(AvroValues, AUnionTakesTheBranchThatLosesLeast) {
   EXPECT_EQ(stored(numbers, "16777217"), R"({"double":16777217})");
   EXPECT_EQ(stored(numbers, "9007199254740993"), R"({"long":9007199254740993})");
   EXPECT_EQ(stored(R"(["long","double"])", "1.0"), R"({"double":1})");
-  EXPECT_EQ(stored("[\"double\"," + decimal_type(4, 2) + "]", "0.1"), R"({"bytes":0.10})");
+  const std::string amounts = "[\"double\"," + decimal_type(20, 9) + "]";
+  EXPECT_EQ(stored(amounts, "12.1"), R"({"double":12.1})");
+  EXPECT_EQ(stored(amounts, "1700000000.123456789"), R"({"bytes":1700000000.123456789})");
   EXPECT_EQ(stored(R"(["bytes","string"])", R"("é")"), R"({"string":"é"})");
 }
 
@@ -194,12 +227,19 @@ TEST(AvroValues, RandomBytesOfEachTypeComeBackInEachUnion) {
         {kDurationType, bytes(12)},
         {R"("float")", bytes(3) + static_cast<char>(random->below(0x7F))},
         {R"("double")", bytes(7) + static_cast<char>(0x80 + random->below(0x7F))},
-        {R"({"type":"string","logicalType":"uuid"})", sized("12.50")},
-        time("int", {"date", "time-millis", "none"}, static_cast<int32_t>(random->next())),
-        time("long",
-             {"time-micros", "timestamp-millis", "timestamp-micros", "timestamp-nanos",
-              "local-timestamp-millis", "local-timestamp-micros", "local-timestamp-nanos", "none"},
-             static_cast<int64_t>(random->next())),
+        {R"({"type":"string","logicalType":"uuid"})",
+         sized("123e4567-e89b-12d3-a456-426614174000")},
+        random->chance(50)
+            ? time("int", {"date", "none"}, static_cast<int32_t>(random->next()) % 719'162)
+            : time("int", {"time-millis"}, static_cast<int64_t>(random->below(86'400'000))),
+        random->chance(20)
+            ? time("long", {"time-micros"}, static_cast<int64_t>(random->below(86'400'000'000)))
+        : random->chance(50) ? time("long", {"timestamp-nanos", "local-timestamp-nanos", "none"},
+                                    static_cast<int64_t>(random->next()))
+                             : time("long",
+                                    {"timestamp-millis", "timestamp-micros",
+                                     "local-timestamp-millis", "local-timestamp-micros"},
+                                    static_cast<int64_t>(random->next()) % 62'000'000'000'000),
     };
     std::string type = R"(["null")";
     std::vector<std::string> payloads;

@@ -31,7 +31,7 @@ absl::Status mismatch(const Path& path, const std::string& expected, const JsonV
 
 template <class Float, class Bits>
 absl::StatusOr<uint64_t> float_bits(const std::string& text, const Path& path) {
-  const absl::StatusOr<Float> value = exact_float<Float>(text);
+  const absl::StatusOr<Float> value = checked_float<Float>(text);
   if (value.ok()) return std::bit_cast<Bits>(*value);
   return path.error(absl::StrCat(excerpt(text), " ", value.status().message()));
 }

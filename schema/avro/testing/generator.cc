@@ -6,10 +6,16 @@
 #include <algorithm>
 #include <set>
 
+#include "schema/avro/logical.h"
 #include "schema/avro/testing/samples.h"
 
 namespace barnabas::schema::avro {
 namespace {
+
+int64_t in_range_of(const Node& node, int64_t value) {
+  while (node.is_time() && !is_valid_time(node, value)) value /= 2;
+  return value;
+}
 
 std::string pick(Random& random, std::initializer_list<std::string_view> choices) {
   return std::string(choices.begin()[random.below(choices.size())]);
@@ -271,10 +277,10 @@ bool append_random_value(Random& random, const Node& node, int depth, std::strin
       out += static_cast<char>(random.below(2));
       return true;
     case Type::kInt:
-      out += varlong(static_cast<int32_t>(random.next()) >> random.below(32));
+      out += varlong(in_range_of(node, static_cast<int32_t>(random.next()) >> random.below(32)));
       return true;
     case Type::kLong:
-      out += varlong(static_cast<int64_t>(random.next()) >> random.below(64));
+      out += varlong(in_range_of(node, static_cast<int64_t>(random.next()) >> random.below(64)));
       return true;
     case Type::kFloat:
     case Type::kDouble:

@@ -196,7 +196,10 @@ std::string judge_written(const SchemaPtr& schema, const Response& java) {
   if (!java.ok) return kDiffers + "Java cannot write";
   const std::string payload = hex_to_bytes(java.words[0]);
   const std::string json = outcome(schema->to_json(payload));
-  if (!schema->validate(payload).ok() || outcome(schema->from_json(json, "")) != payload ||
+  const std::string back = outcome(schema->from_json(json, ""));
+  // Java's generator ignores logical types, and only Avro's own encoding takes any date or time.
+  const bool is_invalid_time = back.find("is outside the range of") != std::string::npos;
+  if (!schema->validate(payload).ok() || (back != payload && !is_invalid_time) ||
       outcome(schema->to_json(hex_to_bytes(java.words[1]))) != json) {
     return kDiffers + json;
   }
