@@ -59,6 +59,9 @@ class Schema {
 
   // A part that validate() cannot check, and why. Empty if it checks all.
   virtual std::string unenforceable_part() const { return ""; }
+  // A feature for which a broker of level 9 refuses the schema, or its records if `is_validated`.
+  // Empty if there is none.
+  virtual std::string level_10_feature(bool /*is_validated*/) const { return ""; }
 
   // A `payload` is a record's key or value behind the schema id. A Protobuf payload starts with its
   // message indexes.
@@ -71,7 +74,7 @@ class Schema {
   // One line of JSON.
   virtual absl::StatusOr<std::string> to_json(std::string_view payload) const = 0;
   // Returns a payload. `message` selects a Protobuf message; empty means the first. It refuses
-  // a value that the payload would not hold as it is written.
+  // a value that the payload would not hold as it is written, but rounds a fraction to a float.
   virtual absl::StatusOr<std::string> from_json(std::string_view json,
                                                 std::string_view message) const = 0;
 };

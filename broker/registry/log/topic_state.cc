@@ -46,6 +46,7 @@ TopicState topic_state(const metadata::Image& image, const std::string& listener
                        int32_t replication) {
   TopicState state;
   state.is_finalized = metadata::is_finalized(image, metadata::Level::kSchemaRegistry);
+  state.has_level_10 = metadata::is_finalized(image, metadata::Level::kGradualMigration);
   const metadata::TopicImage* topic = image.topic_by_name(kSchemasTopic);
   if (topic == nullptr || topic->partitions.empty()) return state;
   const metadata::PartitionImage& partition = topic->partitions[0];

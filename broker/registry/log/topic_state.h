@@ -14,7 +14,8 @@ namespace barnabas::registry {
 
 struct TopicState {
   bool is_finalized = false;  // the registry's level of metadata.version
-  Uuid id;                    // none: the topic does not exist
+  bool has_level_10 = false;
+  Uuid id;  // none: the topic does not exist
   BrokerId leader = kNoBroker;
   LeaderEpoch epoch = kNoLeaderEpoch;
   std::optional<Endpoint> leader_address;
