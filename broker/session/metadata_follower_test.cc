@@ -29,13 +29,16 @@ proto::ImageChunk whole(metadata::Image image, int64_t index) {
   return chunk;
 }
 
+// On the heap, because the stack of GCC's ASan does not align it to a cache line.
+std::unique_ptr<MetadataFollower> make_follower() { return std::make_unique<MetadataFollower>(); }
+
 TEST(MetadataFollower, AWholeImageTellsWhichTopicsWereDeletedMeanwhile) {
   const Uuid stays({1}), goes({2}), again({3});
-  MetadataFollower follower;
-  const auto first = follower.apply(whole(with_topics({{"stays", stays}, {"goes", goes}}), 5));
+  const auto follower = make_follower();
+  const auto first = follower->apply(whole(with_topics({{"stays", stays}, {"goes", goes}}), 5));
   ASSERT_TRUE(first.ok() && first->has_value()) << first.status();
   EXPECT_TRUE((*first)->missed_topics.empty());
-  const auto second = follower.apply(whole(with_topics({{"stays", stays}, {"goes", again}}), 9));
+  const auto second = follower->apply(whole(with_topics({{"stays", stays}, {"goes", again}}), 9));
   ASSERT_TRUE(second.ok() && second->has_value()) << second.status();
   EXPECT_EQ((*second)->missed_topics, (std::map<Uuid, std::string>{{goes, "goes"}}));
 }
@@ -53,16 +56,16 @@ proto::Committed with_config(int64_t index, const std::string& topic) {
 
 // With a lock around the readers, this test would never end.
 TEST(MetadataFollower, AChangeDoesNotWaitForAReaderAndLeavesItsImageAlone) {
-  MetadataFollower follower;
-  ASSERT_TRUE(follower.apply(with_config(1, "board")).ok());
+  const auto follower = make_follower();
+  ASSERT_TRUE(follower->apply(with_config(1, "board")).ok());
   const auto retention = [](const metadata::Image& image) {
     return image.configs(metadata::ResourceType::kTopic, "board")->at("retention.ms");
   };
-  follower.with_image([&](const metadata::Image& held) {
-    ASSERT_TRUE(follower.apply(with_config(2, "board")).ok());
+  follower->with_image([&](const metadata::Image& held) {
+    ASSERT_TRUE(follower->apply(with_config(2, "board")).ok());
     EXPECT_EQ(held.index(), LogIndex{1});
     EXPECT_EQ(retention(held), "1");
-    follower.with_image([&](const metadata::Image& next) { EXPECT_EQ(retention(next), "2"); });
+    follower->with_image([&](const metadata::Image& next) { EXPECT_EQ(retention(next), "2"); });
   });
 }
 
@@ -73,10 +76,11 @@ size_t copied_by_a_change(int topics) {
   std::vector<std::pair<std::string, Uuid>> named;
   named.reserve(static_cast<size_t>(topics));
   for (int i = 0; i < topics; ++i) named.emplace_back(std::to_string(i), Uuid::make(*random));
-  MetadataFollower follower;
+  const auto follower = make_follower();
   int64_t index = 2;
-  EXPECT_TRUE(follower.apply(whole(with_topics(named), index)).ok());
-  for (const auto& [name, id] : named) EXPECT_TRUE(follower.apply(with_config(++index, name)).ok());
+  EXPECT_TRUE(follower->apply(whole(with_topics(named), index)).ok());
+  for (const auto& [name, id] : named)
+    EXPECT_TRUE(follower->apply(with_config(++index, name)).ok());
 
   proto::Committed change = with_config(++index, "7");
   proto::Partition& partition = *change.mutable_decision()->add_records()->mutable_partition();
@@ -85,9 +89,9 @@ size_t copied_by_a_change(int topics) {
   partition.add_directories(std::string(16, 'd'));
   partition.set_leader(-1);
   size_t copied = 0;
-  follower.with_image([&](const metadata::Image& before) {
-    EXPECT_TRUE(follower.apply(change).ok());
-    follower.with_image([&](const metadata::Image& after) {
+  follower->with_image([&](const metadata::Image& before) {
+    EXPECT_TRUE(follower->apply(change).ok());
+    follower->with_image([&](const metadata::Image& after) {
       constexpr auto kType = metadata::ResourceType::kTopic;
       for (const auto& [name, id] : named) {
         copied += before.topic(id) != after.topic(id);
