@@ -68,7 +68,8 @@ enum class Level : int32_t {
   // A broker asks for a new leader epoch, in which it brings an offline replica back.
   kReplicaRetries = 10,
   // A mirror records its first copy and its promotion, reports by topic, watches the source of
-  // promoted topics, and follows the ACLs after a reversal.
+  // promoted topics, and follows the ACLs after a reversal. The registry takes the schemas that
+  // earlier releases cannot parse.
   kGradualMigration = 10,
   // Brokers report their health, and the controller demotes a sick broker or log directory.
   kDemotions = 10,
