@@ -13,7 +13,8 @@ TEST(Shrink, LeavesTheFewFaultsThatAMistakeNeeds) {
   FLAGS_minloglevel = google::GLOG_FATAL;
   const std::string settings =
       "faults=power-broker+power-all+isolate+kill-broker,between_faults_ms=300,sync_us=5000,"
-      "churn=0,groups=0,transactional=0,shares=0,calm_ms=0,directories=1,mirror=0,streams=0";
+      "churn=0,groups=0,transactional=0,shares=0,calm_ms=0,directories=1,mirror=0,streams=0,"
+      "tier=0,gray=0";
   Trial trial;
   trial.mistake = "partition: a follower never hears that it diverges";
   Verdict verdict;
