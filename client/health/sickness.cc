@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -30,6 +31,8 @@ const char* repair_for(const proto::BrokerHealth::Finding& finding) {
 }  // namespace
 
 std::vector<SicknessAdvice> advise_sickness(const proto::DescribeClusterAnswer& cluster) {
+  const bool any_is_demoted = std::ranges::any_of(
+      cluster.brokers(), [](const proto::BrokerView& one) { return one.health().demoted(); });
   std::vector<SicknessAdvice> out;
   for (const proto::BrokerView& broker : cluster.brokers()) {
     for (const proto::BrokerHealth::Finding& finding : broker.health().findings()) {
@@ -48,7 +51,10 @@ std::vector<SicknessAdvice> advise_sickness(const proto::DescribeClusterAnswer& 
         advice.cause =
             "acks=all may wait for it: broker.demotion.enable is false, or too few other brokers "
             "are healthy to demote it";
-        absl::StrAppend(&advice.fix, ". barnabas node drain ", broker.id(), " demotes it");
+        // With too few healthy brokers, a drain brings the demoted ones back into the ISRs.
+        if (!any_is_demoted) {
+          absl::StrAppend(&advice.fix, ". barnabas node drain ", broker.id(), " demotes it");
+        }
       }
       const bool is_severe = has_cause(finding, SicknessCause::kFullDisk) ||
                              has_cause(finding, SicknessCause::kCutOff);
