@@ -300,7 +300,8 @@ TEST_F(MirrorComparisonTest, ARestrictedTopicThatAllMayReadHereIsExposed) {
   enforce({reads("app")}, {});
   facts.here.acls.allows_uncovered = true;
   EXPECT_EQ(found().at(0), "unsafe topics_exposed");
-  facts.mirror.link.acls = true;  // the copied ACL closes the topic
+  facts.source.acls.allows_uncovered = true;  // no ACL covers the group
+  facts.mirror.link.acls = true;              // the copied ACL closes the topic
   EXPECT_THAT(found(), ElementsAre("behind acls_behind"));
   facts.here.acls.is_enforced = false;
   EXPECT_THAT(found(), ElementsAre("unsafe acls_not_enforced"));
