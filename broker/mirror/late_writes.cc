@@ -314,7 +314,7 @@ void LateWrites::fetch(const Endpoint& leader,
 // A finding stays while the source cannot be reached.
 const LateWrites::Summary& LateWrites::summary() {
   if (summary_.has_value()) return *summary_;
-  Summary& out = summary_.emplace();
+  Summary& out = summary_.emplace(Summary());
   int64_t others = 0;
   for (const auto& [id, watched] : watched_) {
     if (!watched.is_gained && watched.checked_in >= finished_round_ && watched.checked_in > 0) {

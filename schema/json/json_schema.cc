@@ -88,7 +88,7 @@ class JsonSchema final : public CompiledSchema {
 
   absl::StatusOr<std::string> from_json(std::string_view json, std::string_view) const override {
     ASSIGN_OR_RETURN(const JsonValue value, parse_record(json, RepeatedKeys::kRefuse));
-    const absl::Status status = check(value, json.size());
+    absl::Status status = check(value, json.size());
     if (!status.ok() && !absl::IsUnimplemented(status)) return status;
     return print_json(value);
   }

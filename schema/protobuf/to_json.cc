@@ -186,9 +186,8 @@ class JsonWriter {
     start_member("@type");
     append_json_string(out, url);
     // The payload may be of another schema, or of another version of this one.
-    const absl::Status fits = packed == nullptr
-                                  ? absl::NotFoundError("")
-                                  : validate_message(types_, *packed, content.bytes, path);
+    absl::Status fits = packed == nullptr ? absl::NotFoundError("")
+                                          : validate_message(types_, *packed, content.bytes, path);
     if (absl::IsResourceExhausted(fits)) return fits;
     if (!fits.ok()) {
       raw_bytes(content.bytes);

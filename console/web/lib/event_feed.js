@@ -12,8 +12,20 @@ import { badge, link, muted } from "./widgets.js";
 
 export const EVENT_POLL_MS = 1000;
 const MAX_EVENTS = 500;
-const BAD = ["broker_demoted", "broker_fenced", "leader_lost", "unclean_election", "controller_cut_off"];
-const NOTABLE = ["leader_changed", "controller_elected", "controller_handover", "broker_stopping", "broker_sick"];
+const BAD = [
+  "broker_demoted",
+  "broker_fenced",
+  "leader_lost",
+  "unclean_election",
+  "controller_cut_off",
+];
+const NOTABLE = [
+  "leader_changed",
+  "controller_elected",
+  "controller_handover",
+  "broker_stopping",
+  "broker_sick",
+];
 
 /**
  * Returns a function that loads the new events, and returns all of them, newest first.

@@ -5,8 +5,8 @@
 
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/best_copy.h"
-#include "controller/decide/features.h"
 #include "controller/decide/deferred_elections.h"
+#include "controller/decide/features.h"
 #include "controller/decide/fencing.h"
 #include "controller/decide/registration.h"
 #include "controller/decide/rules/partition_sweep.h"
