@@ -55,9 +55,10 @@ class AvroOracle : public testing::Test {
     std::ofstream out(directory + "questions");
     for (const auto& [question, judge] : questions_) out << question << '\n';
     out.close();
+    // JVMs in two sandboxes can have the same pid, and warn on stdout about their perf data file.
     const std::string command = absl::StrFormat(
-        R"(java -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$BARNABAS_AVRO/*" )"
-        R"(tests/schema/avro/Oracle.java <'%1$squestions' >'%1$sresponses')",
+        R"(java -Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData )"
+        R"(-cp "$BARNABAS_AVRO/*" tests/schema/avro/Oracle.java <'%1$squestions' >'%1$sresponses')",
         directory);
     EXPECT_EQ(std::system(command.c_str()), 0);
     std::ifstream in(directory + "responses");
@@ -67,6 +68,10 @@ class AvroOracle : public testing::Test {
       std::string line;
       if (!std::getline(in, line)) break;
       const Words words = absl::StrSplit(line, '\t');
+      if (words.size() < 2) {
+        ADD_FAILURE() << "not a response: " << line;
+        break;
+      }
       const std::string result = judge({words[0] == "ok", {words.begin() + 1, words.end()}});
       const bool differs = result.starts_with(kDiffers);
       ++counts[differs ? kDiffers : result];
