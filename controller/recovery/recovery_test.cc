@@ -226,6 +226,43 @@ TEST(Resume, TheNewestHistoryLeadsWhateverTheLogStarts) {
   }
 }
 
+// Nothing is written between the recoveries, so no log reports the epochs of the first one.
+TEST(Resume, ASecondRecoveryFromOneBackupExceedsTheEpochsOfTheFirst) {
+  // Partitions 0 and 1 are in the backup, 2 and 3 are newer. Only 0 and 2 have a log.
+  const auto report_logs = [](Recovered& state) {
+    for (const int32_t broker : {1, 2, 3}) state.report(broker);
+    state.report(1, "old", state.old_id, 0, -1, 0);
+    state.report(1, "old", state.old_id, 2, 0, 10);
+  };
+  Recovered first;
+  report_logs(first);
+  first.list(1, 900, first.old_id, 4);
+  first.resume();
+
+  for (const size_t max_changes : {size_t{1}, size_t{10'000}}) {
+    Recovered second;
+    second.image = prepare_recovery(second.backup(), kDisasterTime + std::chrono::hours(1)).image;
+    report_logs(second);
+    proto::TopicCatalog::Topic& listed =
+        second.list(1, first.image.index().value(), second.old_id, 4);
+    for (size_t index = 0; index < 4; ++index) {
+      auto& since = *listed.add_lineages();
+      since.set_partition(static_cast<int32_t>(index));
+      since.set_lineage(first.partition("old", index).lineage.value());
+      since.set_leader_epoch(first.partition("old", index).leader_epoch.value());
+    }
+    second.resume(max_changes);
+    for (size_t index = 0; index < 4; ++index) {
+      SCOPED_TRACE(index);
+      const metadata::PartitionImage& before = first.partition("old", index);
+      const metadata::PartitionImage& after = second.partition("old", index);
+      EXPECT_NE(after.leader, kNoBroker);
+      EXPECT_GT(after.leader_epoch.value(), before.leader_epoch.value() + kRecoveryEpochGap);
+      EXPECT_EQ(after.lineage.value(), before.lineage.value() + 1);
+    }
+  }
+}
+
 TEST(Resume, PartitionCountsComeFromTheCatalogs) {
   for (size_t step = 1; step <= 8; ++step) {
     Recovered state;
