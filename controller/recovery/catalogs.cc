@@ -129,6 +129,15 @@ bool Catalogs::was_deleted(const Uuid& topic) const {
   return facts.listed_at >= 0 && facts.listed_at < source_index_ && !facts.listed_by_live_broker;
 }
 
+std::vector<const proto::TopicCatalog::Lineage*> Catalogs::lineages(const Uuid& topic,
+                                                                    int32_t partition) const {
+  std::vector<const proto::TopicCatalog::Lineage*> out;
+  for (auto [next, end] = facts_of(topic).lineages.equal_range(partition); next != end; ++next) {
+    out.push_back(next->second);
+  }
+  return out;
+}
+
 int32_t Catalogs::lineage_at(const Uuid& topic, int32_t partition, int32_t epoch) const {
   int32_t lineage = 0;
   for (auto [next, end] = facts_of(topic).lineages.equal_range(partition); next != end; ++next) {

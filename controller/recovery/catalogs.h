@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "controller/recovery/resume.h"
 #include "metadata/image.h"
@@ -36,6 +37,9 @@ class Catalogs {
   bool was_deleted(const Uuid& topic) const;
   // The lineage in which the leader of `epoch` wrote, or a lower one.
   int32_t lineage_at(const Uuid& topic, int32_t partition, int32_t epoch) const;
+  // The lineages that the catalogs have for a partition, each with a leader epoch of that lineage.
+  std::vector<const proto::TopicCatalog::Lineage*> lineages(const Uuid& topic,
+                                                            int32_t partition) const;
 
  private:
   struct Facts {

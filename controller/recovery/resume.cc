@@ -294,6 +294,7 @@ class ResumePlanner {
         if (follow_move(next, found->second)) note(topic.name, "moved");
         resume_from_logs(topic.name, next, found->second);
       }
+      raise_above_catalogs(topic.id, index, next);
       set_directories(next, topic.partitions[i], reported, index);
       next.tier = tiering.applied_to(next.tier, {topic.id, PartitionIndex{index}});
       if (next != topic.partitions[i] && has_room()) {
@@ -407,6 +408,7 @@ class ResumePlanner {
         resume_without_logs(next);
         note(reported.name, "empty");
       }
+      raise_above_catalogs(topic, index, next);
       set_directories(next, {}, reported, index);
       // Partition 0 is in the decision that creates the topic.
       if (index == 0 ? complete_ : has_room()) {
@@ -458,6 +460,17 @@ class ResumePlanner {
       untrimmed = untrimmed || (log.lineage >= newest.lineage && log.start > newest.start);
     }
     if (untrimmed) note(topic, "untrimmed");
+  }
+
+  // A report has only the epoch of a log's last record. After an earlier recovery, the log may have
+  // begun a much higher epoch without records, and its broker does not lead in that one again (S9).
+  void raise_above_catalogs(const Uuid& topic, int32_t index, PartitionImage& partition) const {
+    for (const proto::TopicCatalog::Lineage* known : catalogs_.lineages(topic, index)) {
+      if (std::max(known->leader_epoch(), known->lineage()) > kMaxAdoptedEpoch) continue;
+      partition.leader_epoch =
+          std::max(partition.leader_epoch, LeaderEpoch{known->leader_epoch() + kRecoveryEpochGap});
+      partition.lineage = std::max(partition.lineage, Lineage{known->lineage() + 1});
+    }
   }
 
   // True: the partition starts empty. Otherwise it waits for a broker that has not reported.
