@@ -122,6 +122,40 @@ TEST_F(VoteFileTest, RecordsOfEachVersionAreReadAndWrittenAsTheyWereFirst) {
                    voters);
 }
 
+VoteRecord a_record_that_remembers(int32_t voters) {
+  VoteRecord record = a_record(2);
+  RememberedVoters& remembered = record.hard.remembered;
+  remembered.newest = {LogIndex{23}, Term{2}};
+  remembered.voters.voters[record.self] = Endpoint{"short", 9093};
+  for (int32_t id = 11; id < 10 + voters; ++id) {
+    const VoterId voter{ControllerId{id}, record.self.directory};
+    remembered.voters.voters[voter] = Endpoint{std::string(253, 'h'), 9093};
+  }
+  return record;
+}
+
+TEST_F(VoteFileTest, S6_AFullSlotKeepsEveryRememberedVoterAndDropsTheLongestAddresses) {
+  VoteRecord record = a_record_that_remembers(20);
+  record.configuration = {LogIndex{17}, a_record_that_remembers(6).hard.remembered.voters};
+  ASSERT_TRUE(open()->write_and_wait(record).ok());
+  open();
+  ASSERT_TRUE(found_.record.has_value());
+  Configuration& read = found_.record->hard.remembered.voters;
+  ASSERT_EQ(count_differing_voters(read, record.hard.remembered.voters), 0U);
+  EXPECT_EQ(read.voters.at(record.self).host, "short");
+  read = record.hard.remembered.voters;
+  EXPECT_EQ(*found_.record, record);
+}
+
+TEST_F(VoteFileTest, ARecordThatCannotFitIsAnErrorAndPreservesThePreviousOne) {
+  const auto file = open();
+  ASSERT_TRUE(file->write_and_wait(a_record(1)).ok());
+  EXPECT_FALSE(file->write_and_wait(a_record_that_remembers(200)).ok());
+  open();
+  ASSERT_TRUE(found_.record.has_value());
+  EXPECT_EQ(*found_.record, a_record(1));
+}
+
 TEST_F(VoteFileTest, ATruncatedRecordIsRefused) {
   const std::string whole = encode_vote_record(a_record(1));
   for (size_t size = 0; size < whole.size(); ++size) {
