@@ -53,6 +53,26 @@ int8_t version_of(const VoteRecord& record) {
   return record.configuration.index.value() > 0 ? kVersionWithConfiguration : kVoteVersion;
 }
 
+// An abstaining node forgets no voter (S6), so its remembered voters can outgrow a slot. Safety
+// needs only their ids: the longest addresses are stored as unknown until the record fits.
+absl::StatusOr<std::string> encode_for_slot(VoteRecord record) {
+  auto& voters = record.hard.remembered.voters.voters;
+  while (true) {
+    std::string content = encode_vote_record(record);
+    if (content.size() + kVoteHeaderSize <= kSlotSize) return content;
+    const auto longest = std::max_element(
+        voters.begin(), voters.end(),
+        [](const auto& a, const auto& b) { return a.second.host.size() < b.second.host.size(); });
+    if (longest == voters.end() || longest->second.host.empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "a vote record of ", content.size(), " bytes, with ", voters.size(),
+          " remembered voters, does not fit into the vote file. Give this node an empty "
+          "directory and add it as a new voter (barnabas quorum replace)"));
+    }
+    longest->second = Endpoint();
+  }
+}
+
 struct Slot {
   bool blank = true;
   bool damaged = false;
@@ -198,8 +218,7 @@ absl::StatusOr<std::unique_ptr<VoteFile>> VoteFile::open(storage::Disk& disk,
 }
 
 absl::StatusOr<storage::SyncSet> VoteFile::put(const VoteRecord& record, bool over_the_same_slot) {
-  const std::string content = encode_vote_record(record);
-  CHECK(content.size() + kVoteHeaderSize <= kSlotSize) << "too many voters for a slot";
+  ASSIGN_OR_RETURN(const std::string content, encode_for_slot(record));
   sequence_ += over_the_same_slot ? 2 : 1;
   ByteWriter numbers(16);
   numbers.write_uint64(sequence_);
