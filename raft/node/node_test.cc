@@ -4,10 +4,12 @@
 #include "raft/node/node.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "raft/testing/node_cluster.h"
@@ -258,6 +260,39 @@ TEST(Node, AFullDiskEndsALeadershipButNotTheNodeWhichGoesOnWhenThereIsSpace) {
       },
       seconds(5)))
       << cluster.member(old).node->status().trouble;
+}
+
+class StepDownLog final : public google::LogSink {
+ public:
+  StepDownLog() { google::AddLogSink(this); }
+  ~StepDownLog() override { google::RemoveLogSink(this); }
+  void send(google::LogSeverity /*severity*/, const char* /*full_filename*/,
+            const char* /*base_filename*/, int /*line*/, const struct ::tm* /*time*/,
+            const char* message, size_t length) override {
+    text.append(message, length).append("\n");
+  }
+  std::string text;
+};
+
+TEST(Node, S20_ALeaderLogsWhyItStepsDown) {
+  for (const bool disk_hangs : {true, false}) {
+    NodeCluster cluster(3);
+    cluster.start_all();
+    ASSERT_TRUE(cluster.propose("x", seconds(2)).ok());
+    const size_t old = *cluster.leader();
+    StepDownLog heard;
+    if (disk_hangs) {
+      cluster.member(old).disk.hold_syncs(true);
+      cluster.member(old).node->propose("in flight", [](const absl::StatusOr<LogIndex>&) {});
+    } else {
+      cluster.kill((old + 1) % 3);
+      cluster.kill((old + 2) % 3);
+    }
+    cluster.run_for(seconds(10));
+    EXPECT_EQ(heard.text.find("steps down: a sync") != std::string::npos, disk_hangs);
+    EXPECT_EQ(heard.text.find("steps down: no majority") != std::string::npos, !disk_hangs);
+    cluster.member(old).disk.hold_syncs(false);
+  }
 }
 
 TEST(Node, S20_ALeaderWhoseDiskHangsStepsDown) {
