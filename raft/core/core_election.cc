@@ -205,6 +205,9 @@ void Core::check_quorum() {
   for (const auto& [voter, endpoint] : configuration().voters) working += works(voter) ? 1 : 0;
   if (own_disk_hangs() || working < configuration().majority()) {
     reached("raft: a leader without a working majority steps down");
+    out_->step_down_reason =
+        own_disk_hangs() ? "a sync of its disk has taken longer than the election timeout"
+                         : "no majority of the voters has responded within the election timeout";
     become_follower(hard_.term, std::nullopt);
     election_at_ = now_ + ordinary_timeout();
   }

@@ -147,7 +147,8 @@ struct Effects {
   std::optional<SnapshotOffer> install;  // then SnapshotInstalled
 
   std::optional<RoleChange> role;
-  bool ready = false;  // leader: an entry of its own term has been applied (S2)
+  const char* step_down_reason = nullptr;  // set if the leader steps down on its own (S20)
+  bool ready = false;                      // leader: an entry of its own term has been applied (S2)
 
   // Entries that must exist could not be read. The node must stop.
   absl::Status fatal;

@@ -1,6 +1,7 @@
 #include "raft/node/core_driver.h"
 
 #include <absl/strings/str_cat.h>
+#include <glog/logging.h>
 
 namespace barnabas::raft {
 
@@ -30,6 +31,10 @@ void CoreDriver::feed(Event event) {
     events_.pop_front();
     Effects effects;
     core_->step(std::move(next), loop_.now(), effects);
+    if (effects.step_down_reason != nullptr) {
+      LOG(WARNING) << "controller " << core_->options().self.id.value()
+                   << " steps down: " << effects.step_down_reason;
+    }
     run_effects_(std::move(effects));
   }
   if (core_ == nullptr) events_.clear();
