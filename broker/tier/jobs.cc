@@ -130,22 +130,29 @@ absl::StatusOr<Written> import(Store& store, const std::string& from, const Next
 }
 
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,
-                               const TierSource& replica, Offset below) {
+                               const TierSource& replica, Offset below, std::string* damage) {
   ASSIGN_OR_RETURN(
       const Manifest manifest,
       read_manifest(store, state.manifest, static_cast<uint64_t>(state.manifest_bytes)));
+  std::string error;
+  const auto inherit = [&](std::string_view producers, bool is_complete) {
+    absl::Status status = replica.inherit_producers(below, producers);
+    if (status.ok() && !is_complete && damage != nullptr) *damage = error;
+    return status;
+  };
   for (int i = manifest.objects_size(); i-- > 0 && !manifest.objects(i).foreign_producers();) {
     const std::string key = key_of(manifest, manifest.objects(i));
     const absl::StatusOr<proto::TierFooter> footer = read_footer(store, key, manifest.objects(i));
     const absl::StatusOr<std::string> snapshot =
         footer.ok() ? read_producers(store, key, *footer) : footer.status();
-    if (snapshot.ok()) return replica.inherit_producers(below, *snapshot);
+    if (snapshot.ok()) return inherit(*snapshot, manifest.objects(i).end() >= below.value());
     if (!absl::IsDataLoss(snapshot.status())) return snapshot.status();
+    if (error.empty()) error = std::string(snapshot.status().message());
     // Waiting would stop the partition for good.
     LOG(WARNING) << snapshot.status().message() << "; a retry of its batches may be stored twice";
     if (manifest.objects_size() - i == kMaxDamagedSnapshots) break;
   }
-  return replica.inherit_producers(below, "");
+  return inherit("", error.empty());
 }
 
 absl::Status sweep(Store& store, const std::string& folder, const Manifest& manifest,

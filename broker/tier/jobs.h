@@ -22,9 +22,11 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
                                Offset local_start = Offset{0}, bool may_cut = false);
 
-// Gives the replica the producer state that it lacks below `below`.
+// Gives the replica the producer state that it lacks below `below`. If damaged objects leave that
+// state incomplete, the call succeeds and sets `damage` to the error of the newest one.
 absl::Status inherit_producers(Store& store, const metadata::TierState& state,
-                               const TierSource& replica, Offset below);
+                               const TierSource& replica, Offset below,
+                               std::string* damage = nullptr);
 
 // Deletes the objects in `folder` that no later version can refer to (S43). `manifest` is the one
 // of `version`, and `epoch` is the leader epoch in the same image. Listed objects are deleted too

@@ -30,6 +30,9 @@ constexpr int kFailuresBeforeBlame = 5;
 constexpr int kFailuresBeforeFollowerRebuilds = 6;
 constexpr int32_t kImportEpochGap = 1000;  // other replicas may have begun a few more epochs
 constexpr Duration kSlowCommit = std::chrono::seconds(30);
+// Nothing repairs incomplete producer state. Producers stop retrying after delivery.timeout.ms,
+// which is two minutes by default.
+constexpr Duration kProducerDamageShownFor = std::chrono::hours(1);
 
 const metadata::ConfigMap& own_configs(const metadata::Image& image, const std::string& topic) {
   return metadata::configs_of(image.all_configs(), metadata::ResourceType::kTopic, topic);
@@ -90,6 +93,7 @@ bool PartitionTier::advance(const metadata::Image& image, const TierSource& repl
   } else {
     damage_ = view_.damage(image.topic(id_.topic)->name, id_.index, now.work.local_start);
   }
+  add_producer_damage(now);
   if (start == nullptr) return is_throttled_;
   if (!context_.copiers.has_room()) return true;
   busy_ = true;
@@ -220,10 +224,11 @@ PartitionTier::Start PartitionTier::next_job(const Now& now) {
   if (lacks > now.tier.end) return nullptr;
   if (is_due(kProducers, lacks != kNoOffset)) {
     return [this, &now, lacks] {
+      inherited_ = std::make_shared<Inherited>(Inherited{lacks, context_.clock.now(), ""});
       run(
           kProducers,
-          [store = context_.store, tier = now.tier, replica = now.replica, lacks] {
-            return inherit_producers(*store, tier, replica, lacks);
+          [store = context_.store, tier = now.tier, replica = now.replica, out = inherited_] {
+            return inherit_producers(*store, tier, replica, out->below, &out->damage);
           },
           [](absl::Status status) { return status; });
     };
@@ -311,6 +316,21 @@ std::string PartitionTier::damage_of_follower(const Now& now) const {
       now.image.topic(id_.topic)->name, ":", id_.index.value(), " --before ",
       (lacks_manifest ? end : std::min(end, missed_.losses.front().end)).value(), "; ",
       lacks_manifest ? missed_.lost_manifest + " cannot be read" : missed_.losses.front().error);
+}
+
+// An audit cannot report this: it runs only on a leader, and reads no producer state.
+void PartitionTier::add_producer_damage(const Now& now) {
+  if (inherited_ == nullptr) return;
+  if (inherited_->damage.empty() || now.tier.start >= inherited_->below ||
+      context_.clock.now() - inherited_->at >= kProducerDamageShownFor) {
+    inherited_ = nullptr;
+    return;
+  }
+  absl::StrAppend(
+      &damage_, damage_.empty() ? "" : "; ",
+      "this replica has incomplete producer state below offset ", inherited_->below.value(),
+      ", so a retried batch can be stored twice while it leads. This is shown for one hour; ",
+      inherited_->damage);
 }
 
 PartitionTier::Start PartitionTier::next_import(const Now& now) {

@@ -84,6 +84,12 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
     LeaderEpoch epoch;
     Offset start;
   };
+  // The outcome of the last job that read the producer state.
+  struct Inherited {
+    Offset below;
+    Instant at;
+    std::string damage;  // empty: the state is complete
+  };
   // The state that one advance() works with.
   struct Now {
     const metadata::Image& image;
@@ -105,6 +111,7 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   Start next_job_of_follower(const Now& now);
   Start next_rebuild_of_follower(const Now& now);
   std::string damage_of_follower(const Now& now) const;
+  void add_producer_damage(const Now& now);
   Start next_import(const Now& now);
   // A null `manifest` is lost.
   Start next_check(const Now& now, const ManifestPtr& manifest);
@@ -144,6 +151,8 @@ class PartitionTier : public std::enable_shared_from_this<PartitionTier> {
   Audit missed_;
   bool has_tried_rebuild_ = false;
   std::string damage_;
+  // Like the producer state, it outlasts reset_jobs(). A running job owns it.
+  std::shared_ptr<Inherited> inherited_;
   std::shared_ptr<KnownFooters> footers_;  // while the manifest is lost
   // The objects of failed jobs that are not deleted yet. A running job owns the vector.
   std::shared_ptr<std::vector<std::string>> attempted_;
