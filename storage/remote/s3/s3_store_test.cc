@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage/remote/owned_store.h"
 #include "storage/remote/s3/signature.h"
 #include "storage/remote/s3/xml.h"
 #include "storage/remote/testing/stand_ins.h"
@@ -149,6 +150,17 @@ TEST_F(S3StoreTest, APutFailsUnlessTheServerConfirmsTheEncryption) {
   EXPECT_EQ(put(), absl::OkStatus());
   EXPECT_EQ(client_.requests[1].headers["x-amz-server-side-encryption-aws-kms-key-id"],
             "alias/logs");
+}
+
+TEST_F(S3StoreTest, AClaimRemovesAProbeThatTheServerDidNotEncrypt) {
+  settings_.encryption = "AES256";
+  store_ = make(settings_).value();
+  client_.respond(200, "", {{"etag", "1"}});
+  client_.respond(200, "<DeleteResult></DeleteResult>");
+  const absl::Status claimed = OwnedStore(*store_, Uuid()).claim();
+  EXPECT_THAT(std::string(claimed.message()), HasSubstr("without confirming the encryption"));
+  ASSERT_EQ(client_.requests.size(), 2U);
+  EXPECT_THAT(client_.bodies[1], HasSubstr("/probe.txt</Key>"));
 }
 
 TEST_F(S3StoreTest, NoFailureLooksLikeASuccessOrAnAbsentObject) {
