@@ -37,7 +37,10 @@ absl::Status OwnedStore::claim() {
     return absl::FailedPreconditionError(
         absl::StrCat(store_.url(), " ", how, "; check the URL and the endpoint"));
   };
-  RETURN_IF_ERROR(store_.put(probe, ObjectBody::of(owner_)));
+  absl::Status written = store_.put(probe, ObjectBody::of(owner_));
+  // A server that ignores the requested encryption has stored the probe.
+  if (absl::IsFailedPrecondition(written)) store_.remove({probe}).IgnoreError();
+  if (!written.ok()) return written;
   const absl::StatusOr<std::string> bytes = read(probe, 1, owner_.size() - 1);
   if (!bytes.ok() && !absl::IsNotFound(bytes.status())) return bytes.status();
   if (!bytes.ok() || *bytes != owner_.substr(1)) return broken("does not return what was written");
