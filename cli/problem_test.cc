@@ -22,6 +22,12 @@ TEST(Problem, IsOneLineOfJsonWhereJsonWasAskedFor) {
             R"({"error":{"exit":7,"tried":"x","came_back":"said \"no\"","cause":"","next":"y"}})");
 }
 
+TEST(Problem, ARefusedRuntimeChangeIsNotCalledMalformed) {
+  const Problem problem = problem_of(42, "Cannot update it dynamically", "change the cluster", "");
+  EXPECT_EQ(problem.cause.find("malformed"), std::string::npos) << problem.cause;
+  EXPECT_NE(problem.next.find("barnabas config explain"), std::string::npos) << problem.next;
+}
+
 TEST(Problem, ExitCodesAreThoseOfTheCode) {
   EXPECT_EQ(exit_of(0), ExitCode::kOk);
   EXPECT_EQ(exit_of(3), ExitCode::kNotFound);
