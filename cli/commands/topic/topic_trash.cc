@@ -131,7 +131,8 @@ void define_topic_purge(Command& command) {
   auto& options = command.store<TopicPurgeOptions>();
   command.option("topics", options.names, "Names of deleted topics").required();
   command.option("--id", options.id, kDeletedIdHelp);
-  command.option("--all", options.all, "Purge every deleted topic that has one of these names");
+  command.option("--all", options.all, "Purge every deleted topic that has one of these names")
+      .excludes("--id");
   command.destroys([&](const Context&) {
     return client::with_topics(options.all ? "purges every deleted" : "purges deleted",
                                options.names) +

@@ -27,11 +27,12 @@ using metadata::TrashedTopic;
 
 namespace {
 
-Failure not_in_trash(const std::string& name) {
-  return {ErrorCode::kUnknownTopicOrPartition,
-          absl::StrCat(
-              "No deleted topic '", name.substr(0, kMaxTopicNameLength),
-              "' is kept. It was purged, its grace period is over, or its last copy is gone.")};
+Failure not_in_trash(const std::string& name, const std::string& id) {
+  return {
+      ErrorCode::kUnknownTopicOrPartition,
+      absl::StrCat("No deleted topic '", name.substr(0, kMaxTopicNameLength),
+                   id.empty() ? "' is kept. It" : "' with this id is kept. The id is wrong, or it",
+                   " was purged, its grace period is over, or its last copy is gone.")};
 }
 
 // An empty `id` matches every topic with the name.
@@ -229,7 +230,7 @@ Decided<proto::DeleteTopicsAnswer> decide_purge_topics(const Image& image,
       entry = by_name.erase(entry);
     }
     if (out.decision.records_size() == before) {
-      set_error(answer.mutable_error(), not_in_trash(asked.name()));
+      set_error(answer.mutable_error(), not_in_trash(asked.name(), asked.id()));
     }
   }
   return out;
@@ -250,7 +251,7 @@ DecidedOrRefused<proto::UndeleteTopicAnswer> decide_undelete_topic(
   }
   const std::string& name = command.new_name().empty() ? command.name() : command.new_name();
   if (newest == nullptr) {
-    out.failure = not_in_trash(command.name());
+    out.failure = not_in_trash(command.name(), command.id());
     return out;
   }
   const metadata::TopicImage* const namesake = image.topic_by_name(name);
