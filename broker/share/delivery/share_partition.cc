@@ -25,12 +25,22 @@ void DeliveryCounters::add(const DeliveryCounters& other) {
   deleted += other.deleted;
 }
 
+namespace {
+
+// The backoff after this delivery, before jitter shortens it.
+double longest_backoff_ms(const metadata::RetryBackoff& backoff, int delivery_count) {
+  if (backoff.initial.count() <= 0) return 0;
+  const double grown = static_cast<double>(backoff.initial.count()) *
+                       std::pow(backoff.multiplier, delivery_count - 1);
+  return std::min(grown, static_cast<double>(backoff.max.count()));
+}
+
+}  // namespace
+
 Duration retry_delay(const metadata::RetryBackoff& backoff, int delivery_count, Random& random) {
   constexpr uint64_t kSteps = 1 << 20;
   if (backoff.initial.count() <= 0) return Duration::zero();
-  const double grown = static_cast<double>(backoff.initial.count()) *
-                       std::pow(backoff.multiplier, delivery_count - 1);
-  const double capped_ms = std::min(grown, static_cast<double>(backoff.max.count()));
+  const double capped_ms = longest_backoff_ms(backoff, delivery_count);
   const double draw = static_cast<double>(random.below(kSteps)) / kSteps;
   return Duration(static_cast<int64_t>(1000 * capped_ms * (1 - backoff.jitter * draw)));
 }
@@ -72,10 +82,11 @@ SharePartition::SharePartition(const StoredState& stored, metadata::ShareGroupSe
       state.cause = progress.cause;
     } else if (progress.retry_at_ms > now_ms) {
       // The cap bounds the effect of a previous leader's wrong clock.
+      const auto cap_ms = static_cast<int64_t>(
+          std::ceil(longest_backoff_ms(settings_.retry, progress.delivery_count)));
       state.phase = Phase::kWaiting;
       state.deadline =
-          now.steady +
-          std::min(std::chrono::milliseconds(progress.retry_at_ms - now_ms), settings_.retry.max);
+          now.steady + std::chrono::milliseconds(std::min(progress.retry_at_ms - now_ms, cap_ms));
     }
     ranges_.assign(first, end, state);
   }

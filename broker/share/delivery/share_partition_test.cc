@@ -382,6 +382,21 @@ TEST_F(SharePartitionTest, BackoffGrowsAndSurvivesAFailover) {
   EXPECT_EQ(fetch(1, 1), (Ranges{{0, 1, 4}}));
 }
 
+TEST_F(SharePartitionTest, AFormerLeadersWrongClockCostsAtMostOneBackoff) {
+  settings.retry.initial = seconds(10);
+  log = {{0, 1}};
+  fetch(1, 1);
+  now.wall += seconds(3000);
+  ASSERT_EQ(ack(1, {{0, 1, kRelease}}), ErrorCode::kNone);
+  now.wall -= seconds(3000);
+  fail_over();
+  EXPECT_TRUE(fetch(1, 1).empty());  // the new leader loads the state
+  wait(milliseconds(9'999));
+  EXPECT_TRUE(fetch(1, 1).empty());
+  wait(milliseconds(1));
+  EXPECT_EQ(fetch(1, 1), (Ranges{{0, 1, 2}}));
+}
+
 TEST_F(SharePartitionTest, DelayIsCappedAndJittered) {
   const metadata::RetryBackoff backoff{seconds(1), 100, seconds(60), 0.25};
   std::set<Duration> delays;
