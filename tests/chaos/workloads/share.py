@@ -7,7 +7,10 @@ each key in order, and whether it has a delivery delay.
 
 import dataclasses
 import math
+import sys
+import threading
 import time
+from concurrent.futures import Future
 
 import history
 from checks.column import ABSENT, Column
@@ -22,6 +25,8 @@ LOCK_SECONDS = 3
 DELAY_MS = 200
 MEMBERSHIP_SECONDS = 15
 COMMIT_SECONDS = 5
+REQUEST_SECONDS = 10
+CLOSE_SECONDS = 3 * REQUEST_SECONDS
 IDLE_SECONDS = 60
 SETUP = [
     ["config", "set", "--cluster", "group.share.heartbeat.interval.ms=500", "group.share.session.timeout.ms=6000",
@@ -45,7 +50,7 @@ class Member:
         self.context, self.writer = context, writer
         self.consumer = ShareConsumer({**context.config(), "group.id": context.topic, "log_level": 4,
                                        "share.acknowledgement.mode": "explicit", "fetch.wait.max.ms": 100,
-                                       "socket.timeout.ms": 10_000})
+                                       "socket.timeout.ms": REQUEST_SECONDS * 1000})
         self.consumer.subscribe([context.topic])
         # librdkafka has one ShareFetch in flight, and sends the next only once its records are taken.
         self.fetch_began = time.monotonic_ns()
@@ -92,8 +97,21 @@ class Member:
         return outcome, (partition, offset, value)
 
     def close(self) -> None:
+        """Abandons a consumer whose close() outlasts its requests (docs/guide/clients.md#librdkafka)."""
+        closed: Future[None] = Future()
+
+        def close() -> None:
+            try:
+                self.consumer.close()
+                closed.set_result(None)
+            except KafkaException as error:
+                closed.set_exception(error)
+
+        threading.Thread(target=close, daemon=True).start()
         try:
-            self.consumer.close()
+            closed.result(CLOSE_SECONDS)
+        except TimeoutError:
+            print(f"close() has not returned after {CLOSE_SECONDS} s", file=sys.stderr, flush=True)
         except KafkaException as error:
             if error.args[0].fatal():
                 raise
