@@ -56,7 +56,6 @@ public final class ChaosStreams {
     builder.addStateStore(Stores.keyValueStoreBuilder(
         Stores.inMemoryKeyValueStore(STORE), Serdes.String(), Serdes.Long()));
     builder.<String, String>stream(input)
-        .peek((key, value) -> working.complete(null))
         .repartition(Repartitioned.streamPartitioner(byKey).withName("keys"))
         .processValues(Count::new, STORE)
         .peek((key, value) -> working.complete(null))
@@ -64,7 +63,7 @@ public final class ChaosStreams {
     return builder.build();
   }
 
-  // Completes `working` when the instance has processed a record.
+  // Completes `working` when a task with a store has processed a record. Those start last.
   private static KafkaStreams start(
       String[] words, String instance, CompletableFuture<Void> working) throws Exception {
     Properties config = new Properties();
