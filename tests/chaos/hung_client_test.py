@@ -22,7 +22,7 @@ import kafka_clients
 import report
 from clients import Clients
 from testbed import Stuck
-from workloads import group, tiered
+from workloads import group, share, tiered
 
 HUNG_SECONDS = 3
 FETCH, NOT_LEADER_OR_FOLLOWER = 1, 6
@@ -135,6 +135,21 @@ class HungClient(unittest.TestCase):
         self.wait_for("consumer", history.READ)
         with self.assertRaisesRegex(Stuck, "consumed nothing.*t.member-2"):
             Clients(self.bed).wait_for_successors(0)
+
+    def test_a_share_consumer_that_hangs_in_close_is_abandoned_and_counted(self):
+        self.start(kafka_clients.read_all)
+        released = threading.Event()
+        self.addCleanup(released.set)
+        with mock.patch.object(share, "ShareConsumer") as consumer, self.context.writer("member") as writer:
+            share.Member(self.context, writer).close()
+            consumer.return_value.close = released.wait
+            with mock.patch.object(share, "CLOSE_SECONDS", 0.1):
+                share.Member(self.context, writer).close()
+        self.event("healed")
+        self.wait_for("producer-1", history.ACK)
+        self.wait_for("consumer", history.READ)
+        self.stop()
+        self.assertRegex(self.judge()[0], "^CLEAN: .*, 1 hung client$")
 
     def test_a_live_consumer_without_progress_is_a_violation(self):
         self.start(kafka_clients.read_all)

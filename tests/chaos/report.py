@@ -37,7 +37,7 @@ def verdict(history: History, findings: Findings) -> tuple[int, str]:
     confirmed = sum(fault["confirmed"] for fault in faults)
     counts = (f"{findings.acknowledged:,} records acknowledged, {confirmed} faults injected, "
               f"{len(faults) - confirmed} unconfirmed, {len(history.events('skipped'))} skipped")
-    if hung := len(history.events("hung client")):
+    if hung := len(history.events("hung client")) + len(history.events("hung close")):
         counts += f", {hung} hung client{'s' if hung > 1 else ''}"
     if findings.counts:
         found = ", ".join(f"{count:,} {name}" for name, count in findings.counts.items())

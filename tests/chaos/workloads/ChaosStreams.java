@@ -29,7 +29,7 @@ import org.apache.kafka.streams.state.Stores;
 public final class ChaosStreams {
   private static final int KEYS_AT_A_TIME = 60, VERSIONS_PER_KEY = 10; // as in kafka_clients.py
   private static final int KAFKA_ERROR_STATUS = 3;
-  private static final int MEMBERSHIP_SECONDS = 15;
+  private static final int MEMBERSHIP_SECONDS = 15, MAX_START_SECONDS = 120;
   private static final String STORE = "counts";
 
   // Counts the records of each key. A record's id implies its count, so a store that has missed or
@@ -109,7 +109,8 @@ public final class ChaosStreams {
     input.start();
     try (KafkaStreams first = start(words, "instance-1", new CompletableFuture<>())) {
       while (!stopping.isDone()) {
-        CompletableFuture<Void> working = new CompletableFuture<>();
+        CompletableFuture<Void> working =
+            new CompletableFuture<Void>().completeOnTimeout(null, MAX_START_SECONDS, TimeUnit.SECONDS);
         try (KafkaStreams second = start(words, "instance-2", working)) {
           // On a busy machine, an instance that left after a fixed time would only hold up tasks.
           var later = CompletableFuture.delayedExecutor(MEMBERSHIP_SECONDS, TimeUnit.SECONDS);

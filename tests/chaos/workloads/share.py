@@ -7,7 +7,6 @@ each key in order, and whether it has a delivery delay.
 
 import dataclasses
 import math
-import sys
 import threading
 import time
 from concurrent.futures import Future
@@ -111,7 +110,7 @@ class Member:
         try:
             closed.result(CLOSE_SECONDS)
         except TimeoutError:
-            print(f"close() has not returned after {CLOSE_SECONDS} s", file=sys.stderr, flush=True)
+            history.add_event(self.context.history, self.context.topic, "hung close")
         except KafkaException as error:
             if error.args[0].fatal():
                 raise
