@@ -1,5 +1,6 @@
 """Moves partitions to spare brokers, and decommissions brokers. Each round ends with three brokers again."""
 
+import math
 import random
 from collections.abc import Callable
 from typing import Any
@@ -11,6 +12,7 @@ from faults import Effect, Fault, Steps
 # Slow enough that moves are still running when other faults strike.
 THROTTLE = "10kB"
 THROTTLED_KILLS = 2
+# Within this time some move must finish. The time for all depends on the machine, and on the data of the run so far.
 MOVE_SECONDS = 2 * RECOVERY_SECONDS
 
 
@@ -30,6 +32,14 @@ def insist(bed: Testbed, *words: object) -> dict[str, Any]:
 
 def count_moves(bed: Testbed) -> int:
     return len(insist(bed, "partition", "moves")["moves"])
+
+
+def wait_for_moves(bed: Testbed, done: Callable[[], bool]) -> None:
+    fewest = math.inf  # a decommission may not have planned its moves yet
+    while not bed.poll_until(done, MOVE_SECONDS, every=0.2):
+        if (left := count_moves(bed)) >= fewest:
+            raise Stuck("the moves did not finish", str(bed.query("partition", "moves")))
+        fewest = left
 
 
 def start_decommission(bed: Testbed, nodes: list[Server], throttle: str) -> None:
@@ -58,8 +68,7 @@ def move_partitions(bed: Testbed, rng: random.Random) -> Steps:
     insist(bed, "balance", "--yes", "--throttle", "off", "--no-wait")
     leaving = [rng.choice(bed.of("broker"))]
     start_decommission(bed, leaving, "off")
-    if not bed.poll_until(lambda: are_retired(bed, leaving) and not count_moves(bed), MOVE_SECONDS, every=0.2):
-        raise Stuck("the moves did not finish", str(bed.query("partition", "moves")))
+    wait_for_moves(bed, lambda: are_retired(bed, leaving) and not count_moves(bed))
     bed.remove_brokers(leaving)
     yield Effect(moving > 0, f"{moving} moves had started; {leaving[0].name} was decommissioned")
 
@@ -88,8 +97,7 @@ def kill_leaders(bed: Testbed, rng: random.Random, lift_throttle: Callable[[], o
         bed.pass_time(rng.uniform(1.5, 2.5))
         return False
 
-    if not bed.poll_until(step, MOVE_SECONDS):
-        raise Stuck("the moves did not finish", str(bed.query("partition", "moves")))
+    wait_for_moves(bed, step)
     return during_moves
 
 
