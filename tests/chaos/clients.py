@@ -105,11 +105,14 @@ class Clients:
         if not self.bed.poll_until(lambda: not self.idle_successors(), seconds, every=0.2):
             raise Stuck("the successor of a hung client consumed nothing", ", ".join(self.idle_successors()))
 
-    def stop(self, drain_seconds: float) -> None:
+    def stop(self, workloads: list[Workload]) -> None:
+        """A client that hangs as it closes is killed without waiting for the longest drain time."""
         for child in self.running.values():
             assert child.stdin
             child.stdin.close()
-        self.bed.poll_until(lambda: not self.running, drain_seconds + STOP_SECONDS)
+        for workload in workloads:
+            self.bed.poll_until(lambda name=workload.name: name not in self.running, workload.drain_seconds)
+        self.bed.poll_until(lambda: not self.running, STOP_SECONDS)
         self.kill()
 
     def kill(self) -> None:

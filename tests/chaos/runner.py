@@ -130,7 +130,7 @@ class Runner:
                 self.clients.wait_for_successors(RECOVERY_SECONDS)
         except Stuck as stuck:
             self.record_stuck(stuck)
-        self.clients.stop(max(workload.drain_seconds for workload in self.workloads))
+        self.clients.stop(self.workloads)
         self.record_end_state()
 
     def patience(self, seconds: float) -> float:
