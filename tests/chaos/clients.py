@@ -42,7 +42,7 @@ class Clients:
 
     def lower_priority(self, workload: Workload) -> None:
         """Linux may give each session an equal share of the processors, so the many clients starve the brokers."""
-        if child := self.running.get(workload.name):
+        if not workload.needs_cpu and (child := self.running.get(workload.name)):
             with contextlib.suppress(OSError):
                 Path(f"/proc/{child.pid}/autogroup").write_text(str(CLIENT_NICENESS), encoding="ascii")
 

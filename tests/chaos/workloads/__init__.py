@@ -20,6 +20,7 @@ class Workload:
     topic_configs: dict[str, str] = dataclasses.field(default_factory=dict)
     registry: bool = False  # the brokers serve the schema registry, at the URLs in registry.urls
     setup: Sequence[Sequence[str]] = ()  # barnabas commands that run before its clients start
+    needs_cpu: bool = False  # it keeps the priority of a broker, because the share of a client would starve it
     drain_seconds: int = 0  # how long its clients may keep working after they are told to stop
     settle: Callable[[Context], None] | None = None  # runs after the clients have stopped, before the final read
     finish: Callable[[Context], None] | None = None  # records the end state, once the clients have stopped

@@ -72,4 +72,4 @@ WORKLOAD = Workload(NAME, GUARANTEE, [
     feed,
     run_application,
     lambda context: follow(dataclasses.replace(context, stopping=drained)),
-], program=program, setup=SETUP, drain_seconds=MAX_DRAIN_SECONDS, settle=transactions.settle)
+], program=program, setup=SETUP, needs_cpu=True, drain_seconds=MAX_DRAIN_SECONDS, settle=transactions.settle)
