@@ -78,6 +78,8 @@ public final class ChaosStreams {
     if (instance.equals("instance-1"))
       config.put("group.instance.id", instance);
     config.put("processing.guarantee", "exactly_once_v2");
+    // By default it works for 100 ms between commits, which take seconds on a busy machine.
+    config.put("commit.interval.ms", 1000);
     config.put("replication.factor", 3);
     config.put("topic.segment.bytes", 1 << 20);
     // The check of a mirror must know of every deletion of records, so Streams deletes none.
