@@ -111,8 +111,8 @@ public final class ChaosStreams {
     input.start();
     try (KafkaStreams first = start(words, "instance-1", new CompletableFuture<>())) {
       while (!stopping.isDone()) {
-        CompletableFuture<Void> working =
-            new CompletableFuture<Void>().completeOnTimeout(null, MAX_START_SECONDS, TimeUnit.SECONDS);
+        CompletableFuture<Void> working = new CompletableFuture<Void>().completeOnTimeout(
+            null, MAX_START_SECONDS, TimeUnit.SECONDS);
         try (KafkaStreams second = start(words, "instance-2", working)) {
           // On a busy machine, an instance that left after a fixed time would only hold up tasks.
           var later = CompletableFuture.delayedExecutor(MEMBERSHIP_SECONDS, TimeUnit.SECONDS);
