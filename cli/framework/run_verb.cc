@@ -69,11 +69,18 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   output.name_cluster = [&] { return name_cluster(line.common, client); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
   client::ConnectionSettings connection = line.common.connection;
-  // Brokers that cannot be compared with the controllers may be another cluster's. Only produce and
-  // consume, which have their own connections, still use them while the quorum is down.
+  // Brokers that cannot be compared with the controllers may be another cluster's.
   if (line.common.controllers_name_the_cluster &&
       identify_cluster(line.common, client, kGlance).has_value()) {
     connection.bootstrap.clear();
+    // These commands have their own connections to the brokers.
+    if (line.command->takes_properties) {
+      const Milliseconds limit = std::min(line.common.timeout, kFailover);
+      if (auto problem = identify_cluster(line.common, client, limit)) {
+        problem->next = "--bootstrap BROKER:PORT needs no controller";
+        return output.fail(*problem);
+      }
+    }
   }
   const auto connect = [&] {
     return client::WireCluster(connection, broker_timeouts(line),

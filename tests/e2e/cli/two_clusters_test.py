@@ -91,9 +91,14 @@ class TwoClusters(CliTest):
         for words in "topic trim orders --before end --yes", "group delete billing --yes", "produce orders":
             self.run_cli(*words.split(), "--controllers", self.second.controllers, stdin="stray\n",
                          environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=PRECONDITION)
-        for words in "topic trim orders --before end --yes", "group seek billing --topic orders --to start --execute":
-            self.run_cli(*words.split(), "--controllers", f"127.0.0.1:{harness.free_ports(1)}", "--timeout", "2s",
+        nobody = "--controllers", f"127.0.0.1:{harness.free_ports(1)}"
+        for words in ("topic trim orders --before end --yes", "group seek billing --topic orders --to start --execute",
+                      "produce orders", "consume orders -o start -e", "bench produce orders --records 1"):
+            self.run_cli(*words.split(), *nobody, "--timeout", "2s", stdin="stray\n",
                          environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=UNREACHABLE)
+        self.assertIn("--bootstrap", self.said)
+        self.assertEqual(self.run_cli("consume", "orders", "-o", "start", "-e", *nobody, "-b", self.cluster.bootstrap),
+                         "keep me\n")
         self.assert_first_is_untouched()
 
     def test_new_clusters_give_out_other_producer_ids(self):
