@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "metadata/default_layers.h"
+#include "metadata/topic_settings.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -32,7 +33,8 @@ std::chrono::milliseconds grace_of(const Image& image, const std::string& topic)
       delay = std::max(delay, delay_in(broker_defaults(configs, id, file), kBrokerKey));
     }
   }
-  if (!delay.has_value()) return kDefaultGrace;
+  // Tools that copy a described topic set every key, including those that have their default.
+  if (!delay.has_value() || *delay == TopicSettings().file_delete_delay_ms) return kDefaultGrace;
   return std::min(std::chrono::milliseconds(*delay), kMaxGrace);
 }
 

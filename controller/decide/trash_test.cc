@@ -137,14 +137,16 @@ TEST_F(Trash, AReplacementObeysTheGuardsOfADeletion) {
 TEST_F(Trash, AnExplicitDelaySetsTheGracePeriod) {
   begin();
   cluster_.set_config(proto::RESOURCE_BROKER, "", "log.segment.delete.delay.ms", "7");
-  cluster_.create("own", {{1}}, {{"file.delete.delay.ms", "60000"}});
+  cluster_.create("own", {{1}}, {{"file.delete.delay.ms", "90000"}});
+  cluster_.create("copied", {{1}}, {{"file.delete.delay.ms", "60000"}});
   cluster_.create("off", {{1}}, {{"file.delete.delay.ms", "0"}});
   cluster_.create("purged", {{1}});
   EXPECT_EQ(delete_topic("t"), 7);
-  EXPECT_EQ(delete_topic("own"), 60'000);
+  EXPECT_EQ(delete_topic("own"), 90'000);
+  EXPECT_EQ(delete_topic("copied"), 3'600'000);
   EXPECT_EQ(delete_topic("off"), 0);
   EXPECT_EQ(delete_topic("purged", /*purge=*/true), 0);
-  EXPECT_EQ(cluster_.image().trash().size(), 2U);
+  EXPECT_EQ(cluster_.image().trash().size(), 3U);
 }
 
 TEST_F(Trash, NothingIsKeptBeforeItsLevelIsFinalized) {
