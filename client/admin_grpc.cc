@@ -1,9 +1,11 @@
 #include "client/admin_grpc.h"
 
+#include <absl/strings/match.h>
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <thread>
 #include <utility>
 
@@ -60,6 +62,27 @@ bool sends_login(const ConnectionSettings& settings) {
           settings.sasl.mechanism == sasl::Mechanism::kPlain);
 }
 
+// gRPC consults this after the handshake and before it sends a call, so a revoked controller gets
+// neither the login nor the request.
+class RevocationCheck final : public grpc::MetadataCredentialsPlugin {
+ public:
+  static constexpr char kRevoked[] = "ssl.crl.location revokes its certificate";
+
+  explicit RevocationCheck(std::shared_ptr<tls::Context> context) : context_(std::move(context)) {}
+
+  bool IsBlocking() const override { return false; }
+
+  grpc::Status GetMetadata(grpc::string_ref /*url*/, grpc::string_ref /*method*/,
+                           const grpc::AuthContext& peer,
+                           std::multimap<std::string, std::string>* /*metadata*/) override {
+    if (!context_->is_revoked(grpc_peer_chain(*context_, &peer))) return grpc::Status::OK;
+    return {grpc::StatusCode::UNAVAILABLE, kRevoked};
+  }
+
+ private:
+  const std::shared_ptr<tls::Context> context_;
+};
+
 class GrpcController final : public Controller {
  public:
   // Guessed controllers do not decide the cluster if the user has named its brokers.
@@ -81,6 +104,11 @@ class GrpcController final : public Controller {
       credentials_ = grpc::InsecureChannelCredentials();
     } else if (const auto context = tls_context(settings.tls); context.ok()) {
       credentials_ = grpc_channel_tls(**context);
+      if (!settings.tls.crl_location.empty()) {
+        credentials_ = grpc::CompositeChannelCredentials(
+            credentials_,
+            grpc::MetadataCredentialsFromPlugin(std::make_unique<RevocationCheck>(*context)));
+      }
       // The target is an address by then, and the certificate must match the name.
       arguments_.SetSslTargetNameOverride(
           parse_endpoint(endpoint).value_or(Endpoint{endpoint}).host);
@@ -128,7 +156,8 @@ class GrpcController final : public Controller {
     } else if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
       reply.outcome = Outcome::kSilent;
     } else if (status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-               channel_->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE) {
+               (channel_->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE ||
+                absl::StrContains(reply.detail, RevocationCheck::kRevoked))) {
       reply.outcome = Outcome::kRefused;
     } else {
       reply.outcome = Outcome::kBroken;

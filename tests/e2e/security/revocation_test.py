@@ -99,22 +99,32 @@ class RevocationLists(NodeTest):
     @classmethod
     def prepare(cls):
         cls.list = cls.cluster.tls_file("revoked.crl")
-        with open(cls.cluster.tls_file("ca.cnf"), "w", encoding="utf-8") as file:
-            file.write(f"[ca]\ndefault_ca=own\n[own]\ndatabase={cls.cluster.tls_file('index')}\ndefault_md=sha256\n")
-        with open(cls.cluster.tls_file("index"), "w", encoding="utf-8"):
-            pass
         cls.revoke()
         for changes in cls.cluster.changes.values():
             changes |= {"ssl.crl.location": cls.list, "ssl.reload.interval.ms": 100}
 
     @classmethod
-    def revoke(cls, *names, ca=None):
-        ca = ca or cls.cluster.certificates
-        words = ["ca", "-config", cls.cluster.tls_file("ca.cnf"), "-cert", f"{ca}/ca.pem", "-keyfile", f"{ca}/ca.key"]
+    def revoke(cls, *names, ca=None, file=None):
+        ca, file = ca or cls.cluster.certificates, file or cls.list
+        Path(file + ".index").touch()
+        Path(file + ".cnf").write_text(f"[ca]\ndefault_ca=own\n[own]\ndatabase={file}.index\ndefault_md=sha256\n",
+                                       encoding="utf-8")
+        words = ["ca", "-config", file + ".cnf", "-cert", f"{ca}/ca.pem", "-keyfile", f"{ca}/ca.key"]
         for name in names:
             openssl(*words, "-revoke", cls.cluster.tls_file(name + ".pem"))
-        openssl(*words, "-gencrl", "-crldays", "1", "-out", cls.list + ".new")
-        os.replace(cls.list + ".new", cls.list)
+        openssl(*words, "-gencrl", "-crldays", "1", "-out", file + ".new")
+        os.replace(file + ".new", file)
+
+    def test_a_controller_on_the_list_of_the_cli_gets_no_request(self):
+        file = self.cluster.tls_file("cli.crl")
+        checked = "-X", "ssl.crl.location=" + file
+        self.revoke(file=file)
+        self.assertEqual(self.run_as("client-admin", "topic", "create", "sent", *checked).returncode, 0)
+        self.revoke(*(f"controller-{n + 1}" for n in range(self.controllers)), file=file)
+        refused = self.run_as("client-admin", "topic", "create", "withheld", *checked)
+        self.assertEqual(refused.returncode, UNAUTHORISED, refused.stderr)
+        self.assertIn("revoked", refused.stderr)
+        self.assertNotIn("withheld", self.cluster.barnabas("topic", "list").stdout)
 
     def test_a_listed_certificate_loses_open_and_new_connections(self):
         alice, admin = self.connect("client-alice"), self.connect("client-admin")
