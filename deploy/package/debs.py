@@ -53,7 +53,7 @@ def assemble(contents: Contents, tree: Path, fields: dict[str, str], compression
 
 def changelog(contents: Contents) -> bytes:
     return gzip.compress((f"barnabas ({contents.version}) bookworm; urgency=medium\n\n"
-                          "  * See the Git history for changes, and docs/guide/operations.md to upgrade.\n\n"
+                          "  * See docs/reference/changelog.md for the changes, and for how to upgrade.\n\n"
                           f" -- {MAINTAINER}  {email.utils.formatdate(contents.timestamp)}\n").encode(), mtime=0)
 
 
