@@ -457,7 +457,11 @@ groups:
           description: Run barnabas mirror status. Move the client that still writes to the source, and save what it wrote.
 
       - alert: MetadataBackupOld
-        expr: time() - max by (cluster, namespace, job) (barnabas_quorum_last_backup_timestamp_seconds > 0) > 2 * 86400
+        # A controller that restarts reports 0, so this looks back. The last line ends it for a removed cluster.
+        expr: >-
+          time() - max by (cluster, namespace, job)
+          (max_over_time(barnabas_quorum_last_backup_timestamp_seconds[14d]) > 0) > 2 * 86400
+          and max by (cluster, namespace, job) (barnabas_quorum_last_backup_timestamp_seconds)
         for: 1h
         labels: { severity: warning }
         annotations:
