@@ -49,8 +49,8 @@ struct TopicSettings {
           "Maximum jitter subtracted from segment.ms, so that segments do not all roll at once.",
           .broker_key = "log.roll.jitter.ms", .min = 0, .change = KeyChange::kBroker);
   SETTING(int64_t, file_delete_delay_ms, "file.delete.delay.ms", kLong, "60000",
-          "How long a deleted segment's files stay on disk. If it is set, also how long a deleted "
-          "topic can be undeleted, which is otherwise an hour.",
+          "How long a deleted segment's files stay on disk. Any value other than 60000 is also how "
+          "long a deleted topic can be undeleted, which is otherwise an hour.",
           .broker_key = "log.segment.delete.delay.ms", .min = 0, .change = KeyChange::kBroker);
   SETTING(int64_t, retention_ms, "retention.ms", kLong, "604800000",
           "Age at which segments are deleted; -1: no limit.", .broker_key = "log.retention.ms",

@@ -24,8 +24,8 @@ inline constexpr std::chrono::milliseconds kMaxGrace = std::chrono::hours(365 * 
 inline constexpr size_t kMaxTrashedTopics = 1000;
 inline constexpr size_t kMaxTrashedPartitions = 50'000;
 
-// How long the topic would stay in the trash: file.delete.delay.ms if any layer sets it. Of the
-// values that single brokers have, the longest counts.
+// How long the topic would stay in the trash: file.delete.delay.ms, unless that has its default
+// value. Of the values that single brokers have, the longest counts.
 std::chrono::milliseconds grace_of(const Image& image, const std::string& topic);
 
 // In the order of their deletion.
