@@ -461,7 +461,7 @@ groups:
         expr: >-
           time() - max by (cluster, namespace, job)
           (max_over_time(barnabas_quorum_last_backup_timestamp_seconds[14d]) > 0) > 2 * 86400
-          and max by (cluster, namespace, job) (barnabas_quorum_last_backup_timestamp_seconds)
+          and max by (cluster, namespace, job) (last_over_time(barnabas_quorum_last_backup_timestamp_seconds[1h]))
         for: 1h
         labels: { severity: warning }
         annotations:

@@ -618,16 +618,16 @@ tests:
               summary: "the source of mirror forgotten has records that were not copied before the promotion"
               description: Run barnabas mirror status. Move the client that still writes to the source, and save what it wrote.
 
-  - name: the backup job stops after one hour, the controller restarts, and the cluster is removed
+  - name: the backup job stops after one hour, the controllers restart and miss a scrape, and the cluster is removed
     interval: 5m
     input_series:
       - series: barnabas_quorum_last_backup_timestamp_seconds{instance="active"}
-        values: 0x11 3600x20 0x599
+        values: 0x11 3600x20 0x575 stale 0x22
       - series: barnabas_quorum_last_backup_timestamp_seconds{instance="standby"}
-        values: 0x632
+        values: 0x608 stale 0x22
     alert_rule_test:
       - { eval_time: 49h30m, alertname: MetadataBackupOld, exp_alerts: [] }
-      - { eval_time: 53h, alertname: MetadataBackupOld, exp_alerts: [] }
+      - { eval_time: 54h, alertname: MetadataBackupOld, exp_alerts: [] }
       - eval_time: 51h
         alertname: MetadataBackupOld
         exp_alerts:
