@@ -42,6 +42,9 @@ TlsAdvice advice_for(tls::Failure failure, const Endpoint& peer) {
     case tls::Failure::kExpired:
       return {"the server's certificate was not renewed, or a clock is wrong",
               "barnabas tls init DIR --renew, then copy the new key stores to the nodes"};
+    case tls::Failure::kRevoked:
+      return {"this client's revocation list names the server's certificate or its CA",
+              "give that node a new certificate, or connect to another node"};
     case tls::Failure::kCertificateRequired:
       return {"the listener has ssl.client.auth=required, and this client has no key store",
               "set ssl.keystore.location; barnabas tls init DIR --client NAME creates one"};

@@ -28,6 +28,7 @@ enum class Failure : uint8_t {
   kNoCommonProtocol,     // version or cipher suite
   kUntrusted,            // the peer's certificate: unknown CA or otherwise invalid
   kExpired,              // the peer's certificate: expired or not yet valid
+  kRevoked,              // the peer's certificate or its CA
   kWrongHost,            // the peer's certificate
   kWrongIdentity,        // the peer's certificate: not the expected node, or no principal
   kNoCertificate,        // the peer sent none

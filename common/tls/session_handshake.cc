@@ -164,8 +164,8 @@ int Session::verify_peer(X509_STORE_CTX* check, void* /*unused*/) {
 
 bool Session::check_revocation() {
   if (peer_chain_.empty() || !context_->is_revoked(peer_chain_)) return true;
-  return fail(Failure::kUntrusted, absl::StrCat("its certificate ", peer_certificate_->subject,
-                                                " or its CA is revoked (ssl.crl.location)"));
+  return fail(Failure::kRevoked, absl::StrCat("its certificate ", peer_certificate_->subject,
+                                              " or its CA is revoked (ssl.crl.location)"));
 }
 
 bool Session::accept_server(const CertificateInfo& certificate) {
@@ -224,7 +224,8 @@ std::string Session::parameters() const {
 void Session::report_failure(const Endpoint& peer) const {
   report_failed_handshake(*context_, peer, failure_text_);
   const bool refused = failure_ == Failure::kUntrusted || failure_ == Failure::kExpired ||
-                       failure_ == Failure::kWrongIdentity || failure_ == Failure::kNoCertificate;
+                       failure_ == Failure::kRevoked || failure_ == Failure::kWrongIdentity ||
+                       failure_ == Failure::kNoCertificate;
   if (!refused) return;
   const std::string claimed = peer_certificate_ ? "User:" + peer_certificate_->subject : "";
   context_->usage().audit->login_failed({claimed, peer.host, context_->usage().name}, "TLS",

@@ -123,7 +123,8 @@ class RevocationLists(NodeTest):
         self.revoke(*(f"controller-{n + 1}" for n in range(self.controllers)), file=file)
         refused = self.run_as("client-admin", "topic", "create", "withheld", *checked)
         self.assertEqual(refused.returncode, UNAUTHORISED, refused.stderr)
-        self.assertIn("revoked", refused.stderr)
+        self.assertIn("revocation list", refused.stderr)
+        self.assertNotIn("wrong CA", refused.stderr)
         self.assertNotIn("withheld", self.cluster.barnabas("topic", "list").stdout)
 
     def test_a_listed_certificate_loses_open_and_new_connections(self):
