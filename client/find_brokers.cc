@@ -16,6 +16,24 @@ std::string address_of(const proto::BrokerView& broker) {
   return broker.listeners().empty() ? "-" : without_name(broker.listeners(0));
 }
 
+std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& client,
+                                        Milliseconds limit) {
+  if (!pin.id().empty()) return std::nullopt;
+  proto::AdminRequest request;
+  request.mutable_describe_configs();  // needs no ACL, and any response names the cluster
+  const auto answer = client.call(std::move(request), "identify the cluster", limit);
+  if (answer.ok() || !pin.id().empty()) return std::nullopt;
+  Problem problem = answer.problem();
+  if (problem.exit == ExitCode::kTimedOut) {
+    problem.exit = ExitCode::kUnreachable;
+    problem.cause = "no controller responds; nothing was sent to a broker";
+  }
+  if (problem.exit == ExitCode::kUnreachable) {
+    problem.next = "--bootstrap BROKER:PORT needs no controller";
+  }
+  return problem;
+}
+
 Result<std::string> find_brokers(AdminClient& client) {
   const std::string tried = "ask the controllers where the brokers are";
   if (const Relay* relay = client.relay()) return relay->bootstrap();

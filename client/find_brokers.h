@@ -1,12 +1,18 @@
-// Gets bootstrap addresses from the controllers.
+// Asks the controllers for their cluster and its brokers.
 
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "client/admin_client.h"
+#include "client/connection/cluster_pin.h"
 
 namespace barnabas::client {
+
+// Gives `pin`, which `client` uses, the controllers' cluster, unless it has one already.
+std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& client,
+                                        Milliseconds limit);
 
 // "HOST:PORT,..." of the running brokers.
 Result<std::string> find_brokers(AdminClient& client);

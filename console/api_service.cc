@@ -7,6 +7,7 @@
 
 #include "client/admin_grpc.h"
 #include "client/connection/addresses.h"
+#include "client/find_brokers.h"
 #include "client/text/json.h"
 #include "common/escape.h"
 #include "common/topic_names.h"
@@ -158,6 +159,15 @@ http::Response ApiService::describe_session(const Session* session) const {
   return json_response(200, client::json_text(object));
 }
 
+std::optional<Problem> ApiService::identify_cluster(client::ConnectionSettings login) const {
+  if (!login.controllers_name_the_cluster || !login.cluster->id().empty()) return std::nullopt;
+  // A session whose requests the brokers relay has no controllers.
+  login.controllers = options_.addresses.controllers;
+  login.controllers_are_guessed = false;
+  client::AdminClient controllers = client::connect_controllers(login, options_.timeout);
+  return client::identify_cluster(*login.cluster, controllers, options_.timeout);
+}
+
 std::optional<Problem> ApiService::find_outage(const Session& session,
                                                client::AdminClient& controllers) {
   const client::Milliseconds limit = options_.timeout / 2;  // leaves time for the brokers
@@ -224,11 +234,14 @@ http::Response ApiService::log_in(const http::Request& request) {
   if (!throttle_.allows(settings.sasl.username, address, now)) {
     return refusal(429, "log in", "too many logins have failed", "try again in a minute");
   }
-  pin_route(settings, options_.timeout);
+  auto problem = identify_cluster(settings);
+  if (!problem.has_value()) pin_route(settings, options_.timeout);
   const auto session = std::make_shared<Session>(std::move(settings));
   const Session::Lease lease = session->take_controllers(
       quorum_.with_known_brokers(session->settings()), options_.timeout, now);
-  const auto problem = authenticate(*session, *lease.client, find_outage(*session, *lease.client));
+  if (!problem.has_value()) {
+    problem = authenticate(*session, *lease.client, find_outage(*session, *lease.client));
+  }
   LOG(INFO) << "login of " << escape_text(session->user()) << " from " << address
             << (problem ? " failed: " + escape_text(problem->came_back) : "");
   if (problem.has_value()) {
@@ -250,6 +263,9 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   auto params = Params::parse(request.body);
   if (!params.ok()) return error_response(400, params.problem());
   const client::ConnectionSettings settings = quorum_.with_known_brokers(session.settings());
+  if (const auto problem = identify_cluster(settings)) {
+    return error_response(status_of(*problem), *problem);
+  }
   Session::Lease lease = session.take_controllers(settings, options_.timeout, system_clock().now());
   const auto outage = [&] { return find_outage(session, *lease.client); };
   std::optional<client::AdminClient> disconnected;

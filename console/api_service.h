@@ -45,6 +45,8 @@ class ApiService {
   http::Response log_in(const http::Request& request);
   http::Response call(Handler& handler, const http::Request& request, Session& session);
   void sample_for_each_user(absl::FunctionRef<bool()> stopping);
+  // Fails while the given brokers may belong to another cluster than the given controllers.
+  std::optional<client::Problem> identify_cluster(client::ConnectionSettings login) const;
   // Why no controller is active. Does not wait during a known outage: a worker checks for its end.
   std::optional<client::Problem> find_outage(const Session& session,
                                              client::AdminClient& controllers);

@@ -4,6 +4,8 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
+#include <algorithm>
+
 #include "cli/framework/profiles.h"
 #include "client/broker_relay.h"
 #include "client/connection/addresses.h"
@@ -13,6 +15,13 @@
 
 namespace barnabas::cli {
 namespace {
+
+bool lists_all(std::string_view list, std::string_view addresses) {
+  const std::vector<std::string> listed = client::split_addresses(list);
+  return std::ranges::all_of(client::split_addresses(addresses), [&](const std::string& address) {
+    return std::ranges::count(listed, address) > 0;
+  });
+}
 
 constexpr const char* kExitCodes =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 exists, 5 unauthorized, 6 unreachable,\n"
@@ -220,8 +229,18 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
     }
     return environment(variable).value_or("").empty() ? Rank::kAbsent : Rank::kVariable;
   };
-  const Rank controllers =
-      take_address("bootstrap.controllers", "BARNABAS_CONTROLLERS", raw_.controllers);
+  // librdkafka prefers these properties to any other address.
+  for (const auto& [key, value] : common.properties) {
+    if (line_.command->takes_properties && raw_.bootstrap.empty() &&
+        (key == "bootstrap.servers" || key == "metadata.broker.list")) {
+      raw_.bootstrap = value;
+    }
+  }
+  constexpr char kControllersKey[] = "bootstrap.controllers";
+  const auto listed = std::ranges::find(all, kControllersKey, &ClientProperties::value_type::first);
+  const std::string controllers_in_file = listed == all.end() ? "" : listed->second;
+  const std::string controllers_in_variable = environment("BARNABAS_CONTROLLERS").value_or("");
+  const Rank controllers = take_address(kControllersKey, "BARNABAS_CONTROLLERS", raw_.controllers);
   const Rank brokers = take_address("bootstrap.servers", "BARNABAS_BROKERS", raw_.bootstrap);
   constexpr std::string_view kProfile = "profile ";
   if (const Rank strongest = std::max(controllers, brokers);
@@ -231,12 +250,16 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   }
   // Controllers from a lower source may belong to another cluster than the brokers.
   common.connection.controllers_are_guessed = controllers == Rank::kAbsent || controllers < brokers;
+  // So may brokers from a lower source, unless that source lists these controllers too.
+  common.connection.controllers_name_the_cluster =
+      brokers != Rank::kAbsent && controllers > brokers &&
+      !lists_all(brokers == Rank::kVariable ? controllers_in_variable : controllers_in_file,
+                 raw_.controllers.empty() ? controllers_in_variable : raw_.controllers);
   all.insert(all.end(), common.properties.begin(), common.properties.end());
   for (const auto& [key, value] : all) {
     if (key == "client.id") common.connection.client_id = value;
   }
   if (!connects) return std::nullopt;
-  common.controllers_name_the_cluster = brokers != Rank::kAbsent && controllers > brokers;
   ClientProperties others = all;
   if (const absl::Status status = client::take_security_settings(others, common.connection);
       !status.ok()) {

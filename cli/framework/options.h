@@ -34,8 +34,6 @@ struct CommonOptions {
   std::chrono::milliseconds timeout{10'000};
   bool timeout_given = false;
   client::ConnectionSettings connection;  // without a bootstrap, the controllers are asked for one
-  // The controllers' address comes from a more direct source than the brokers'.
-  bool controllers_name_the_cluster = false;
   std::string origin;  // of the client properties: "profile NAME", "settings FILE" or empty
   std::string profile_of_cluster;  // empty unless the addresses come from a profile
   std::vector<std::pair<std::string, std::string>> properties;  // -X

@@ -43,19 +43,8 @@ std::optional<Problem> check_properties(const CommandLine& line) {
   return std::nullopt;
 }
 
-// Any response of a controller pins the cluster, and this request needs no ACL.
-std::optional<Problem> identify_cluster(const CommonOptions& common, AdminClient& client,
-                                        Milliseconds limit) {
-  if (!common.connection.cluster->id().empty()) return std::nullopt;
-  proto::AdminRequest request;
-  request.mutable_describe_configs();
-  const auto answer = client.call(std::move(request), "identify the cluster", limit);
-  if (answer.ok() || !common.connection.cluster->id().empty()) return std::nullopt;
-  return answer.problem();
-}
-
 std::string name_cluster(const CommonOptions& common, AdminClient& client) {
-  static_cast<void>(identify_cluster(common, client, kGlance));
+  static_cast<void>(client::identify_cluster(*common.connection.cluster, client, kGlance));
   const std::string id = common.connection.cluster->id();
   const client::ConnectionSettings& at = common.connection;
   const std::string address = at.bootstrap.empty() ? at.controllers.front() : at.bootstrap;
@@ -68,18 +57,15 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
   output.name_cluster = [&] { return name_cluster(line.common, client); };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
-  client::ConnectionSettings connection = line.common.connection;
-  // Brokers that cannot be compared with the controllers may be another cluster's.
-  if (line.common.controllers_name_the_cluster &&
-      identify_cluster(line.common, client, kGlance).has_value()) {
-    connection.bootstrap.clear();
-    // These commands have their own connections to the brokers.
-    if (line.command->takes_properties) {
-      const Milliseconds limit = std::min(line.common.timeout, kFailover);
-      if (auto problem = identify_cluster(line.common, client, limit)) {
-        problem->next = "--bootstrap BROKER:PORT needs no controller";
-        return output.fail(*problem);
-      }
+  CommonOptions common = line.common;
+  client::ConnectionSettings& connection = common.connection;
+  if (connection.controllers_name_the_cluster) {
+    // These commands have taken the brokers' addresses already. The others can ask the controllers.
+    const bool has_brokers = line.command->takes_properties;
+    const Milliseconds limit = has_brokers ? common.timeout : kGlance;
+    if (const auto problem = client::identify_cluster(*connection.cluster, client, limit)) {
+      if (has_brokers) return output.fail(*problem);
+      connection.bootstrap.clear();
     }
   }
   const auto connect = [&] {
@@ -90,14 +76,14 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   if (line.command->loss) {
     // The command's own client comes later: the time for a reply is not part of --timeout.
     client::WireCluster brokers = connect();
-    loss = line.command->loss({client, brokers, output, line.common, patience, now_ms});
+    loss = line.command->loss({client, brokers, output, common, patience, now_ms});
   }
   return run_destructive(output, loss, [&] {
     std::optional<StillTrying> still_trying;
     if (!line.command->reports_progress && !line.common.watch && !output.quiet)
       still_trying.emplace();
     client::WireCluster brokers = connect();
-    return line.command->run({client, brokers, output, line.common, patience, now_ms});
+    return line.command->run({client, brokers, output, common, patience, now_ms});
   });
 }
 

@@ -31,6 +31,9 @@ struct ConnectionSettings {
   TlsSettings tls = {};  // filled by apply_tls_setting()
   // The user did not name `controllers`, so a broker may relay admin requests (broker_relay.h).
   bool controllers_are_guessed = false;
+  // `bootstrap` comes from a weaker source than `controllers`, and may be another cluster's. Use it
+  // only after identify_cluster().
+  bool controllers_name_the_cluster = false;
   // Copies of these settings share it.
   std::shared_ptr<ClusterPin> cluster = std::make_shared<ClusterPin>();
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import socket
 import subprocess
 import urllib.error
 import urllib.request
@@ -60,15 +61,15 @@ class TwoClusters(CliTest):
                 self.assertNotIn("keep me", ran.stdout)
         self.assert_first_is_untouched()
 
-    def test_the_console_refuses_it(self):
+    def ask_console(self, words, route, body, environment=None):
         port = harness.free_ports(1)
-        console = self.enterContext(subprocess.Popen(self.cluster.tool(
-            "barnabas", "console", "--listen", f"127.0.0.1:{port}", "-b", self.second.bootstrap),
-            stdout=subprocess.DEVNULL))
+        console = self.enterContext(subprocess.Popen(
+            self.cluster.tool("barnabas", "console", "--listen", f"127.0.0.1:{port}", *words),
+            stdout=subprocess.DEVNULL, env={**os.environ, **(environment or {})}))
         self.addCleanup(console.kill)
 
-        def groups():
-            request = urllib.request.Request(f"http://127.0.0.1:{port}/api/groups", b"{}",
+        def ask():
+            request = urllib.request.Request(f"http://127.0.0.1:{port}/api/{route}", json.dumps(body).encode(),
                                              {"Content-Type": "application/json"})
             try:
                 with urllib.request.urlopen(request, timeout=30) as response:
@@ -78,9 +79,22 @@ class TwoClusters(CliTest):
             except urllib.error.URLError:
                 return None
 
-        page = wait_until("the console responds", groups)
+        return wait_until("the console responds", ask)
+
+    def test_the_console_refuses_it(self):
+        page = self.ask_console(["-b", self.second.bootstrap], "groups", {})
         self.assertIn("another cluster", page)
         self.assertNotIn("billing", page)
+
+    def test_the_console_stays_with_its_typed_controllers(self):
+        def trim(controllers):
+            return self.ask_console(["--controllers", controllers], "command",
+                                    {"command": "topic trim", "topic": "orders", "--before": "end"},
+                                    {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": ""})
+
+        self.assertIn("another cluster", trim(self.second.controllers))
+        self.assertIn("--bootstrap", trim(f"127.0.0.1:{harness.free_ports(1)}"))
+        self.assert_first_is_untouched()
 
     def test_controllers_and_brokers_of_two_clusters_are_not_mixed(self):
         mixed = "topic", "describe", "orders", "--controllers", self.second.controllers, "-b", self.cluster.bootstrap
@@ -93,6 +107,7 @@ class TwoClusters(CliTest):
                          environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=PRECONDITION)
         nobody = "--controllers", f"127.0.0.1:{harness.free_ports(1)}"
         for words in ("topic trim orders --before end --yes", "group seek billing --topic orders --to start --execute",
+                      "client list", "config set --node 1 --logger root=DEBUG", "schema delete orders-value --yes",
                       "produce orders", "consume orders -o start -e", "bench produce orders --records 1"):
             self.run_cli(*words.split(), *nobody, "--timeout", "2s", stdin="stray\n",
                          environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=UNREACHABLE)
@@ -100,6 +115,25 @@ class TwoClusters(CliTest):
         self.assertEqual(self.run_cli("consume", "orders", "-o", "start", "-e", *nobody, "-b", self.cluster.bootstrap),
                          "keep me\n")
         self.assert_first_is_untouched()
+
+    def test_a_silent_controller_is_unreachable(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.run_cli("produce", "orders", "--controllers", f"127.0.0.1:{silent.getsockname()[1]}", "--timeout", "1s",
+                     stdin="stray\n", environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=UNREACHABLE)
+        self.assertNotIn("may have taken effect", self.said)
+        self.assert_first_is_untouched()
+
+    def test_brokers_need_no_controller_that_their_own_source_lists(self):
+        nobody = f"127.0.0.1:{harness.free_ports(1)}"
+        home = {"XDG_CONFIG_HOME": self.cluster.directory, "BARNABAS_CONTROLLERS": "", "BARNABAS_BROKERS": ""}
+        self.run_cli("profile", "add", "first", "-b", self.cluster.bootstrap, "--controllers", nobody, environment=home)
+        read = "consume", "orders", "-o", "start", "-e", "--controllers", nobody
+        for words, environment in (
+                (["--profile", "first"], home),
+                ([], {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": nobody}),
+                (["-X", "bootstrap.servers=" + self.cluster.bootstrap], {"BARNABAS_BROKERS": self.second.bootstrap})):
+            with self.subTest(words):
+                self.assertEqual(self.run_cli(*read, *words, environment=environment), "keep me\n")
 
     def test_new_clusters_give_out_other_producer_ids(self):
         def producer_id(cluster):
