@@ -142,7 +142,8 @@ class GrpcController final : public Controller {
     proto::AdminRequest addressed = request;
     addressed.set_cluster_id(cluster_->id());
     const grpc::Status status = stub_->Call(&context, addressed, &reply.answer);
-    const std::string responder = std::exchange(*reply.answer.mutable_cluster_id(), "");
+    std::string responder = std::exchange(*reply.answer.mutable_cluster_id(), "");
+    if (responder.empty()) responder = reply.answer.describe_quorum().cluster_id();
     if (may_pin_ || !addressed.cluster_id().empty()) {
       const absl::Status same = cluster_->admit(responder, endpoint_);
       if (!same.ok()) return {Outcome::kRefused, {}, std::string(same.message())};

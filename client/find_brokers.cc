@@ -22,6 +22,13 @@ std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& clie
   proto::AdminRequest request;
   request.mutable_describe_configs();  // needs no ACL, and any response names the cluster
   const auto answer = client.call(std::move(request), "identify the cluster", limit);
+  if (answer.ok() && pin.id().empty()) {
+    // A controller of an earlier release names it only here, to a user with Describe on the
+    // cluster.
+    proto::AdminRequest quorum;
+    quorum.mutable_describe_quorum();
+    static_cast<void>(client.call(std::move(quorum), "identify the cluster", limit));
+  }
   if (answer.ok() || !pin.id().empty()) return std::nullopt;
   Problem problem = answer.problem();
   if (problem.exit == ExitCode::kTimedOut) {

@@ -59,6 +59,9 @@ http::Response too_busy() {
 
 std::string cluster_name(const std::string& given, const client::ConnectionSettings& cluster) {
   if (!given.empty()) return given;
+  if (cluster.controllers_name_the_cluster && !cluster.controllers.empty()) {
+    return cluster.controllers.front();
+  }
   const std::vector<std::string> brokers = client::split_addresses(cluster.bootstrap);
   if (!brokers.empty()) return brokers.front();
   return cluster.controllers.empty() || cluster.controllers_are_guessed

@@ -139,6 +139,8 @@ class Command {
   std::function<int(const Context&)> run;
   std::function<int(const Output&)> run_local;
   std::function<std::string(const Context&)> loss;  // see destroys()
+  // What a warning names in place of the cluster, unless it returns "".
+  std::function<std::string(const CommonOptions&)> target;
 
   Milliseconds default_timeout{10'000};
   bool watchable = false;            // takes --watch; only for commands that change nothing

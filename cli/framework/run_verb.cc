@@ -55,7 +55,10 @@ std::string name_cluster(const CommonOptions& common, AdminClient& client) {
 int run_once(const CommandLine& line, AdminClient& client, const Patience& patience, Output output,
              int64_t now_ms) {
   output.nearest_topic = [&client](const std::string& name) { return nearest_topic(client, name); };
-  output.name_cluster = [&] { return name_cluster(line.common, client); };
+  output.name_cluster = [&] {
+    const std::string target = line.command->target ? line.command->target(line.common) : "";
+    return target.empty() ? name_cluster(line.common, client) : escape_text(target);
+  };
   if (const auto problem = check_properties(line)) return output.fail(*problem);
   CommonOptions common = line.common;
   client::ConnectionSettings& connection = common.connection;

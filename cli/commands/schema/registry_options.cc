@@ -7,6 +7,21 @@
 #include "client/registry/connect.h"
 
 namespace barnabas::cli {
+namespace {
+
+// A registry does not name its cluster. If the brokers of a profile or the environment belong to
+// another cluster than the typed controllers, its registry probably does too.
+std::optional<Problem> check_registry_source(const Context& context) {
+  const CommonOptions& common = context.common;
+  if (!common.connection.controllers_name_the_cluster) return std::nullopt;
+  client::BrokerPool brokers(common.connection, {.timeout = common.timeout},
+                             [&] { return find_brokers(context.client); });
+  auto problem = brokers.refresh({}, "find the registry of these controllers");
+  if (problem.has_value()) problem->next = "--registry URL needs no cluster";
+  return problem;
+}
+
+}  // namespace
 
 const std::string& registry_option(Command& command) {
   auto& flag = command.store<std::string>();
@@ -34,7 +49,16 @@ Result<RegistryClient> open_registry(const Context& context, const std::string& 
 }
 
 void run_with_registry(Command& command, std::function<int(const Context&, RegistryClient&)> run) {
-  command.run = [&flag = registry_option(command), run = std::move(run)](const Context& context) {
+  const std::string& flag = registry_option(command);
+  command.target = [&flag](const CommonOptions& common) -> std::string {
+    const auto settings = registry_settings(flag, common);
+    if (!settings.ok() || settings.value().urls.empty()) return "";
+    return "registry " + settings.value().urls.front().text();
+  };
+  command.run = [&flag, run = std::move(run)](const Context& context) {
+    if (flag.empty()) {
+      if (const auto problem = check_registry_source(context)) return context.output.fail(*problem);
+    }
     auto registry = open_registry(context, flag);
     return registry.ok() ? run(context, registry.value()) : context.output.fail(registry.problem());
   };

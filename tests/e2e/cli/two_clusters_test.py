@@ -93,6 +93,8 @@ class TwoClusters(CliTest):
                                     {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": ""})
 
         self.assertIn("another cluster", trim(self.second.controllers))
+        self.assertIn(self.second.controllers, self.ask_console(
+            ["--controllers", self.second.controllers], "session", {}, {"BARNABAS_BROKERS": self.cluster.bootstrap}))
         self.assertIn("--bootstrap", trim(f"127.0.0.1:{harness.free_ports(1)}"))
         self.assert_first_is_untouched()
 
@@ -115,6 +117,17 @@ class TwoClusters(CliTest):
         self.assertEqual(self.run_cli("consume", "orders", "-o", "start", "-e", *nobody, "-b", self.cluster.bootstrap),
                          "keep me\n")
         self.assert_first_is_untouched()
+
+    def test_typed_controllers_rule_out_the_registry_of_the_environment(self):
+        registry = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        url = f"http://127.0.0.1:{registry.getsockname()[1]}"
+        nobody = f"127.0.0.1:{harness.free_ports(1)}"
+        for controllers, code in (self.second.controllers, PRECONDITION), (nobody, UNREACHABLE):
+            self.run_cli("schema", "delete", "orders-value", "--controllers", controllers, exit_code=code,
+                         environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": url})
+            self.assertIn(f"(registry {url}", self.said)
+        registry.setblocking(False)
+        self.assertRaises(BlockingIOError, registry.accept)
 
     def test_a_silent_controller_is_unreachable(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))

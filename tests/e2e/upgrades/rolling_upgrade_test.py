@@ -1,6 +1,7 @@
 """A cluster under load goes from each release to this one, back, and forward for good."""
 
 import os
+import subprocess
 import unittest
 
 import harness
@@ -38,6 +39,19 @@ class RollingUpgrade(harness.ClusterTest):
 
     def finalize(self):
         return self.cluster.barnabas("upgrade", "finalize", check=False).returncode
+
+    def test_a_command_stays_with_the_controllers_of_the_release(self):
+        other = harness.Barnabas(1, 1, {})
+        for node in other.nodes:
+            self.addCleanup(other.kill, node)
+        other.up()
+        other.create("kept", replicas=1)
+        ran = subprocess.run(
+            other.tool("barnabas", "topic", "trim", "kept", "--before=end", "--controllers", self.cluster.controllers),
+            env={**os.environ, "BARNABAS_BROKERS": other.bootstrap, "BARNABAS_CONTROLLERS": ""},
+            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=100, check=False)
+        self.assertEqual(ran.returncode, 8, ran.stderr)
+        self.assertIn("another cluster", ran.stderr)
 
     def test_nothing_is_lost_and_the_release_is_refused_once_finalized(self):
         cluster, self.made = self.cluster, 0
