@@ -229,8 +229,9 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
     }
     return environment(variable).value_or("").empty() ? Rank::kAbsent : Rank::kVariable;
   };
-  // librdkafka prefers these properties to any other address.
   for (const auto& [key, value] : common.properties) {
+    common.types_registry |= key == "schema.registry.url";
+    // librdkafka prefers these properties to any other address.
     if (line_.command->takes_properties && raw_.bootstrap.empty() &&
         (key == "bootstrap.servers" || key == "metadata.broker.list")) {
       raw_.bootstrap = value;

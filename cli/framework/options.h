@@ -37,6 +37,7 @@ struct CommonOptions {
   std::string origin;  // of the client properties: "profile NAME", "settings FILE" or empty
   std::string profile_of_cluster;  // empty unless the addresses come from a profile
   std::vector<std::pair<std::string, std::string>> properties;  // -X
+  bool types_registry = false;                                  // -X has schema.registry.url
   // For `profile add`: --command-config, then the addresses that were typed, then -X.
   std::vector<std::pair<std::string, std::string>> given_properties;
 };

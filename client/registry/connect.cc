@@ -117,6 +117,21 @@ Result<RegistryRoute> route_to_registry(const RegistrySettings& settings,
 Result<RegistryClient> connect_registry(const RegistrySettings& settings,
                                         const ConnectionSettings& cluster, BrokerPool& pool,
                                         RegistryTiming timing) {
+  // A registry does not name its cluster. If the brokers of a profile or the environment belong to
+  // another cluster than the typed controllers, its registry probably does too.
+  if (cluster.controllers_name_the_cluster && !settings.urls.empty() && !settings.urls_are_typed) {
+    const std::string tried = "find the registry of these controllers";
+    const std::string next = "--registry URL needs no cluster";
+    if (cluster.bootstrap.empty()) {
+      return Problem{ExitCode::kUnreachable, tried, "no controller responds",
+                     "the registry of a profile or the environment may be another cluster's", next};
+    }
+    static_cast<void>(pool.refresh({}, tried));  // a broker that is down proves nothing
+    if (auto problem = other_cluster_problem(cluster.cluster->last_refusal(), tried)) {
+      problem->next = next;
+      return *std::move(problem);
+    }
+  }
   auto route = route_to_registry(
       settings, cluster, [&](size_t enough) { return discover_registries(pool, cluster, enough); });
   if (!route.ok()) return route.problem();

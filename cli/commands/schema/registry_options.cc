@@ -7,21 +7,6 @@
 #include "client/registry/connect.h"
 
 namespace barnabas::cli {
-namespace {
-
-// A registry does not name its cluster. If the brokers of a profile or the environment belong to
-// another cluster than the typed controllers, its registry probably does too.
-std::optional<Problem> check_registry_source(const Context& context) {
-  const CommonOptions& common = context.common;
-  if (!common.connection.controllers_name_the_cluster) return std::nullopt;
-  client::BrokerPool brokers(common.connection, {.timeout = common.timeout},
-                             [&] { return find_brokers(context.client); });
-  auto problem = brokers.refresh({}, "find the registry of these controllers");
-  if (problem.has_value()) problem->next = "--registry URL needs no cluster";
-  return problem;
-}
-
-}  // namespace
 
 const std::string& registry_option(Command& command) {
   auto& flag = command.store<std::string>();
@@ -33,9 +18,13 @@ const std::string& registry_option(Command& command) {
 
 Result<client::RegistrySettings> registry_settings(const std::string& flag,
                                                    const CommonOptions& common) {
-  return client::read_registry_settings(
-      flag.empty() ? environment_variable("BARNABAS_REGISTRY").value_or("") : flag,
-      common.given_properties);
+  const std::string variable = environment_variable("BARNABAS_REGISTRY").value_or("");
+  auto settings =
+      client::read_registry_settings(flag.empty() ? variable : flag, common.given_properties);
+  if (settings.ok()) {
+    settings.value().urls_are_typed = !flag.empty() || (variable.empty() && common.types_registry);
+  }
+  return settings;
 }
 
 Result<RegistryClient> open_registry(const Context& context, const std::string& flag) {
@@ -56,9 +45,6 @@ void run_with_registry(Command& command, std::function<int(const Context&, Regis
     return "registry " + settings.value().urls.front().text();
   };
   command.run = [&flag, run = std::move(run)](const Context& context) {
-    if (flag.empty()) {
-      if (const auto problem = check_registry_source(context)) return context.output.fail(*problem);
-    }
     auto registry = open_registry(context, flag);
     return registry.ok() ? run(context, registry.value()) : context.output.fail(registry.problem());
   };

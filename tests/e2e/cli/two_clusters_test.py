@@ -122,10 +122,15 @@ class TwoClusters(CliTest):
         registry = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         url = f"http://127.0.0.1:{registry.getsockname()[1]}"
         nobody = f"127.0.0.1:{harness.free_ports(1)}"
+        environment = {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": url}
         for controllers, code in (self.second.controllers, PRECONDITION), (nobody, UNREACHABLE):
             self.run_cli("schema", "delete", "orders-value", "--controllers", controllers, exit_code=code,
-                         environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": url})
+                         environment=environment)
             self.assertIn(f"(registry {url}", self.said)
+        self.run_cli("schema", "check", "orders-value", "-", "--type", "avro", "--controllers", self.second.controllers,
+                     stdin='"int"', environment=environment, exit_code=PRECONDITION)
+        self.assertIn("another cluster",
+                      self.ask_console(["--controllers", self.second.controllers], "subjects", {}, environment))
         registry.setblocking(False)
         self.assertRaises(BlockingIOError, registry.accept)
 
