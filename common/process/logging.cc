@@ -60,7 +60,8 @@ std::vector<FoundLog> find_logs(const LoggingOptions& options) {
   }
   // Names break ties, as they hold time and number.
   std::ranges::sort(found, [](const FoundLog& a, const FoundLog& b) {
-    return a.when != b.when ? a.when > b.when : a.path > b.path;
+    if (a.when != b.when) return a.when > b.when;
+    return ::strverscmp(a.path.stem().c_str(), b.path.stem().c_str()) > 0;
   });
   return found;
 }
@@ -194,11 +195,14 @@ class LogFile final : public google::base::Logger {
     ::gmtime_r(&now, &parts);
     char stamp[32];
     ::strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", &parts);
-    // A second file of the same second gets a number.
-    for (int i = 0; i < 1000; ++i) {
+    // A second file of the same second gets a number. A deleted file's number would sort as old.
+    const std::string stem =
+        absl::StrCat(options_.directory, "/", options_.program, ".", stamp, ".", ::getpid());
+    if (std::exchange(last_stem_, stem) != stem) next_number_ = 0;
+    for (int attempt = 0; attempt < 1000; ++attempt) {
+      const int number = next_number_++;
       const std::string path =
-          absl::StrCat(options_.directory, "/", options_.program, ".", stamp, ".", ::getpid(),
-                       i == 0 ? "" : absl::StrCat("-", i), ".log");
+          absl::StrCat(stem, number == 0 ? "" : absl::StrCat("-", number), ".log");
       const int fd = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_EXCL | O_CLOEXEC, 0640);
       if (fd >= 0) {
         use(fd, 0);
@@ -216,6 +220,8 @@ class LogFile final : public google::base::Logger {
   LoggingOptions options_ GUARDED_BY(mutex_);
   int fd_ GUARDED_BY(mutex_) = -1;
   uint64_t size_ GUARDED_BY(mutex_) = 0;
+  std::string last_stem_ GUARDED_BY(mutex_);
+  int next_number_ GUARDED_BY(mutex_) = 0;
   Mutex lines_mutex_;  // before `mutex_`, which a write that hangs keeps
   bool copy_to_stderr_ GUARDED_BY(lines_mutex_) = true;
   std::unique_ptr<CallThread> writer_ GUARDED_BY(lines_mutex_);

@@ -95,6 +95,23 @@ TEST(Logging, OldFilesOfThisProgramGoAndOthersStay) {
   EXPECT_EQ(files_in(options.directory), 3u);
 }
 
+TEST(Logging, OfFilesWithOneTimeTheHighestNumbersStay) {
+  LoggingOptions options;
+  options.program = "tied";
+  options.directory = fresh_directory("tied");
+  options.max_file_bytes = 1;
+  options.max_total_bytes = 2;
+  fs::create_directories(options.directory);
+  const auto now = fs::file_time_type::clock::now();
+  for (const char* name : {"tied.7.log", "tied.7-9.log", "tied.7-10.log", "tied.7-11.log"}) {
+    std::ofstream(options.directory + "/" + name) << "x";
+    fs::last_write_time(options.directory + "/" + name, now);
+  }
+  EXPECT_EQ(delete_old_logs(options), 2u);
+  EXPECT_TRUE(fs::exists(options.directory + "/tied.7-10.log"));
+  EXPECT_TRUE(fs::exists(options.directory + "/tied.7-11.log"));
+}
+
 TEST(Logging, LinesGoToStandardErrorTooOnlyWhereThatIsAskedFor) {
   LoggingOptions options;
   options.program = "both";
