@@ -10,6 +10,7 @@
 #include <condition_variable>
 #include <memory>
 #include <mutex>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,9 @@ class Manager {
  public:
   explicit Manager(bool abstract) : socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)) {
     // Not under TEST_TMPDIR: a socket's name holds 107 characters only.
-    const std::string path =
-        (abstract ? "@barnabas-" : "/tmp/barnabas-notify-") + std::to_string(::getpid());
+    // Not by pid: tests in Bazel's sandboxes have the same one.
+    const std::string path = (abstract ? "@barnabas-" : "/tmp/barnabas-notify-") +
+                             std::to_string(std::random_device()());
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     path.copy(address.sun_path, sizeof address.sun_path - 1);
