@@ -23,6 +23,12 @@ bool lists_all(std::string_view list, std::string_view addresses) {
   });
 }
 
+bool has_registry_url(const ClientProperties& properties) {
+  return std::ranges::any_of(properties, [](const auto& property) {
+    return property.first == "schema.registry.url" && !property.second.empty();
+  });
+}
+
 constexpr const char* kExitCodes =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 exists, 5 unauthorized, 6 unreachable,\n"
     "            7 timed out, 8 precondition, 9 partial (status: 0 healthy, 1 degraded, 2 down,\n"
@@ -227,10 +233,10 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
       value = in_file->second;
       if (!value.empty()) return chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
     }
-    return environment(variable).value_or("").empty() ? Rank::kAbsent : Rank::kVariable;
+    value = environment(variable).value_or("");
+    return value.empty() ? Rank::kAbsent : Rank::kVariable;
   };
   for (const auto& [key, value] : common.properties) {
-    common.types_registry |= key == "schema.registry.url";
     // librdkafka prefers these properties to any other address.
     if (line_.command->takes_properties && raw_.bootstrap.empty() &&
         (key == "bootstrap.servers" || key == "metadata.broker.list")) {
@@ -240,7 +246,6 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   constexpr char kControllersKey[] = "bootstrap.controllers";
   const auto listed = std::ranges::find(all, kControllersKey, &ClientProperties::value_type::first);
   const std::string controllers_in_file = listed == all.end() ? "" : listed->second;
-  const std::string controllers_in_variable = environment("BARNABAS_CONTROLLERS").value_or("");
   const Rank controllers = take_address(kControllersKey, "BARNABAS_CONTROLLERS", raw_.controllers);
   const Rank brokers = take_address("bootstrap.servers", "BARNABAS_BROKERS", raw_.bootstrap);
   constexpr std::string_view kProfile = "profile ";
@@ -251,11 +256,26 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   }
   // Controllers from a lower source may belong to another cluster than the brokers.
   common.connection.controllers_are_guessed = controllers == Rank::kAbsent || controllers < brokers;
-  // So may brokers from a lower source, unless that source lists these controllers too.
-  common.connection.controllers_name_the_cluster =
-      brokers != Rank::kAbsent && controllers > brokers &&
-      !lists_all(brokers == Rank::kVariable ? controllers_in_variable : controllers_in_file,
-                 raw_.controllers.empty() ? controllers_in_variable : raw_.controllers);
+  // So may brokers from a lower source.
+  if (brokers != Rank::kAbsent && controllers > brokers) {
+    common.connection.controllers_name_the_cluster = true;
+    common.connection.brokers_need_no_controller =
+        lists_all(brokers == Rank::kVariable ? environment("BARNABAS_CONTROLLERS").value_or("")
+                                             : controllers_in_file,
+                  raw_.controllers);
+  }
+  Rank registry = Rank::kAbsent;
+  if (has_registry_url(all)) registry = chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
+  if (has_registry_url(common.properties)) registry = Rank::kFlag;
+  // BARNABAS_REGISTRY comes before any property, unless it stands beside another cluster's brokers.
+  if (!environment("BARNABAS_BROKERS") ||
+      std::min(registry, std::max(controllers, brokers)) <= Rank::kVariable) {
+    common.registry_variable = environment("BARNABAS_REGISTRY").value_or("");
+    if (!common.registry_variable.empty()) registry = Rank::kVariable;
+  }
+  if (common.connection.controllers_name_the_cluster && controllers > registry) {
+    common.brokers_of_registry = client::normalize_addresses(raw_.bootstrap);
+  }
   all.insert(all.end(), common.properties.begin(), common.properties.end());
   for (const auto& [key, value] : all) {
     if (key == "client.id") common.connection.client_id = value;
@@ -312,7 +332,6 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
     return usage_problem("no controller is named", "--controllers or BARNABAS_CONTROLLERS is empty",
                          "--controllers 127.0.0.1:9640");
   }
-  if (raw_.bootstrap.empty()) raw_.bootstrap = environment("BARNABAS_BROKERS").value_or("");
   line_.common.connection.bootstrap = client::normalize_addresses(raw_.bootstrap);
   return std::nullopt;
 }

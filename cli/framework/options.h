@@ -37,7 +37,9 @@ struct CommonOptions {
   std::string origin;  // of the client properties: "profile NAME", "settings FILE" or empty
   std::string profile_of_cluster;  // empty unless the addresses come from a profile
   std::vector<std::pair<std::string, std::string>> properties;  // -X
-  bool types_registry = false;                                  // -X has schema.registry.url
+  std::string registry_variable;                                // BARNABAS_REGISTRY, if it applies
+  // The brokers, if they and the registry's URL come from a weaker source than the controllers.
+  std::string brokers_of_registry;
   // For `profile add`: --command-config, then the addresses that were typed, then -X.
   std::vector<std::pair<std::string, std::string>> given_properties;
 };

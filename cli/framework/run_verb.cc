@@ -65,8 +65,10 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
   if (connection.controllers_name_the_cluster) {
     // These commands have taken the brokers' addresses already. The others can ask the controllers.
     const bool has_brokers = line.command->takes_properties;
-    const Milliseconds limit = has_brokers ? common.timeout : kGlance;
-    if (const auto problem = client::identify_cluster(*connection.cluster, client, limit)) {
+    const bool is_needed = !connection.brokers_need_no_controller;
+    const Milliseconds limit = has_brokers && is_needed ? common.timeout : kGlance;
+    const auto problem = client::identify_cluster(*connection.cluster, client, limit);
+    if (problem.has_value() && is_needed) {
       if (has_brokers) return output.fail(*problem);
       connection.bootstrap.clear();
     }

@@ -34,6 +34,8 @@ struct ConnectionSettings {
   // `bootstrap` comes from a weaker source than `controllers`, and may be another cluster's. Use it
   // only after identify_cluster().
   bool controllers_name_the_cluster = false;
+  // That source lists these controllers too, so `bootstrap` also applies while none responds.
+  bool brokers_need_no_controller = false;
   // Copies of these settings share it.
   std::shared_ptr<ClusterPin> cluster = std::make_shared<ClusterPin>();
 

@@ -119,16 +119,11 @@ Result<RegistryClient> connect_registry(const RegistrySettings& settings,
                                         RegistryTiming timing) {
   // A registry does not name its cluster. If the brokers of a profile or the environment belong to
   // another cluster than the typed controllers, its registry probably does too.
-  if (cluster.controllers_name_the_cluster && !settings.urls.empty() && !settings.urls_are_typed) {
-    const std::string tried = "find the registry of these controllers";
-    const std::string next = "--registry URL needs no cluster";
-    if (cluster.bootstrap.empty()) {
-      return Problem{ExitCode::kUnreachable, tried, "no controller responds",
-                     "the registry of a profile or the environment may be another cluster's", next};
-    }
-    static_cast<void>(pool.refresh({}, tried));  // a broker that is down proves nothing
-    if (auto problem = other_cluster_problem(cluster.cluster->last_refusal(), tried)) {
-      problem->next = next;
+  if (settings.may_be_another_clusters) {
+    auto problem = pool.refresh({}, "check the registry of a profile or the environment");
+    if (problem.has_value() &&
+        (!cluster.brokers_need_no_controller || problem->exit == ExitCode::kPrecondition)) {
+      problem->next = "--registry URL needs no check";
       return *std::move(problem);
     }
   }

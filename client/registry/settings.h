@@ -19,7 +19,8 @@ struct RegistrySettings {
   std::optional<TlsSettings> tls = {};  // schema.registry.ssl.*
   // The cluster's own registry gets the cluster's login even if there are credentials above.
   bool prefers_cluster_login = false;
-  bool urls_are_typed = false;  // they do not come from a file or the environment
+  // `urls` and the brokers both come from a weaker source than the controllers.
+  bool may_be_another_clusters = false;
 };
 
 // `urls` is a comma-separated list that replaces schema.registry.url, or empty. Of two equal keys,

@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "cli/framework/command_line.h"
 #include "client/find_brokers.h"
 #include "client/registry/connect.h"
 
@@ -18,11 +17,11 @@ const std::string& registry_option(Command& command) {
 
 Result<client::RegistrySettings> registry_settings(const std::string& flag,
                                                    const CommonOptions& common) {
-  const std::string variable = environment_variable("BARNABAS_REGISTRY").value_or("");
-  auto settings =
-      client::read_registry_settings(flag.empty() ? variable : flag, common.given_properties);
+  auto settings = client::read_registry_settings(flag.empty() ? common.registry_variable : flag,
+                                                 common.given_properties);
   if (settings.ok()) {
-    settings.value().urls_are_typed = !flag.empty() || (variable.empty() && common.types_registry);
+    settings.value().may_be_another_clusters =
+        flag.empty() && !settings.value().urls.empty() && !common.brokers_of_registry.empty();
   }
   return settings;
 }
@@ -31,10 +30,17 @@ Result<RegistryClient> open_registry(const Context& context, const std::string& 
   const CommonOptions& common = context.common;
   const auto settings = registry_settings(flag, common);
   if (!settings.ok()) return settings.problem();
-  client::BrokerPool brokers(common.connection, {.timeout = common.timeout},
+  client::ConnectionSettings cluster = common.connection;
+  if (settings.value().may_be_another_clusters && cluster.bootstrap.empty()) {
+    // The controllers did not respond at once, and the check needs those brokers, not theirs.
+    if (auto problem = identify_cluster(*cluster.cluster, context.client, common.timeout)) {
+      return *std::move(problem);
+    }
+    cluster.bootstrap = common.brokers_of_registry;
+  }
+  client::BrokerPool brokers(cluster, {.timeout = common.timeout},
                              [&] { return find_brokers(context.client); });
-  return client::connect_registry(settings.value(), common.connection, brokers,
-                                  {.timeout = common.timeout});
+  return client::connect_registry(settings.value(), cluster, brokers, {.timeout = common.timeout});
 }
 
 void run_with_registry(Command& command, std::function<int(const Context&, RegistryClient&)> run) {

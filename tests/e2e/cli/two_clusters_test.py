@@ -87,12 +87,13 @@ class TwoClusters(CliTest):
         self.assertNotIn("billing", page)
 
     def test_the_console_stays_with_its_typed_controllers(self):
-        def trim(controllers):
+        def trim(controllers, listed=""):
             return self.ask_console(["--controllers", controllers], "command",
                                     {"command": "topic trim", "topic": "orders", "--before": "end"},
-                                    {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": ""})
+                                    {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": listed})
 
         self.assertIn("another cluster", trim(self.second.controllers))
+        self.assertIn("another cluster", trim(self.second.controllers, listed=self.second.controllers))
         self.assertIn(self.second.controllers, self.ask_console(
             ["--controllers", self.second.controllers], "session", {}, {"BARNABAS_BROKERS": self.cluster.bootstrap}))
         self.assertIn("--bootstrap", trim(f"127.0.0.1:{harness.free_ports(1)}"))
@@ -105,8 +106,10 @@ class TwoClusters(CliTest):
 
     def test_typed_controllers_rule_out_the_brokers_of_the_environment(self):
         for words in "topic trim orders --before end --yes", "group delete billing --yes", "produce orders":
-            self.run_cli(*words.split(), "--controllers", self.second.controllers, stdin="stray\n",
-                         environment={"BARNABAS_BROKERS": self.cluster.bootstrap}, exit_code=PRECONDITION)
+            for listed in "", self.second.controllers:
+                self.run_cli(*words.split(), "--controllers", self.second.controllers, stdin="stray\n",
+                             environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": listed},
+                             exit_code=PRECONDITION)
         nobody = "--controllers", f"127.0.0.1:{harness.free_ports(1)}"
         for words in ("topic trim orders --before end --yes", "group seek billing --topic orders --to start --execute",
                       "client list", "config set --node 1 --logger root=DEBUG", "schema delete orders-value --yes",
@@ -131,8 +134,27 @@ class TwoClusters(CliTest):
                      stdin='"int"', environment=environment, exit_code=PRECONDITION)
         self.assertIn("another cluster",
                       self.ask_console(["--controllers", self.second.controllers], "subjects", {}, environment))
+        for variables, code in (({"BARNABAS_CONTROLLERS": self.second.controllers}, PRECONDITION),
+                                ({"BARNABAS_BROKERS": nobody}, UNREACHABLE)):
+            self.run_cli("schema", "delete", "orders-value", "--yes", "--controllers", self.second.controllers,
+                         environment={**environment, **variables}, exit_code=code)
+            self.assertIn("--registry", self.said)
+        home = {**environment, "XDG_CONFIG_HOME": self.second.directory}
+        own = "--controllers", self.second.controllers, "-X", f"schema.registry.url=http://{nobody}"
+        self.run_cli("profile", "add", "second", *own, environment=home)
+        for words in own, ("--profile", "second"):
+            self.run_cli("schema", "delete", "orders-value", "--yes", "--timeout", "1s", *words, environment=home,
+                         exit_code=UNREACHABLE)
+            self.assertIn(nobody, self.said)
         registry.setblocking(False)
         self.assertRaises(BlockingIOError, registry.accept)
+
+    def test_the_check_of_a_registry_waits_for_a_slow_controller(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        controllers = f"127.0.0.1:{silent.getsockname()[1]},{self.second.controllers}"
+        registry = f"http://127.0.0.1:{harness.free_ports(1)}"
+        self.run_cli("schema", "list", "--controllers", controllers, "--timeout", "30s", exit_code=PRECONDITION,
+                     environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": registry})
 
     def test_a_silent_controller_is_unreachable(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
