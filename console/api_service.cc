@@ -168,11 +168,9 @@ std::optional<Problem> ApiService::identify_cluster(client::ConnectionSettings l
   login.controllers = options_.addresses.controllers;
   login.controllers_are_guessed = false;
   client::AdminClient controllers = client::connect_controllers(login, options_.timeout);
-  if (!login.brokers_need_no_controller) {
-    return client::identify_cluster(*login.cluster, controllers, options_.timeout);
-  }
-  static_cast<void>(client::identify_cluster(*login.cluster, controllers, options_.timeout / 4));
-  return std::nullopt;
+  auto problem = client::identify_cluster(*login.cluster, controllers, options_.timeout);
+  if (login.brokers_need_no_controller) return std::nullopt;
+  return problem;
 }
 
 std::optional<Problem> ApiService::find_outage(const Session& session,

@@ -267,9 +267,10 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   Rank registry = Rank::kAbsent;
   if (has_registry_url(all)) registry = chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
   if (has_registry_url(common.properties)) registry = Rank::kFlag;
-  // BARNABAS_REGISTRY comes before any property, unless it stands beside another cluster's brokers.
-  if (!environment("BARNABAS_BROKERS") ||
-      std::min(registry, std::max(controllers, brokers)) <= Rank::kVariable) {
+  // BARNABAS_REGISTRY comes before the property, unless the environment describes one cluster and
+  // the property belongs to addresses that outrank it.
+  const Rank cluster = brokers > Rank::kVariable ? brokers : controllers;
+  if (!environment("BARNABAS_BROKERS") || cluster <= Rank::kVariable || registry < cluster) {
     common.registry_variable = environment("BARNABAS_REGISTRY").value_or("");
     if (!common.registry_variable.empty()) registry = Rank::kVariable;
   }

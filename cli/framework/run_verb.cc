@@ -66,7 +66,7 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
     // These commands have taken the brokers' addresses already. The others can ask the controllers.
     const bool has_brokers = line.command->takes_properties;
     const bool is_needed = !connection.brokers_need_no_controller;
-    const Milliseconds limit = has_brokers && is_needed ? common.timeout : kGlance;
+    const Milliseconds limit = has_brokers || !is_needed ? common.timeout : kGlance;
     const auto problem = client::identify_cluster(*connection.cluster, client, limit);
     if (problem.has_value() && is_needed) {
       if (has_brokers) return output.fail(*problem);

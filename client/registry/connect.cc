@@ -120,10 +120,8 @@ Result<RegistryClient> connect_registry(const RegistrySettings& settings,
   // A registry does not name its cluster. If the brokers of a profile or the environment belong to
   // another cluster than the typed controllers, its registry probably does too.
   if (settings.may_be_another_clusters) {
-    auto problem = pool.refresh({}, "check the registry of a profile or the environment");
-    if (problem.has_value() &&
-        (!cluster.brokers_need_no_controller || problem->exit == ExitCode::kPrecondition)) {
-      problem->next = "--registry URL needs no check";
+    if (auto problem = pool.refresh({}, "check the registry of a profile or the environment")) {
+      problem->next = kNameBrokersAndRegistry;
       return *std::move(problem);
     }
   }

@@ -34,6 +34,7 @@ Result<RegistryClient> open_registry(const Context& context, const std::string& 
   if (settings.value().may_be_another_clusters && cluster.bootstrap.empty()) {
     // The controllers did not respond at once, and the check needs those brokers, not theirs.
     if (auto problem = identify_cluster(*cluster.cluster, context.client, common.timeout)) {
+      if (problem->exit == ExitCode::kUnreachable) problem->next = client::kNameBrokersAndRegistry;
       return *std::move(problem);
     }
     cluster.bootstrap = common.brokers_of_registry;

@@ -135,7 +135,9 @@ class TwoClusters(CliTest):
         self.assertIn("another cluster",
                       self.ask_console(["--controllers", self.second.controllers], "subjects", {}, environment))
         for variables, code in (({"BARNABAS_CONTROLLERS": self.second.controllers}, PRECONDITION),
-                                ({"BARNABAS_BROKERS": nobody}, UNREACHABLE)):
+                                ({"BARNABAS_BROKERS": nobody}, UNREACHABLE),
+                                ({"BARNABAS_BROKERS": nobody, "BARNABAS_CONTROLLERS": self.second.controllers},
+                                 UNREACHABLE)):
             self.run_cli("schema", "delete", "orders-value", "--yes", "--controllers", self.second.controllers,
                          environment={**environment, **variables}, exit_code=code)
             self.assertIn("--registry", self.said)
@@ -149,12 +151,26 @@ class TwoClusters(CliTest):
         registry.setblocking(False)
         self.assertRaises(BlockingIOError, registry.accept)
 
-    def test_the_check_of_a_registry_waits_for_a_slow_controller(self):
+    def test_the_check_waits_for_a_slow_controller(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         controllers = f"127.0.0.1:{silent.getsockname()[1]},{self.second.controllers}"
         registry = f"http://127.0.0.1:{harness.free_ports(1)}"
         self.run_cli("schema", "list", "--controllers", controllers, "--timeout", "30s", exit_code=PRECONDITION,
                      environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": registry})
+        self.run_cli("topic", "trim", "orders", "--before", "end", "--yes", "--controllers", controllers,
+                     "--timeout", "30s", exit_code=PRECONDITION,
+                     environment={"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_CONTROLLERS": controllers})
+        self.assert_first_is_untouched()
+
+    def test_the_variable_comes_before_a_registry_that_a_file_gives_without_a_cluster(self):
+        port = harness.free_ports(2)
+        path = os.path.join(self.second.directory, "registry.properties")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(f"schema.registry.url=http://127.0.0.1:{port + 1}\n")
+        self.run_cli("schema", "list", "--command-config", path, "-b", self.cluster.bootstrap, "--timeout", "1s",
+                     exit_code=UNREACHABLE, environment={"BARNABAS_BROKERS": self.cluster.bootstrap,
+                                                         "BARNABAS_REGISTRY": f"http://127.0.0.1:{port}"})
+        self.assertIn(f"127.0.0.1:{port}", self.said)
 
     def test_a_silent_controller_is_unreachable(self):
         silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
