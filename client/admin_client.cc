@@ -89,7 +89,8 @@ Problem AdminClient::timed_out(const std::string& tried, const std::string& last
 }
 
 Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const std::string& tried,
-                                             Milliseconds limit) {
+                                             Milliseconds limit,
+                                             const std::function<bool()>& is_enough) {
   if (limit == Milliseconds::zero()) limit = timeout_;
   Relay* const brokers = relay();
   request.set_client(client_);
@@ -110,7 +111,7 @@ Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const 
   };
   for (;;) {
     const Milliseconds left = deadline - patience_.now();
-    if (left <= Milliseconds::zero()) {
+    if (left <= Milliseconds::zero() || (is_enough && is_enough())) {
       return all_refuse() ? unreachable(tried) : timed_out(tried, last, reached, limit);
     }
     const bool hinted = !hint.empty();

@@ -75,9 +75,10 @@ class AdminClient {
               Milliseconds timeout);
 
   // Asks the active controller. `tried` completes "could not ..." in the problem. `limit`: another
-  // one than the timeout.
+  // one than the timeout. Once `is_enough`, it fails instead of looking further.
   Result<proto::AdminAnswer> call(proto::AdminRequest request, const std::string& tried,
-                                  Milliseconds limit = Milliseconds::zero());
+                                  Milliseconds limit = Milliseconds::zero(),
+                                  const std::function<bool()>& is_enough = nullptr);
   // Calls `endpoint` or, if it is empty, the first controller that responds. Tries each once.
   Result<proto::AdminAnswer> call_any(proto::AdminRequest request, const std::string& tried,
                                       const std::string& endpoint = "");

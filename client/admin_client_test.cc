@@ -176,6 +176,13 @@ TEST_F(AdminClientTest, WaitsOutAnElection) {
   EXPECT_LT(now, Milliseconds(200));
 }
 
+TEST_F(AdminClientTest, StopsLookingForTheActiveControllerOnceTheCallerHasEnough) {
+  replies = {{"b:2", {not_controller("")}}};
+  const auto has_heard = [&] { return asked.size() == 2; };
+  EXPECT_FALSE(client.call(proto::AdminRequest(), "try it", Milliseconds(5000), has_heard).ok());
+  EXPECT_EQ(asked.size(), 2U);
+}
+
 TEST_F(AdminClientTest, TwoThatPointAtEachOtherDoNotKeepTheThirdFromBeingAsked) {
   replies = {
       {"a:1", {not_controller("b:2")}}, {"b:2", {not_controller("a:1")}}, {"c:3", {answer()}}};

@@ -17,11 +17,12 @@ std::string address_of(const proto::BrokerView& broker) {
 }
 
 std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& client,
-                                        Milliseconds limit) {
+                                        Milliseconds limit, bool checks_registry) {
   if (!pin.id().empty()) return std::nullopt;
   proto::AdminRequest request;
   request.mutable_describe_configs();  // needs no ACL, and any response names the cluster
-  const auto answer = client.call(std::move(request), "identify the cluster", limit);
+  const auto answer = client.call(std::move(request), "identify the cluster", limit,
+                                  [&] { return !pin.id().empty(); });
   if (answer.ok() && pin.id().empty()) {
     // A controller of an earlier release names it only here, to a user with Describe on the
     // cluster.
@@ -36,7 +37,8 @@ std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& clie
     problem.cause = "no controller responds; nothing was sent to a broker";
   }
   if (problem.exit == ExitCode::kUnreachable) {
-    problem.next = "--bootstrap BROKER:PORT needs no controller";
+    problem.next =
+        checks_registry ? kNameBrokersAndRegistry : "--bootstrap BROKER:PORT needs no controller";
   }
   return problem;
 }

@@ -168,7 +168,8 @@ std::optional<Problem> ApiService::identify_cluster(client::ConnectionSettings l
   login.controllers = options_.addresses.controllers;
   login.controllers_are_guessed = false;
   client::AdminClient controllers = client::connect_controllers(login, options_.timeout);
-  auto problem = client::identify_cluster(*login.cluster, controllers, options_.timeout);
+  auto problem = client::identify_cluster(*login.cluster, controllers, options_.timeout,
+                                          options_.registry.may_be_another_clusters);
   if (login.brokers_need_no_controller) return std::nullopt;
   return problem;
 }

@@ -274,7 +274,8 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
     common.registry_variable = environment("BARNABAS_REGISTRY").value_or("");
     if (!common.registry_variable.empty()) registry = Rank::kVariable;
   }
-  if (common.connection.controllers_name_the_cluster && controllers > registry) {
+  if (common.connection.controllers_name_the_cluster && registry != Rank::kAbsent &&
+      controllers > registry) {
     common.brokers_of_registry = client::normalize_addresses(raw_.bootstrap);
   }
   all.insert(all.end(), common.properties.begin(), common.properties.end());

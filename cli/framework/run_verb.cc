@@ -66,8 +66,10 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
     // These commands have taken the brokers' addresses already. The others can ask the controllers.
     const bool has_brokers = line.command->takes_properties;
     const bool is_needed = !connection.brokers_need_no_controller;
-    const Milliseconds limit = has_brokers || !is_needed ? common.timeout : kGlance;
-    const auto problem = client::identify_cluster(*connection.cluster, client, limit);
+    Milliseconds limit = has_brokers ? common.timeout : kGlance;
+    if (!is_needed) limit = std::min(common.timeout, kFailover);
+    const auto problem = client::identify_cluster(*connection.cluster, client, limit,
+                                                  !common.brokers_of_registry.empty());
     if (problem.has_value() && is_needed) {
       if (has_brokers) return output.fail(*problem);
       connection.bootstrap.clear();

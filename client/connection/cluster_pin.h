@@ -30,6 +30,10 @@ class ClusterPin {
   absl::Status last_refusal_ GUARDED_BY(mutex_);
 };
 
+// The advice if a registry's cluster cannot be checked. A secured registry needs its brokers too.
+inline constexpr char kNameBrokersAndRegistry[] =
+    "name both: --bootstrap BROKER:PORT --registry URL";
+
 // Nothing unless `status` is a failure of ClusterPin::admit().
 std::optional<Problem> other_cluster_problem(const absl::Status& status, const std::string& tried);
 

@@ -29,10 +29,6 @@ Result<RegistryRoute> route_to_registry(const RegistrySettings& settings,
                                         const ConnectionSettings& cluster,
                                         const DiscoverRegistries& discover);
 
-// The advice if a registry's cluster cannot be checked. A secured registry needs its brokers too.
-inline constexpr char kNameBrokersAndRegistry[] =
-    "name both: --bootstrap BROKER:PORT --registry URL";
-
 // Uses `pool` only during the call, and only if the route depends on the brokers.
 Result<RegistryClient> connect_registry(const RegistrySettings& settings,
                                         const ConnectionSettings& cluster, BrokerPool& pool,

@@ -20,8 +20,7 @@ Result<client::RegistrySettings> registry_settings(const std::string& flag,
   auto settings = client::read_registry_settings(flag.empty() ? common.registry_variable : flag,
                                                  common.given_properties);
   if (settings.ok()) {
-    settings.value().may_be_another_clusters =
-        flag.empty() && !settings.value().urls.empty() && !common.brokers_of_registry.empty();
+    settings.value().may_be_another_clusters = flag.empty() && !common.brokers_of_registry.empty();
   }
   return settings;
 }
@@ -33,8 +32,8 @@ Result<RegistryClient> open_registry(const Context& context, const std::string& 
   client::ConnectionSettings cluster = common.connection;
   if (settings.value().may_be_another_clusters && cluster.bootstrap.empty()) {
     // The controllers did not respond at once, and the check needs those brokers, not theirs.
-    if (auto problem = identify_cluster(*cluster.cluster, context.client, common.timeout)) {
-      if (problem->exit == ExitCode::kUnreachable) problem->next = client::kNameBrokersAndRegistry;
+    if (auto problem = identify_cluster(*cluster.cluster, context.client, common.timeout,
+                                        /*checks_registry=*/true)) {
       return *std::move(problem);
     }
     cluster.bootstrap = common.brokers_of_registry;
