@@ -21,6 +21,8 @@ def damages(data):
 
 
 def assert_whole(case, cluster):
+    # A second after a start, coordinators return to their preferred brokers. librdkafka's committed() fails on that.
+    cluster.wait_settled("__consumer_offsets")
     for topic in ("events", "orders", "table", "moved"):
         cluster.wait_in_sync(topic)
     case.assertEqual(released.consume(cluster, "events"), released.EVENTS[released.TRIMMED:])
