@@ -5,11 +5,21 @@ descriptor of the process, opened before its start time is compared, so that no 
 ended that is not the one meant.
 """
 
+import ctypes
 import os
-import signal
 import time
 
 TICKS = os.sysconf("SC_CLK_TCK")
+# Portable builds of Python lack these two system calls. Their numbers are the same on x86-64 and arm64.
+PIDFD_SEND_SIGNAL, PIDFD_OPEN = 424, 434
+_LIBC = ctypes.CDLL(None, use_errno=True)
+
+
+def _syscall(*arguments: int) -> int:
+    result = _LIBC.syscall(*map(ctypes.c_long, arguments))
+    if result < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return result
 
 
 def _stat(pid):
@@ -68,13 +78,13 @@ def memory_kib(pid):
 def send(pid, start, number):
     """Signals the process; False if it is not there any more."""
     try:
-        descriptor = os.pidfd_open(pid)
+        descriptor = _syscall(PIDFD_OPEN, pid, 0)
     except OSError:
         return False
     try:
         if state(pid, start) == "dead":
             return False
-        signal.pidfd_send_signal(descriptor, number)
+        _syscall(PIDFD_SEND_SIGNAL, descriptor, number, 0, 0)
         return True
     except ProcessLookupError:
         return False
