@@ -1,9 +1,9 @@
 # Barnabas's .deb on Debian 12. From the root of the checkout:
 #   deploy/package.sh --out dist
 #   docker build -f deploy/compose/Dockerfile -t barnabas dist
-# With bazel-bin in place of dist, the image gets the three bare binaries instead.
+# With bazel-bin in place of dist, the image gets the three bare binaries and their compiler's libstdc++ instead.
 FROM debian:12-slim
-COPY barnabas_*.deb */barnabas */barnabas-broker */barnabas-controller /tmp/context/
+COPY barnabas_*.deb */barnabas */barnabas-broker */barnabas-controller */libstdc++.so.6 /tmp/context/
 RUN set -e; cd /tmp/context; apt-get update; \
     if [ ! -f barnabas ]; then \
       apt-get install -y --no-install-recommends ./barnabas_*.deb ca-certificates libcurl4; \
@@ -13,6 +13,7 @@ RUN set -e; cd /tmp/context; apt-get update; \
         libprometheus-cpp-core1.0 librdkafka++1 librdkafka1 libsnappy1v5 libssl3 libyaml-cpp0.7 libzstd1 zlib1g; \
       useradd --system --home-dir /var/lib/barnabas --create-home barnabas; \
       install -m 755 barnabas barnabas-broker barnabas-controller /usr/bin; \
+      if [ -f libstdc++.so.6 ]; then install -m 644 libstdc++.so.6 /usr/local/lib; ldconfig; fi; \
     fi; \
     rm -rf /tmp/context /var/lib/apt/lists/*
 # Health checks call Kafka's tools by the paths of the Apache, Bitnami and Confluent images.

@@ -72,8 +72,8 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     (tree / "usr/share/doc/barnabas/changelog.gz").write_bytes(changelog(contents))
     install(SCRIPTS / "lintian-overrides", tree / "usr/share/lintian/overrides/barnabas")
     # Not in /usr/share/doc, which container images leave out.
-    libraries.write_licences(libraries.embedded(), tree / "usr/share/barnabas/licenses")
-    needed = library_packages([contents.tree / "bin" / name for name in BINARIES], work)
+    libraries.write_licences(contents, libraries.embedded(), tree / "usr/share/barnabas/licenses")
+    needed = library_packages([tree / "usr/bin" / name for name in BINARIES], work)
     fields = {"Section": "net", "Depends": f"{needed}, passwd", "Recommends": "ca-certificates, libcurl4",
               "Suggests": "python3, libgssapi-krb5-2, libsasl2-modules-gssapi-mit", "Description": DESCRIPTION}
     return assemble(contents, tree, fields, FAST_COMPRESSION if fast else ["-Zxz"])

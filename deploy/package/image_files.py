@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 import libraries
+import runtime
 from contents import Contents, install, install_matches, link, write
 from programs import BINARIES, ROOT, PackageError, run
 
@@ -52,11 +53,13 @@ def add_tools(tree: Path) -> list[Path]:
     return programs
 
 
-def add_libraries(tree: Path, programs: list[Path]) -> set[str]:
+def add_libraries(contents: Contents, tree: Path, programs: list[Path]) -> set[str]:
     """Returns their Debian packages."""
-    files = libraries.all_dependencies(programs)
+    files = libraries.all_dependencies(contents, programs)
     for file in files.values():
         install(file, tree / below_usr(file))
+    for file in runtime.staged(contents):
+        install(file, tree / "usr" / runtime.DIRECTORY / file.name)
     for loader in re.findall(r"^\s(/\S+)", run("ldd", programs[0]), re.MULTILINE):
         install(Path(loader), tree / below_usr(loader))
         (tree / below_usr(loader)).chmod(0o755)
@@ -71,9 +74,9 @@ def write_package_list(packages: set[str], tree: Path) -> None:
 
 
 def stage_system(contents: Contents, tree: Path) -> None:
-    """All that changes only with Debian's packages."""
+    """All that changes only with Debian's packages and the compiler."""
     programs = [*add_tools(tree), *(contents.tree / "bin" / name for name in BINARIES)]
-    packages = {*TOOL_PACKAGES, "ca-certificates", *add_libraries(tree, programs)}
+    packages = {*TOOL_PACKAGES, "ca-certificates", *add_libraries(contents, tree, programs)}
     authorities = "".join(path.read_text(encoding="ascii") for path in sorted(PUBLIC_CAS.glob("*.crt")))
     if not authorities:
         raise PackageError(f"{PUBLIC_CAS} has no certificates; run deploy/install_deps.sh --image")
@@ -86,7 +89,7 @@ def stage_system(contents: Contents, tree: Path) -> None:
         link((tree / name).parent, [Path(name).name], target)
     install_matches(ROOT / "deploy/image", ["**/*"], tree)
     write_package_list(packages, tree)
-    libraries.write_licences({*libraries.embedded(), *packages}, tree / LICENCES)
+    libraries.write_licences(contents, {*libraries.embedded(), *packages}, tree / LICENCES)
 
 
 def stage_barnabas(contents: Contents, tree: Path) -> None:

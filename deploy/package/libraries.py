@@ -4,7 +4,8 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from contents import install, write
+import runtime
+from contents import Contents, install, write
 from programs import PackageError, execute, run
 
 # Compiled into the binaries: the archives and files of debian.BUILD, and header-only libraries.
@@ -43,23 +44,24 @@ def dependencies(file: Path) -> dict[str, Path]:
     return {name: Path(path) for name, path in re.findall(r"(\S+) => (/\S+)", listing)}
 
 
-def all_dependencies(binaries: Iterable[Path]) -> dict[str, Path]:
-    """The shared libraries of `binaries`, with those that are loaded on demand."""
+def all_dependencies(contents: Contents, binaries: Iterable[Path]) -> dict[str, Path]:
+    """The shared libraries of `binaries`, with those that are loaded on demand, and without those in `contents`."""
     files: dict[str, Path] = {}
     for binary in binaries:
         files |= dependencies(binary)
     system = Path("/usr/lib", run("dpkg-architecture", "--query", "DEB_HOST_MULTIARCH").strip())
     for name in LOADED_ON_DEMAND:
         files |= {name: system / name, **dependencies(system / name)}
-    return files
+    carried = {file.name for file in runtime.staged(contents)}
+    return {name: file for name, file in files.items() if name not in carried}
 
 
-def bundle(binaries: Iterable[Path], directory: Path) -> set[str]:
+def bundle(contents: Contents, binaries: Iterable[Path], directory: Path) -> set[str]:
     """Copies the shared libraries of `binaries` into `directory`. Returns their Debian packages.
 
     glibc stays out: it must match the machine's loader and name service modules.
     """
-    files = all_dependencies(binaries)
+    files = all_dependencies(contents, binaries)
     packages = owners(files.values())
     bundled = {name: file for name, file in files.items() if packages[file].partition(":")[0] != "libc6"}
     for name, file in bundled.items():
@@ -67,7 +69,7 @@ def bundle(binaries: Iterable[Path], directory: Path) -> set[str]:
     return {packages[file] for file in bundled.values()}
 
 
-def write_licences(packages: Iterable[str], directory: Path) -> None:
+def write_licences(contents: Contents, packages: Iterable[str], directory: Path) -> None:
     """Writes the copyright file of each package, the licences that those refer to, and an index."""
     listing = run("dpkg-query", "--show", "--showformat", "${Package} ${source:Package}=${source:Version}\n", *packages)
     sources = dict(sorted(line.split() for line in listing.splitlines()))
@@ -77,6 +79,7 @@ def write_licences(packages: Iterable[str], directory: Path) -> None:
         for name in re.findall(r"common-licenses/([\w.+-]*\w)", notice.read_text(errors="replace")):
             if (COMMON_LICENCES / name).is_file():
                 install(COMMON_LICENCES / name, directory / "common-licenses" / name)
+    runtime.write_licence(contents, directory)
     write(directory / "README",
           "Barnabas contains unmodified code from these Debian packages. PACKAGE.copyright has the licence of each.\n"
           "On Debian, `apt-get source SOURCE=VERSION` downloads its source code.\n\n"

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import debs
 import image
+import libraries
+import runtime
 import tarball
 from contents import stage
 from programs import BINARIES, ROOT, PackageError
@@ -65,6 +67,7 @@ def main() -> int:
             work.chmod(0o700)  # clears an inherited setgid bit, which dpkg-deb rejects
             os.umask(0o022)
             contents = stage(binaries, work / "common")
+            runtime.stage(contents, libraries.dependencies(binaries["barnabas"]))
             for kind in dict.fromkeys(arguments.only):
                 built = BUILDERS[kind](contents, work / kind, arguments.fast)
                 package = built.replace(out / built.name)

@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 import libraries
+import runtime
 from contents import Contents, install, install_matches, link
 from programs import BINARIES, ROOT, run
 
@@ -18,10 +19,10 @@ def build(contents: Contents, work: Path, fast: bool) -> Path:
     install(ROOT / "LICENSE", top / "LICENSE")
 
     binary = top / "bin" / "barnabas"
-    bundled = libraries.bundle([binary], top / "lib")
-    libraries.write_licences([*libraries.embedded(), *bundled], top / "licenses")
+    bundled = libraries.bundle(contents, [binary], top / "lib")
+    libraries.write_licences(contents, [*libraries.embedded(), *bundled], top / "licenses")
     # Unlike a RUNPATH, an RPATH also applies to the libraries' own dependencies, so those stay unmodified.
-    run("patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", binary)
+    run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../lib:$ORIGIN/../{runtime.DIRECTORY}", binary)
     # `barnabas` contains both daemons, and gzip cannot share code between files.
     for daemon in BINARIES.keys() - {binary.name}:
         binary.with_name(daemon).unlink()

@@ -61,6 +61,7 @@ class Dockerfile(BuildTest):
         for name in ("barnabas", "barnabas-broker", "barnabas-controller"):
             (context / harness.BINARIES[name]).mkdir()
             shutil.copy(Path(harness.binaries(), name), context / harness.BINARIES[name])
+        shutil.copy(output("gcc", "-print-file-name=libstdc++.so.6").strip(), context / "cli")
         self.assert_serves_a_record(self.build(context))
 
 
