@@ -44,12 +44,12 @@ fi
 if ! tool=$(tools java javac mvn); then
   missing java "there is no $tool"
 elif ! timeout $download_seconds mvn -q -B -f "$here/pom.xml" \
-  org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
   -DoutputDirectory="$dir/java" >"$dir/mvn.log" 2>&1; then
   missing java "mvn: $(grep -m1 ERROR "$dir/mvn.log" || echo "$no_answer")"
 else
   (cd "$dir/java" && sha256sum --quiet -c "$here/jars.sha256")
-  javac -XDignore.symbol.file -cp "$dir/java/*" -d "$dir/java" "$here/Member.java"
+  javac --source 25 -XDignore.symbol.file -cp "$dir/java/*" -d "$dir/java" "$here/Member.java"
 fi
 
 # build_go NAME COMMAND ARGUMENT...: with -n, Go downloads the modules and compiles nothing.
@@ -64,7 +64,7 @@ build_go() {
     missing "$1" "go: $(tail -n 1 "$dir/go.log" | grep . || echo "$no_answer")"
   fi
 }
-build_go grpcurl install github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3
+build_go grpcurl install github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.4
 build_go goclient build -buildvcs=false -o "$dir/goclient" .
 rm -rf "$dir/go"
 

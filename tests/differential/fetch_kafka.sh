@@ -15,7 +15,7 @@ fetch() (
   echo "fetch_kafka.sh: fetching Apache Kafka into $PWD"
   rm -f ./*.jar
   timeout 300 mvn -q -B -f "$1/pom.xml" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
     -DincludeScope=runtime -DoutputDirectory="$PWD"
   sha256sum --quiet -c "$1/jars.sha256"
 )

@@ -61,8 +61,8 @@ class GoSuite(Suite):
 class FranzGo(GoSuite):
     name = client = "franz-go"
     tests = "its own, with `group.protocol=consumer` and share groups"
-    module, version = "github.com/twmb/franz-go", "1.22.4"
-    checksum = "h1:S2jKmbOv9JLHJ3OUhECdj7p1KJp1Q31q3IT4rmnY4ow="
+    module, version = "github.com/twmb/franz-go", "1.22.6"
+    checksum = "h1:jcKpJq+Vr1yKHyng0neftDKT09DN8wQLmm+CCbVVU4w="
     layout = layouts.DEFAULT
     packages = ("./pkg/kgo",)
     uses_broker = r"newTestClient|tmpTopic|adm\(\)|scramSeeds"
@@ -75,8 +75,8 @@ class FranzGo(GoSuite):
 
 class Sarama(GoSuite):
     name, client = "sarama", "Sarama"
-    module, version = "github.com/IBM/sarama", "1.62.0"
-    checksum = "h1:1kYGkjjPiMksLxF6H2dvt5dtjRU9mKnHEZOkwT4RvTc="
+    module, version = "github.com/IBM/sarama", "1.63.0"
+    checksum = "h1:/6+VW+pFipC/3mBf+z8/+ZDJQ3Ex/OELCpDo5T+Ww98="
     layout = layouts.PROXIED
     build_options = ("-tags=functional",)
     files = "functional_*_test.go"

@@ -98,7 +98,9 @@ class Release:
 
         def compiled(source):
             output = folder / f"{source.name}.o"
-            fetch.run("gcc", "-O0", "-w", f"-I{self.source}/src", f"-I{self.source}/src-cpp",
+            # librdkafka's tests are written in older dialects than the compiler's defaults.
+            dialect = ["-std=gnu17", "-fpermissive"] if source.suffix == ".c" else ["-std=gnu++17"]
+            fetch.run("gcc", "-O0", "-w", *dialect, f"-I{self.source}/src", f"-I{self.source}/src-cpp",
                       "-c", source.name, "-o", output, directory=source.parent)  # topic names contain __FILE__
             return output
 

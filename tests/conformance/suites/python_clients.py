@@ -27,7 +27,7 @@ def pytest_job(name, file, environment, directory, *options):
 
 class KafkaPython(Suite):
     name = client = "kafka-python"
-    version = "3.0.12"
+    version = "3.0.13"
     tests = "its own"
     layout = layouts.PYTHON
     left_out = {"unit tests": "use no broker", "SSL and SASL tests": "start brokers from a Kafka installation",
@@ -41,7 +41,7 @@ class KafkaPython(Suite):
     def download(self, folder):
         fetch.pip("download", "--no-deps", "--no-binary", self.name, "--dest", folder, f"{self.name}=={self.version}")
         fetch.unpack(folder / f"{self.source.name}.tar.gz",
-                     "4ccda3616b9aa5c353d74a97f2770d6cd1b950890d77ab0e8890e09a48eeed65")
+                     "27161a9f5e0620eb6ec88324e0b3bd16e86d85d204bd29f8b5e8da351f6d11d0")
         # The distribution lacks these two files. With an external broker, the tests only construct ExternalService.
         (self.source / "test/__init__.py").touch()
         (self.source / "test/service.py").write_text(

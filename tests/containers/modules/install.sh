@@ -14,9 +14,9 @@ mkdir -p "$dir/new"
   -r "$here/requirements.txt"
 mv "$dir/new/python" "$dir"
 
-timeout 300 mvn -q -B -f "$here/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+timeout 300 mvn -q -B -f "$here/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
   -DoutputDirectory="$dir/new/java"
 (cd "$dir/new/java" && sha256sum --quiet -c "$here/jars.sha256")
-javac -cp "$dir/new/java/*" -d "$dir/new/java" "$here/StartKafka.java"
+javac --release 25 -cp "$dir/new/java/*" -d "$dir/new/java" "$here/StartKafka.java"
 mv "$dir/new/java" "$dir"
 echo "$state" >"$dir/stamp"

@@ -8,6 +8,6 @@ mkdir -p "$1"
 cd "$1"
 if sha256sum --status -c <<<"$expected" 2>/dev/null; then exit 0; fi
 rm -f ./*.jar
-timeout 300 mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy \
+timeout 300 mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy \
   -Dartifact=org.apache.kafka:kafka-storage:4.4.0:jar:test-fixtures -DoutputDirectory="$PWD"
 sha256sum --quiet -c <<<"$expected"

@@ -10,6 +10,6 @@ if sha256sum --status -c "$here/jars.sha256" 2>/dev/null; then exit 0; fi
 echo "fetch_avro.sh: fetching Apache Avro into $PWD"
 rm -f ./*.jar
 timeout 300 mvn -q -B -f "$here/pom.xml" \
-  org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+  org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
   -DincludeScope=runtime -DoutputDirectory="$PWD"
 sha256sum --quiet -c "$here/jars.sha256"
