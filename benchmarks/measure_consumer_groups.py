@@ -101,7 +101,7 @@ SUBSCRIPTION = varint(len(TOPICS) + 1) + b"".join(map(compact, TOPICS))
 @dataclasses.dataclass(eq=False)
 class Link:
     socket: socket.socket
-    waiting: collections.deque["Member"] = dataclasses.field(default_factory=collections.deque)
+    waiting: collections.deque[Member] = dataclasses.field(default_factory=collections.deque)
     received: bytes = b""
 
 

@@ -37,7 +37,7 @@ PLAN_SECONDS, PLAN_MIB = "plan: seconds", "plan: peak MiB"
 class Topic:
     """A topic whose replicas each move on to the next of three brokers."""
 
-    def __init__(self, bench: "Moves", cluster: Any, brokers: list[int], name: str, replicas: int) -> None:
+    def __init__(self, bench: Moves, cluster: Any, brokers: list[int], name: str, replicas: int) -> None:
         self.bench, self.cluster, self.brokers, self.name, self.replicas = bench, cluster, brokers, name, replicas
         self.shift = 0
         self.create()

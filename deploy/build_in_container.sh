@@ -35,7 +35,7 @@ COPYFILE_DISABLE=1 tar -cf - "${sources[@]}" |
     debian:12 sh -ec '
       mkdir barnabas && cd barnabas
       tar --no-same-owner --ignore-zeros -xf -
-      deploy/package.sh --image --only tar --out dist >&2
+      BARNABAS_DISTRIBUTION_TOOLS=1 deploy/package.sh --image --only tar --out dist >&2
       tar -C dist -cf - .' >"$work/.result"
 tar -xf "$work/.result" -C "$work"
 

@@ -15,7 +15,7 @@ for arg in "$@"; do
   case "$arg" in --stop | --help | -h | --bin | --bin=*) building=0 ;; esac
 done
 if ((building)); then
-  echo "The quickstart installs Bazel, g++, mold, Python and C++ libraries with apt if they are missing,"
+  echo "The quickstart installs Bazel, mold and C++ libraries with apt if they are missing,"
   echo "and builds Barnabas. The first run takes 13 to 20 minutes on two cores."
   "$deploy/install_deps.sh" --only=build
 elif ! command -v python3 >/dev/null; then

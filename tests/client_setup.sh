@@ -7,9 +7,11 @@ python_env=$cache/barnabas-python
 python=${BARNABAS_PYTHON:-$python_env/bin/python}
 clients=$cache/barnabas-clients
 
-# install_python_env DIRECTORY REQUIREMENTS: replaces the virtual environment, unless it has these requirements.
+# install_python_env DIRECTORY REQUIREMENTS: replaces the virtual environment, unless it has these requirements
+# and the version of python3.
 install_python_env() {
-  if cmp -s "$2" "$1/requirements.txt"; then return; fi
+  if cmp -s "$2" "$1/requirements.txt" && [[ $("$1/bin/python" --version) == "$(python3 --version)" ]]; then return; fi
+  python3 -c 'import sys; sys.version_info >= (3, 14) or sys.exit("python3 must be Python 3.14 or later")' || return
   echo "Installing Python packages into $1"
   python3 -m venv --clear "$1" &&
     "$1/bin/pip" install --quiet --disable-pip-version-check -r "$2" &&

@@ -59,7 +59,7 @@ def summarize(directory: Path, parts: list[str], commit: str) -> int:
         print(f"SKIPPED {skip}")
     widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
     for line in lines:
-        print("  ".join(map(str.ljust, line, widths)).rstrip())
+        print("  ".join(map(str.ljust, line, widths, strict=True)).rstrip())
     print(f"{passed} passed, {failed} failed")
     return int(failed > 0 or passed == 0)
 

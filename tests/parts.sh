@@ -122,7 +122,7 @@ run_containers() {
     prepare Testcontainers tests/containers/modules/install.sh "$programs/modules" "$python"
     release=$(tests/e2e/upgrades/build_release.sh 4e457c19) || counts+=("third release" 1)
   fi
-  run --test_env="PATH=$PATH:$programs/compose/bin" --test_env="BARNABAS_TESTCONTAINERS=$programs/modules" \
+  run --test_env="PATH=${test_path%%:*}:$PATH:$programs/compose/bin" --test_env="BARNABAS_TESTCONTAINERS=$programs/modules" \
     --test_env="BARNABAS_THIRD_RELEASE_BIN=$release" --cache_test_results=no --test_tag_filters=containers //tests/...
   # Outside Bazel, because it needs the whole checkout. It uses the binaries that were just built.
   PYTHONPATH=tests/harness:tests/package step "container build under podman" \
@@ -193,8 +193,8 @@ run_part() {
       need_conda "$programs" "etcd kube-apiserver kube-controller-manager kube-scheduler kubectl helm" \
         etcd kubernetes-{server,client,helm}
       need_other_clients # for promtool
-      run --test_env="PATH=$PATH:$programs/bin:/usr/sbin" --cache_test_results=no --test_tag_filters=kubernetes \
-        //tests/containers:all
+      run --test_env="PATH=${test_path%%:*}:$PATH:$programs/bin:/usr/sbin" --cache_test_results=no \
+        --test_tag_filters=kubernetes //tests/containers:all
       ;;
     arm64) run_arm64 ;;
     conformance) step conformance tests/conformance/run.sh ;;

@@ -41,7 +41,7 @@ class Local:
         """How Kafka's tools reach the brokers that clients find at `ports`."""
         return ["--bootstrap-server", ",".join(f"127.0.0.1:{port}" for port in ports)]
 
-    def admit_clients(self, system: "System") -> None:
+    def admit_clients(self, system: System) -> None:
         """Fails while the cluster is still starting, and can be repeated."""
 
     @contextlib.contextmanager
@@ -127,7 +127,7 @@ class Secured(Local):
         return [*super().admin_options([port + NODES_PORT for port in ports]),
                 "--command-config", f"{self.tls}/client-admin.properties"]
 
-    def admit_clients(self, system: "System") -> None:
+    def admit_clients(self, system: System) -> None:
         system.admin("acls", "--add", "--allow-principal", f"User:{USER}", "--operation", "All",
                      "--topic", TOPIC_PREFIX, "--group", "kload-", "--resource-pattern-type", "prefixed")
 

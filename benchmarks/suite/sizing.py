@@ -49,7 +49,7 @@ class Sizing(Bench):  # type: ignore[misc, unused-ignore]
         begun = time.monotonic()
         topics = [system.create(size)[0] for size in sizes]
         self.note(f"{label}: create, s", round(time.monotonic() - begun, 2))
-        self.note(f"{label}: then write to each, s", round(sum(map(system.touch, topics, sizes)), 2))
+        self.note(f"{label}: then write to each, s", round(sum(map(system.touch, topics, sizes, strict=True)), 2))
         time.sleep(QUIET_SECONDS)
         before = system.cpu_seconds()
         time.sleep(self.args.idle_seconds)

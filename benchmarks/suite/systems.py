@@ -50,7 +50,7 @@ class System:
     last_metered: dict[str, Any] = field(default_factory=dict)  # as the client printed it
     broker_ids: ClassVar[tuple[int, ...]] = (1, 2, 3)
 
-    def with_config(self, config: str, name: str = "") -> "System":
+    def with_config(self, config: str, name: str = "") -> System:
         """The same cluster, whose new topics get one more setting."""
         return replace(self, name=name or self.name, topic_config=f"{self.topic_config},{config}")
 
@@ -81,14 +81,14 @@ class System:
     def elect_preferred_leaders(self) -> None:
         self.admin("leader-election", "--election-type", "preferred", "--all-topic-partitions")
 
-    def start_kload(self, mode: str, topic: str, *words: object) -> "subprocess.Popen[str]":
+    def start_kload(self, mode: str, topic: str, *words: object) -> subprocess.Popen[str]:
         settings = each("--set", [*FAST, *self.setup.client_settings()])
         pids = ",".join(str(node.pid) for node in self.cluster.nodes if node.alive())
         return subprocess.Popen(self.bench.tool("kload", mode, "--bootstrap", self.cluster.bootstrap, "--topic", topic,
                                                 "--pids", pids, *settings, *words),
                                 stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
-    def result_of(self, kload: "subprocess.Popen[str]") -> dict[str, Any]:
+    def result_of(self, kload: subprocess.Popen[str]) -> dict[str, Any]:
         output, errors = kload.communicate()
         result: dict[str, Any] = json.loads(output or "{}")
         if kload.returncode != 0:

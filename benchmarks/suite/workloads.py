@@ -149,7 +149,7 @@ def exercise(system: System, seconds: int) -> Figures:
 
 
 @functools.cache
-def java_producer() -> "subprocess.Popen[str]":
+def java_producer() -> subprocess.Popen[str]:
     """Ends when this process closes its input."""
     fetch_jars()
     jars = [jar for name in ("kafka-clients", "slf4j-api") for jar in glob.glob(f"{JARS}/{name}-*.jar")]

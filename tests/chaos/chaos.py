@@ -17,7 +17,7 @@ import tempfile
 import textwrap
 import traceback
 from pathlib import Path
-from typing import NoReturn, TypeVar
+from typing import NoReturn
 
 import build
 import checks
@@ -44,7 +44,6 @@ ENDURANCE_THREADS = 4
 NOT_FOR_ENDURANCE = ["faults", "workloads", "disks", "topic_config", "mirror", "check", "json"]
 BINARIES = ["barnabas", "barnabas-broker", "barnabas-controller"]
 INTERRUPTS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
-Item = TypeVar("Item")
 
 
 class Parser(argparse.ArgumentParser):
@@ -109,7 +108,7 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
-def choose(kind: str, text: str, known: dict[str, Item]) -> list[Item]:
+def choose[Item](kind: str, text: str, known: dict[str, Item]) -> list[Item]:
     names = set(known if text == "all" else text.split(","))
     for name in sorted(names - known.keys()):
         raise CannotRun(f"there is no {kind} {name!r}; choose from all, {', '.join(known)}")

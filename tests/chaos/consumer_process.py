@@ -38,7 +38,7 @@ def wait_for_exit_or_hang(child: subprocess.Popen[bytes], stopping: threading.Ev
                 return threads
 
 
-def supervise(context: "Context", client: str, task: Callable[["Context"], None]) -> None:
+def supervise(context: Context, client: str, task: Callable[[Context], None]) -> None:
     """Runs `task` until the workload stops. It must be picklable, and resume where an earlier process ended."""
     while not context.stopping.is_set():
         with subprocess.Popen(COMMAND, stdin=subprocess.PIPE, bufsize=0) as child:

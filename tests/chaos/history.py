@@ -94,7 +94,7 @@ class Writer:
     def flush(self) -> None:
         self.file.flush()
 
-    def __enter__(self) -> "Writer":
+    def __enter__(self) -> Writer:
         return self
 
     def __exit__(self, *_: object) -> None:

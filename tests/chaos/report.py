@@ -165,7 +165,7 @@ def outage_lines(history: History) -> list[str]:
     widths = [max(map(len, column)) for column in zip(headings, *rows, strict=True)]
 
     def line(cells: Sequence[str]) -> str:
-        return "  " + "  ".join(map(str.ljust, cells[2:], widths[2:])).rstrip()
+        return "  " + "  ".join(map(str.ljust, cells[2:], widths[2:], strict=True)).rstrip()
 
     lines = [line(headings)]
     for (name, text), group in itertools.groupby(rows, key=lambda row: row[:2]):

@@ -68,7 +68,7 @@ class Container:
         ran = execute("podman", "logs", self.name)
         return ran.stdout + ran.stderr
 
-    def wait_for(self, text: str = READY) -> "Container":
+    def wait_for(self, text: str = READY) -> Container:
         def found() -> bool:
             state, log = self.inspect()["State"], self.log()
             if text not in log and state["Status"] == "exited":

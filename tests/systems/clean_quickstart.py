@@ -14,7 +14,7 @@ SCRIPT = r"""
 mkdir -p /decoy && rm -f /decoy/called
 printf '#!/bin/sh\ntouch /decoy/called\nexit 1\n' >/decoy/bazel
 chmod +x /decoy/bazel
-export PATH=/decoy:$PATH USE_BAZEL_VERSION=9.0.0 HOME=/root
+export PATH=/decoy:$PATH USE_BAZEL_VERSION=9.0.0 HOME=/root BARNABAS_DISTRIBUTION_TOOLS=1
 cd /clone
 set -x
 grep -x "VERSION_CODENAME=$RELEASE" /etc/os-release
@@ -24,7 +24,7 @@ grep '150,000 lines back: 0 lost, 0 twice, 0 altered, 0 out of order, 0 never se
 grep 'every acknowledged line is there exactly as sent' /tmp/quickstart.txt
 deploy/quickstart.sh --stop | grep stopped
 test ! -e /decoy/called
-test -z "$(command -v chromium kcat clang-tidy-19 patchelf)"
+test -z "$(command -v chromium kcat clang-tidy-22 patchelf)"
 """
 
 

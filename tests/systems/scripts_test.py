@@ -66,6 +66,22 @@ class Scripts(unittest.TestCase):
         self.assertNotRegex(output, "chromium|kcat|gtest|patchelf|clang")
         self.assertFalse((self.place / "prompted").exists())
 
+    def test_the_build_names_a_compiler_or_a_python_that_is_too_old(self):
+        def check(code, gcc, python, **variables):
+            self.mock("bin/gcc", f"echo {gcc}")
+            self.mock("bin/python3", f"echo Python {python}")
+            return self.call(code, "deploy/install_deps.sh", "--only=build", **variables)
+
+        self.mock("bin/dpkg-query", "shift 3; printf 'installed %s\\n' \"$@\"")
+        check(0, "16.1.0", "3.14.0")
+        check(0, "17.0.1", "3.15.1")
+        self.assertRegex(check(1, "12.2.0", "3.15.1"), r"GCC 16 .* found 12\.2\.0\.\n.*BARNABAS_DISTRIBUTION_TOOLS=1")
+        self.assertRegex(check(1, "16.1.0", "3.9.2"), r"Python 3\.14 .* found 3\.9\.2")
+        check(0, "12.2.0", "3.11.2", BARNABAS_DISTRIBUTION_TOOLS="1")
+        self.assertIn("GCC 12", check(1, "9.5.0", "3.11.2", BARNABAS_DISTRIBUTION_TOOLS="1"))
+        (self.place / "bin/gcc").unlink()
+        self.assertIn("found none", self.call(1, "deploy/check_tools.sh"))
+
     def test_other_systems_are_referred_to_the_container_build(self):
         self.assertIn("deploy/build_in_container.sh", self.call(1, "deploy/quickstart.sh"))
         self.mock("bin/dpkg-query", "exit 1")

@@ -16,7 +16,7 @@ _KINDS = [
 ]
 
 def _flags(context):
-    flags = ["-std=c++20", "-Wall", "-Wextra", "-Wthread-safety", "-ferror-limit=0", "-I."]
+    flags = ["-std=c++23", "-Wall", "-Wextra", "-Wthread-safety", "-ferror-limit=0", "-I."]
     for define in context.defines.to_list() + context.local_defines.to_list():
         flags.append("-D" + define)
     for path in context.quote_includes.to_list():

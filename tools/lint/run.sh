@@ -7,13 +7,13 @@ what=$1 stamp=$2 file=$3
 shift 3
 case $what in
   format)
-    if ! clang-format-19 --dry-run --Werror "$file" "$@"; then
-      echo "format: run clang-format-19 -i on the files above" >&2
+    if ! clang-format-22 --dry-run --Werror "$file" "$@"; then
+      echo "format: run clang-format-22 -i on the files above" >&2
       exit 1
     fi
     ;;
   tidy)
-    if ! out=$(clang-tidy-19 --load="$1" --quiet --config-file=.clang-tidy "$file" -- \
+    if ! out=$(clang-tidy-22 --load="$1" --quiet --config-file=.clang-tidy "$file" -- \
       -x c++ "${@:2}" 2>&1); then
       grep -v -e 'warnings generated' -e '^Suppressed' -e '^Use -header-filter' <<<"$out" >&2
       exit 1

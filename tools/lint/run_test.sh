@@ -11,7 +11,7 @@ verdict() {
   local wanted=$1 name=$2 what=$3 word=${4:-} said rc=0
   local more=()
   if [[ $what == tidy ]]; then
-    more=(tools/lint/own_declarations.so -std=c++20 -Wthread-safety -I. -include-pch tools/lint/headers.pch)
+    more=(tools/lint/own_declarations.so -std=c++23 -Wthread-safety -I. -include-pch tools/lint/headers.pch)
   fi
   rm -f "$scratch/stamp"
   said=$("$run" "$what" "$scratch/stamp" "$scratch/$name" "${more[@]}" 2>&1) || rc=$?
@@ -67,7 +67,7 @@ printf 'message One {\n  int32 one = 1;\n}\n' >"$scratch/formatted.proto"
 echo 'message One { int32  one=1; }' >"$scratch/unformatted.proto"
 
 verdict good formatted.cc format
-verdict bad unformatted.cc format "run clang-format-19 -i"
+verdict bad unformatted.cc format "run clang-format-22 -i"
 verdict good formatted.proto format
 verdict bad unformatted.proto format
 verdict good guarded.cc tidy

@@ -20,7 +20,7 @@ found=$(
     if [[ $file == *.sh || -x $file && $file != *.py ]]; then bash -n "$file" 2>&1 || true; fi
   done
   find . -path './tools/*.cc' -o -path './tools/*.h' -o -name '*.java' -o -name '*.js' |
-    xargs clang-format-19 --dry-run --Werror 2>&1 || true
+    xargs clang-format-22 --dry-run --Werror 2>&1 || true
   python3 -c '
 import sys
 for path in filter(lambda path: path.endswith(".py"), sys.argv):

@@ -69,7 +69,7 @@ void Connection::ended(Close why) {
   }
   const char* const text = why == Close::kRefused   ? "the connection is refused"
                            : why == Close::kTimeout ? "it cannot be reached"
-                           : is_open_               ? "it has closed the connection"
+                           : is_open_ ? "it has closed the connection"
                                       : "it has closed the connection; check security.protocol";
   fail(absl::StatusCode::kUnavailable, text);
 }

@@ -262,7 +262,8 @@ ConfigMap defaults_after(const Image& image, const std::map<Resource, ConfigMap>
 // Checks each dead letter topic as if it had set what it would inherit from `defaults`.
 absl::Status check_inherited_by_dead_letters(const Image& image, const ConfigMap& defaults) {
   for (const auto& [name, id] : image.topics_by_name()) {
-    const ConfigMap& own = current(image, {ResourceType::kTopic, name});
+    const Resource topic{ResourceType::kTopic, name};
+    const ConfigMap& own = current(image, topic);
     if (!own.contains(metadata::kDeadLetterEnableKey)) continue;
     const TopicSettings settings = metadata::topic_settings(own, defaults);
     ConfigMap values = own;

@@ -45,7 +45,7 @@ class Fault:
     min_disks: int = 1  # log directories of each broker
     gray: Gray | None = None  # it has a round of its own, and lasts until it has been judged
 
-    def conflicts_with(self, other: "Fault") -> bool:
+    def conflicts_with(self, other: Fault) -> bool:
         return self.name == other.name or all(fault.removes_copy or fault.needs == "disk" for fault in (self, other))
 
 

@@ -24,7 +24,7 @@ class Workload:
     drain_seconds: int = 0  # how long its clients may keep working after they are told to stop
     settle: Callable[[Context], None] | None = None  # runs after the clients have stopped, before the final read
     finish: Callable[[Context], None] | None = None  # records the end state, once the clients have stopped
-    for_seed: Callable[[int], "Workload"] | None = None  # its variant for a run, with another setup and guarantee
+    for_seed: Callable[[int], Workload] | None = None  # its variant for a run, with another setup and guarantee
 
 
 def load() -> dict[str, Workload]:

@@ -14,7 +14,8 @@ if [[ ! -d $bin ]]; then
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
   cd "$source"
-  options=(--copt=-g0 --disk_cache=)
+  # The releases were written for the distribution's compiler.
+  options=(--repo_env=CC=/usr/bin/gcc --copt=-g0 --disk_cache=)
   case $commit in
     # Only upgrade tests run these. Benchmarks compare with the latest release, so that one is optimized.
     349bd24 | 31ae2deb) options+=(--copt=-O0 '--per_file_copt=.*@-O0' --copt=-U_FORTIFY_SOURCE --cxxopt=-w) ;;
