@@ -71,7 +71,7 @@ class FileIsolation : public clang::RecursiveASTVisitor<FileIsolation> {
   }
   bool VisitTagTypeLoc(clang::TagTypeLoc use) { return check(use.getNameLoc(), use.getDecl()); }
   bool VisitTypedefTypeLoc(clang::TypedefTypeLoc use) {
-    return check(use.getNameLoc(), use.getTypedefNameDecl());
+    return check(use.getNameLoc(), use.getDecl());
   }
 
  private:

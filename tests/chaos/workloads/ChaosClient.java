@@ -154,10 +154,10 @@ public final class ChaosClient {
       for (long each = first; each < next; ++each) {
         long value = each;
         int partition = keyOf(value) % partitions;
-        var record =
+        var message =
             new ProducerRecord<>(topic, partition, "" + keyOf(value), payload(partition, value));
-        record.headers().add("id", String.valueOf(value).getBytes(UTF_8));
-        producer.send(record, (result, error) -> {
+        message.headers().add("id", String.valueOf(value).getBytes(UTF_8));
+        producer.send(message, (result, error) -> {
           room.release();
           if (error == null) {
             long latency = Math.min((System.nanoTime() - now) / 1000, Integer.MAX_VALUE);

@@ -159,10 +159,10 @@ public class Oracle {
         }
         return entries;
       case RECORD:
-        var record = new GenericData.Record(schema);
+        var fields = new GenericData.Record(schema);
         for (var field : schema.getFields())
-          record.put(field.pos(), generate(field.schema(), random, depth + 1));
-        return record;
+          fields.put(field.pos(), generate(field.schema(), random, depth + 1));
+        return fields;
       default:
         return null;
     }

@@ -48,13 +48,13 @@ final class Producing extends Fixture {
 
   public static void headersAndTombstones() throws Exception {
     String topic = topic(1);
-    var record = new ProducerRecord<String, String>(topic, 0, 1234L, "key", null);
-    record.headers().add("a", new byte[] {1}).add("a", null).add("", new byte[0]);
+    var message = new ProducerRecord<String, String>(topic, 0, 1234L, "key", null);
+    message.headers().add("a", new byte[] {1}).add("a", null).add("", new byte[0]);
     try (var producer = producer()) {
-      producer.send(record).get();
+      producer.send(message).get();
     }
     var read = read(topic, 1).get(0);
-    equal(record.headers(), read.headers());
+    equal(message.headers(), read.headers());
     equal(Arrays.asList("key", null, 1234L),
         Arrays.asList(read.key(), read.value(), read.timestamp()));
   }
