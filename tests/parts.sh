@@ -122,7 +122,8 @@ run_containers() {
     prepare Testcontainers tests/containers/modules/install.sh "$programs/modules" "$python"
     release=$(tests/e2e/upgrades/build_release.sh 4e457c19) || counts+=("third release" 1)
   fi
-  run --test_env="PATH=${test_path%%:*}:$PATH:$programs/compose/bin" --test_env="BARNABAS_TESTCONTAINERS=$programs/modules" \
+  run --test_env="PATH=${test_path%%:*}:$PATH:$programs/compose/bin" \
+    --test_env="BARNABAS_TESTCONTAINERS=$programs/modules" \
     --test_env="BARNABAS_THIRD_RELEASE_BIN=$release" --cache_test_results=no --test_tag_filters=containers //tests/...
   # Outside Bazel, because it needs the whole checkout. It uses the binaries that were just built.
   PYTHONPATH=tests/harness:tests/package step "container build under podman" \

@@ -15,6 +15,7 @@
 #include "clang/AST/ASTContext.h"
 #include "clang/AST/DeclGroup.h"
 #include "clang/AST/RecursiveASTVisitor.h"
+#include "clang/Basic/DiagnosticFrontend.h"
 #include "clang/Basic/SourceManager.h"
 #include "clang/Frontend/CompilerInstance.h"
 #include "clang/Frontend/FrontendPluginRegistry.h"
@@ -90,11 +91,10 @@ class FileIsolation : public clang::RecursiveASTVisitor<FileIsolation> {
     if (const auto* function = llvm::dyn_cast<clang::FunctionDecl>(declaration)) {
       if (function->getPrimaryTemplate()) return check(use, function->getPrimaryTemplate());
     }
-    clang::DiagnosticsEngine& diagnostics = context_.getDiagnostics();
-    diagnostics.Report(use, diagnostics.getCustomDiagID(
-                                clang::DiagnosticsEngine::Error,
-                                "%q0 comes from %1, which this file sees only through its unit"))
-        << declaration << sources.getFilename(first);
+    // A built-in error with free text, because clang-tidy crashes on a custom diagnostic.
+    context_.getDiagnostics().Report(use, clang::diag::err_fe_backend_plugin)
+        << declaration->getQualifiedNameAsString() + " comes from " +
+               sources.getFilename(first).str() + ", which this file sees only through its unit";
     return true;
   }
 
