@@ -13,6 +13,7 @@ for arg in "$@"; do
   case "$arg" in
     --out | --out=*) install=1 ;;
     --image) install=1 needs+=(--image) ;;
+    --bin | --bin=*) export BARNABAS_DISTRIBUTION_TOOLS=1 ;; # nothing is compiled
     --help | -h) install=0 && break ;;
   esac
 done
