@@ -1,9 +1,18 @@
 #include "common/net/resolver.h"
 
+#include <pthread.h>
+
+#include <deque>
+#include <map>
+#include <thread>
 #include <utility>
+
+#include "common/mutex.h"
 
 namespace barnabas {
 namespace {
+
+constexpr int kMaxResolverThreads = 4;
 
 // How long a caller waits for DNS before it gets the addresses of the last look-up.
 constexpr Duration kWaitForFreshAddresses = std::chrono::milliseconds(100);
@@ -23,10 +32,33 @@ Resolver::Done with_fallback(Executor& executor, const std::vector<SocketAddress
 
 }  // namespace
 
+struct Resolver::State {
+  struct Waiter {
+    uint64_t request;
+    Executor* executor;
+    Done done;
+  };
+
+  explicit State(LookUp function) : look_up(std::move(function)) {}
+
+  void work();  // until no name is left
+
+  const LookUp look_up;
+  Mutex mutex;
+  // The requests that wait for a running lookup.
+  std::map<Endpoint, std::vector<Waiter>> waiting GUARDED_BY(mutex);
+  std::map<Endpoint, std::vector<SocketAddress>> last_known GUARDED_BY(mutex);
+  uint64_t last_request GUARDED_BY(mutex) = 0;
+  std::deque<Endpoint> next GUARDED_BY(mutex);
+  int threads GUARDED_BY(mutex) = 0;
+};
+
+Resolver::Resolver(LookUp look_up) : state_(std::make_shared<State>(std::move(look_up))) {}
+
 Resolver::~Resolver() {
-  MutexLock lock(mutex_);
-  next_.clear();
-  for (auto& [endpoint, waiters] : waiting_) waiters.clear();
+  MutexLock lock(state_->mutex);
+  state_->next.clear();
+  for (auto& [endpoint, waiters] : state_->waiting) waiters.clear();
 }
 
 uint64_t Resolver::resolve(const Endpoint& endpoint, Executor& executor, Done done) {
@@ -36,46 +68,46 @@ uint64_t Resolver::resolve(const Endpoint& endpoint, Executor& executor, Done do
     });
     return 0;
   }
-  MutexLock lock(mutex_);
-  if (const auto known = last_known_.find(endpoint); known != last_known_.end()) {
+  MutexLock lock(state_->mutex);
+  if (const auto known = state_->last_known.find(endpoint); known != state_->last_known.end()) {
     done = with_fallback(executor, known->second, std::move(done));
   }
-  const uint64_t request = ++last_request_;
-  const auto [place, is_new] = waiting_.try_emplace(endpoint);
+  const uint64_t request = ++state_->last_request;
+  const auto [place, is_new] = state_->waiting.try_emplace(endpoint);
   place->second.push_back({request, &executor, std::move(done)});
   if (!is_new) return request;
-  next_.push_back(endpoint);
-  for (size_t i = 0; i < threads_.size(); ++i) {
-    Thread& thread = threads_[i];
-    if (std::exchange(thread.busy, true)) continue;
-    if (thread.loop == nullptr) thread.loop = std::make_unique<LoopThread>("resolver");
-    thread.loop->loop().post([this, i] { work(i); });
-    break;
+  state_->next.push_back(endpoint);
+  if (state_->threads < kMaxResolverThreads) {
+    std::thread(&State::work, state_).detach();
+    ++state_->threads;
   }
   return request;
 }
 
 void Resolver::cancel(uint64_t request) {
-  MutexLock lock(mutex_);
-  for (auto& [endpoint, waiters] : waiting_) {
-    std::erase_if(waiters, [&](const Waiter& waiter) { return waiter.request == request; });
+  MutexLock lock(state_->mutex);
+  for (auto& [endpoint, waiters] : state_->waiting) {
+    std::erase_if(waiters, [&](const State::Waiter& waiter) { return waiter.request == request; });
   }
 }
 
-void Resolver::work(size_t thread) {
+void Resolver::State::work() {
+  ::pthread_setname_np(::pthread_self(), "resolver");
   for (;;) {
     Endpoint endpoint;
     {
-      MutexLock lock(mutex_);
-      threads_[thread].busy = !next_.empty();
-      if (next_.empty()) return;
-      endpoint = std::move(next_.front());
-      next_.pop_front();
+      MutexLock lock(mutex);
+      if (next.empty()) {
+        --threads;
+        return;
+      }
+      endpoint = std::move(next.front());
+      next.pop_front();
     }
-    const Addresses found = look_up_(endpoint);
-    MutexLock lock(mutex_);
-    const auto answered = waiting_.extract(endpoint);
-    if (found.ok()) last_known_[endpoint] = *found;
+    const Addresses found = look_up(endpoint);
+    MutexLock lock(mutex);
+    const auto answered = waiting.extract(endpoint);
+    if (found.ok()) last_known[endpoint] = *found;
     for (auto& [request, executor, done] : answered.mapped()) {
       executor->post([done = std::move(done), found]() mutable { done(std::move(found)); });
     }

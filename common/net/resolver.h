@@ -8,16 +8,10 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
 
-#include <array>
-#include <deque>
-#include <map>
 #include <memory>
-#include <utility>
 #include <vector>
 
 #include "common/executor.h"
-#include "common/mutex.h"
-#include "common/net/event_loop.h"
 #include "common/net/socket_address.h"
 
 namespace barnabas {
@@ -28,9 +22,12 @@ class Resolver {
   using Done = absl::AnyInvocable<void(Addresses)>;
   using LookUp = absl::AnyInvocable<Addresses(const Endpoint&) const>;
 
-  explicit Resolver(LookUp look_up = look_up_addresses) : look_up_(std::move(look_up)) {}
-  // Waits for running look-ups, and drops their results.
+  explicit Resolver(LookUp look_up = look_up_addresses);
+  // Does not wait for running look-ups, because DNS must not delay a shutdown. Their results are
+  // dropped, and `look_up` lives until they end.
   ~Resolver();
+  Resolver(const Resolver&) = delete;
+  Resolver& operator=(const Resolver&) = delete;
 
   // Calls `done` on `executor`, never from inside. Thread-safe. Returns an id for cancel().
   uint64_t resolve(const Endpoint& endpoint, Executor& executor, Done done);
@@ -38,27 +35,9 @@ class Resolver {
   void cancel(uint64_t request);
 
  private:
-  struct Thread {
-    std::unique_ptr<LoopThread> loop;
-    bool busy = false;
-  };
+  struct State;  // shared with the threads
 
-  struct Waiter {
-    uint64_t request;
-    Executor* executor;
-    Done done;
-  };
-
-  void work(size_t thread);  // until no name is left
-
-  const LookUp look_up_;
-  Mutex mutex_;
-  // The requests that wait for a running lookup.
-  std::map<Endpoint, std::vector<Waiter>> waiting_ GUARDED_BY(mutex_);
-  std::map<Endpoint, std::vector<SocketAddress>> last_known_ GUARDED_BY(mutex_);
-  uint64_t last_request_ GUARDED_BY(mutex_) = 0;
-  std::deque<Endpoint> next_ GUARDED_BY(mutex_);
-  std::array<Thread, 4> threads_ GUARDED_BY(mutex_);
+  const std::shared_ptr<State> state_;
 };
 
 }  // namespace barnabas

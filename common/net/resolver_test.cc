@@ -5,7 +5,10 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <memory>
 #include <string>
+
+#include "common/net/event_loop.h"
 
 namespace barnabas {
 namespace {
@@ -46,10 +49,10 @@ TEST(Resolver, OtherNamesDoNotWaitBehindOneThatTakesLong) {
 
 TEST(Resolver, AKnownNameYieldsItsLastAddressesWhileDnsHangs) {
   EventLoop loop;
-  absl::Notification recovered;
-  std::atomic<int> lookups = 0;
-  Resolver resolver([&](const Endpoint&) -> Resolver::Addresses {
-    if (++lookups > 1) recovered.WaitForNotification();
+  const auto recovered = std::make_shared<absl::Notification>();
+  const auto lookups = std::make_shared<std::atomic<int>>(0);
+  Resolver resolver([=](const Endpoint&) -> Resolver::Addresses {
+    if (++*lookups > 1) recovered->WaitForNotification();
     return std::vector<SocketAddress>{*numeric_address({"127.0.0.7", 1})};
   });
   for (int i = 0; i < 2; ++i) {
@@ -60,7 +63,32 @@ TEST(Resolver, AKnownNameYieldsItsLastAddressesWhileDnsHangs) {
     loop.run_until([&] { return !host.empty(); }, loop.now() + std::chrono::seconds(30));
     EXPECT_EQ(host, "127.0.0.7");
   }
-  recovered.Notify();
+  recovered->Notify();
+}
+
+TEST(Resolver, ItsEndDoesNotWaitForDns) {
+  struct Dns {
+    absl::Notification asked, responds, is_unused;
+  };
+  const auto dns = std::make_shared<Dns>();
+  EventLoop loop;
+  bool has_result = false;
+  {
+    std::shared_ptr<void> use(nullptr, [dns](void*) { dns->is_unused.Notify(); });
+    Resolver resolver([dns, use](const Endpoint&) -> Resolver::Addresses {
+      dns->asked.Notify();
+      dns->responds.WaitForNotificationWithTimeout(absl::Seconds(30));
+      return absl::NotFoundError("gone");
+    });
+    resolver.resolve({"gone", 1}, loop, [&](const Resolver::Addresses&) { has_result = true; });
+    dns->asked.WaitForNotification();
+  }
+  EXPECT_FALSE(dns->is_unused.HasBeenNotified());
+  dns->responds.Notify();
+  dns->is_unused.WaitForNotification();
+  loop.post([&] { loop.stop(); });
+  loop.run();
+  EXPECT_FALSE(has_result);
 }
 
 }  // namespace
