@@ -25,11 +25,11 @@ ADDRESSES = {name: f"10.88.1.{number}"
              for number, name in enumerate(("kafka1", "kafka2", "kafka3", "admin", "neighbour"), start=1)}
 
 
-def build_package(tree: Path, binaries: str, target: Path) -> set[str]:
+def build_package(tree: Path, binaries: str, target: Path, *prefix: str) -> set[str]:
     """Uses the packaging code of `tree`. Returns the names of the package's dependencies."""
     with tempfile.TemporaryDirectory(dir=target.parent) as out:
-        output(sys.executable, "-B", tree / "deploy/package/main.py", "--only", "deb", "--fast", "--bin", binaries,
-               "--out", out, seconds=900)
+        output(*prefix, sys.executable, "-B", tree / "deploy/package/main.py", "--only", "deb", "--fast",
+               "--bin", binaries, "--out", out, seconds=900)
         (package,) = Path(out).iterdir()
         package.rename(target)
     return set(re.findall(r"(?:^|, )([^\s,]+)", output("dpkg-deb", "--field", target, "Depends")))
@@ -42,7 +42,13 @@ def prepare(place: Path) -> None:
         (place / "tree").mkdir()
         output("git", "-C", CHECKOUT, "archive", "--output", place / "tree.tar", RELEASE)
         output("tar", "-xf", place / "tree.tar", "-C", place / "tree")
-        needed |= build_package(place / "tree", RELEASE_BINARIES, place / "release.deb")
+        # The release's packaging knows only Debian's libstdc++, which a newer GCC's may precede in ld.so.conf.
+        system = output("dpkg-architecture", "--query", "DEB_HOST_MULTIARCH").strip()
+        wrapper = place / "tree/dpkg-shlibdeps"
+        wrapper.write_text(f'#!/bin/sh\nexec /usr/bin/dpkg-shlibdeps -l/lib/{system} -l/usr/lib/{system} "$@"\n')
+        wrapper.chmod(0o755)
+        needed |= build_package(place / "tree", RELEASE_BINARIES, place / "release.deb",
+                                "env", f"PATH={wrapper.parent}:{os.environ['PATH']}")
     (place / "root.tar").symlink_to(base_archive("bookworm", sorted({*SYSTEM, *needed})))
 
 
