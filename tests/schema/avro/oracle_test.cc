@@ -147,11 +147,21 @@ TEST_F(AvroOracle, AcceptsAndPrintsTheSameSchemas) {
     question[2] = random_schema(*random_, "", references.empty() ? "" : references[0].name);
     if (round % 4 != 0) question[2] = damage_schema(*random_, question[2]);
     const Strictness strictness = question[1] == "new" ? Strictness::kNew : Strictness::kStored;
-    ask(question,
-        std::bind_front(judge_text, parse_avro(question[2], references, strictness), strictness));
+    const absl::StatusOr<SchemaPtr> ours = parse_avro(question[2], references, strictness);
+    const Judge judge = std::bind_front(judge_text, ours, strictness);
+    // Java refuses {"type": "Name"} since 1.12.2. We accept it, and print only the name.
+    ask(question, [judge, accepted = ours.ok()](const Response& java) {
+      return accepted && java.threw(R"("type" MUST be a primitive type)") ? "a name in an object"
+                                                                          : judge(java);
+    });
+    if (!ours.ok()) continue;
+    // Clients get our text, so Java must read that in any case.
+    question[2] = (*ours)->text();
+    if (!references.empty()) question[3] = references[0].schema->text();
+    ask(question, judge);
   }
   auto counts = run();
-  EXPECT_GT(counts["same text"], 4000);
+  EXPECT_GT(counts["same text"], 8000);
   EXPECT_GT(counts["both refuse"], 3000);
 }
 
