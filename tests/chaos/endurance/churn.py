@@ -102,6 +102,8 @@ def share_records(bed: Testbed, name: str) -> None:
         while not (messages := [message for message in member.poll(1) if not message.error()]):
             if time.monotonic() > deadline:
                 raise Failed(f"share group {name} got no record for {PATIENCE_SECONDS} s")
+            # A new group starts at the end of the log, and the other steps stop writing when the run ends.
+            send(Producer(client_config(bed, name)), SHARED)
         for index, message in enumerate(messages):
             retry = index % 2 == 0 and message.delivery_count() == 1
             member.acknowledge(message, AcknowledgeType.RELEASE if retry else AcknowledgeType.ACCEPT)
