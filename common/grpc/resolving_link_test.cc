@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/grpc/grpc_link.h"
+#include "common/net/event_loop.h"
 
 namespace barnabas {
 namespace {
