@@ -1,9 +1,11 @@
 #include "common/net/resolver.h"
 
+#include <absl/strings/str_cat.h>
 #include <pthread.h>
 
 #include <deque>
 #include <map>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -42,6 +44,7 @@ struct Resolver::State {
   explicit State(LookUp function) : look_up(std::move(function)) {}
 
   void work();  // until no name is left
+  void respond(const Endpoint& endpoint, const Addresses& found) REQUIRES(mutex);
 
   const LookUp look_up;
   Mutex mutex;
@@ -69,17 +72,25 @@ uint64_t Resolver::resolve(const Endpoint& endpoint, Executor& executor, Done do
     return 0;
   }
   MutexLock lock(state_->mutex);
-  if (const auto known = state_->last_known.find(endpoint); known != state_->last_known.end()) {
-    done = with_fallback(executor, known->second, std::move(done));
-  }
+  const auto known = state_->last_known.find(endpoint);
+  const bool is_known = known != state_->last_known.end();
+  if (is_known) done = with_fallback(executor, known->second, std::move(done));
   const uint64_t request = ++state_->last_request;
   const auto [place, is_new] = state_->waiting.try_emplace(endpoint);
   place->second.push_back({request, &executor, std::move(done)});
   if (!is_new) return request;
   state_->next.push_back(endpoint);
-  if (state_->threads < kMaxResolverThreads) {
+  if (state_->threads == kMaxResolverThreads) return request;
+  try {
     std::thread(&State::work, state_).detach();
     ++state_->threads;
+  } catch (const std::system_error& error) {
+    if (state_->threads > 0) return request;  // a running thread takes the name next
+    state_->next.pop_back();
+    const absl::Status failure = absl::ResourceExhaustedError(
+        absl::StrCat("cannot start a thread to look up host '", endpoint.host, "': ", error.what(),
+                     ". Raise the limit of tasks: ulimit -u, TasksMax or the container's pids"));
+    state_->respond(endpoint, is_known ? Addresses(known->second) : Addresses(failure));
   }
   return request;
 }
@@ -106,11 +117,15 @@ void Resolver::State::work() {
     }
     const Addresses found = look_up(endpoint);
     MutexLock lock(mutex);
-    const auto answered = waiting.extract(endpoint);
     if (found.ok()) last_known[endpoint] = *found;
-    for (auto& [request, executor, done] : answered.mapped()) {
-      executor->post([done = std::move(done), found]() mutable { done(std::move(found)); });
-    }
+    respond(endpoint, found);
+  }
+}
+
+void Resolver::State::respond(const Endpoint& endpoint, const Addresses& found) {
+  const auto answered = waiting.extract(endpoint);
+  for (auto& [request, executor, done] : answered.mapped()) {
+    executor->post([done = std::move(done), found]() mutable { done(std::move(found)); });
   }
 }
 

@@ -3,9 +3,11 @@
 #include <absl/synchronization/blocking_counter.h>
 #include <absl/synchronization/notification.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "common/net/event_loop.h"
@@ -64,6 +66,50 @@ TEST(Resolver, AKnownNameYieldsItsLastAddressesWhileDnsHangs) {
     EXPECT_EQ(host, "127.0.0.7");
   }
   recovered->Notify();
+}
+
+// While it lives, no thread can start, because no stack fits into the address space. A limit of
+// tasks would not apply to root.
+class NoNewThreads {
+ public:
+  NoNewThreads() {
+    ::pthread_getattr_default_np(&before_);
+    pthread_attr_t huge;
+    ::pthread_attr_init(&huge);
+    ::pthread_attr_setstacksize(&huge, size_t{1} << 60);
+    ::pthread_setattr_default_np(&huge);
+    ::pthread_attr_destroy(&huge);
+  }
+  ~NoNewThreads() {
+    ::pthread_setattr_default_np(&before_);
+    ::pthread_attr_destroy(&before_);
+  }
+  NoNewThreads(const NoNewThreads&) = delete;
+  NoNewThreads& operator=(const NoNewThreads&) = delete;
+
+ private:
+  pthread_attr_t before_{};
+};
+
+TEST(Resolver, WithoutAThreadOnlyNewNamesFail) {
+  EventLoop loop;
+  Resolver resolver([](const Endpoint&) -> Resolver::Addresses {
+    return std::vector<SocketAddress>{*numeric_address({"127.0.0.7", 1})};
+  });
+  const auto resolve = [&](const std::string& host) {
+    std::optional<absl::StatusCode> code;
+    resolver.resolve({host, 1}, loop,
+                     [&](const Resolver::Addresses& found) { code = found.status().code(); });
+    loop.run_until([&] { return code.has_value(); }, loop.now() + std::chrono::seconds(30));
+    return code;
+  };
+  {
+    const NoNewThreads limit;
+    EXPECT_EQ(resolve("name"), absl::StatusCode::kResourceExhausted);
+  }
+  EXPECT_EQ(resolve("name"), absl::StatusCode::kOk);
+  const NoNewThreads limit;
+  EXPECT_EQ(resolve("name"), absl::StatusCode::kOk);
 }
 
 TEST(Resolver, ItsEndDoesNotWaitForDns) {
