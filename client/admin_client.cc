@@ -31,6 +31,13 @@ std::string text_of(const Controller::Reply& reply) {
   }
 }
 
+Problem active_is_revoked(const std::string& endpoint, const std::string& tried) {
+  return {ExitCode::kUnauthorised, tried,
+          absl::StrCat("the certificate of ", endpoint, " or its CA is revoked (ssl.crl.location)"),
+          "this client's revocation list names the active controller",
+          "give that controller a new certificate, or stop it so that another one takes over"};
+}
+
 }  // namespace
 
 // The next active controller recognizes a request by its client and sequence (S3). For a change of
@@ -142,6 +149,11 @@ Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const 
     } else {
       last = absl::StrCat(endpoint, ": ", text_of(reply));
       dialled_.erase(endpoint);  // a new attempt starts anew, without what the old one waits for
+      if (reply.is_revoked && endpoint == active_) {
+        active_.clear();  // it may have handed over since
+      } else if (reply.is_revoked && hinted && !reached) {
+        return active_is_revoked(endpoint, tried);
+      }
       if (reply.outcome == Controller::Outcome::kRefused) {
         refused.insert(endpoint);
       } else {

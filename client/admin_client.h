@@ -9,6 +9,7 @@
 //                          and is remembered), else the next one. A host name that was not given
 //                          comes after all given ones, because it may not resolve here
 //   refused, or broken  -> the next one
+//   revoked             -> the next one, unless another controller has named it as the active one
 //   silent              -> the next one, after a part of the time that is left
 //
 // Where every controller refuses the connection, waiting longer than kRefusedPatience is pointless.
@@ -37,7 +38,8 @@ class Controller {
   struct Reply {
     Outcome outcome = Outcome::kBroken;
     proto::AdminAnswer answer;
-    std::string detail;  // what came back where it was not an answer
+    std::string detail;       // what came back where it was not an answer
+    bool is_revoked = false;  // with kRefused: this client's revocation list names the controller
   };
   virtual ~Controller() = default;
   virtual Reply call(const proto::AdminRequest& request, Milliseconds patience) = 0;

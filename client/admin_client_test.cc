@@ -94,6 +94,23 @@ TEST_F(AdminClientTest, FollowsANumericHintAtOnce) {
   EXPECT_EQ(asked.size(), 2U);
 }
 
+TEST_F(AdminClientTest, ARevokedControllerEndsACallOnlyIfItIsActiveAndNothingWasSent) {
+  const Controller::Reply revoked{Outcome::kRefused, {}, "", true};
+  replies = {{"a:1", {revoked}}, {"b:2", {not_controller("a:1")}}, {"c:3", {answer()}}};
+  const auto refused = call();
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.problem().exit, ExitCode::kUnauthorised);
+
+  replies["b:2"] = {failed(Outcome::kBroken), not_controller("a:1")};
+  replies["c:3"] = {not_controller("a:1")};
+  const auto unknown = call();
+  ASSERT_FALSE(unknown.ok());
+  EXPECT_EQ(unknown.problem().exit, ExitCode::kTimedOut);
+
+  replies["b:2"] = {answer()};
+  EXPECT_TRUE(call().ok());
+}
+
 TEST_F(AdminClientTest, FindsAVoterBehindAGivenAddressBeforeItTriesItsName) {
   const auto of_voter = [](int32_t id) {
     Controller::Reply reply = answer();

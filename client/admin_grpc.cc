@@ -152,13 +152,13 @@ class GrpcController final : public Controller {
       return refusal(kafka::ErrorCode::kClusterAuthorizationFailed, status.error_message());
     }
     reply.detail = status.error_message();
+    reply.is_revoked = absl::StrContains(reply.detail, RevocationCheck::kRevoked);
     if (status.ok()) {
       reply.outcome = Outcome::kAnswered;
     } else if (status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED) {
       reply.outcome = Outcome::kSilent;
     } else if (status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-               (channel_->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE ||
-                absl::StrContains(reply.detail, RevocationCheck::kRevoked))) {
+               (channel_->GetState(false) == GRPC_CHANNEL_TRANSIENT_FAILURE || reply.is_revoked)) {
       reply.outcome = Outcome::kRefused;
     } else {
       reply.outcome = Outcome::kBroken;

@@ -95,14 +95,7 @@ class SharedPrincipal(NodeTest):
         wait_until("it returns", lambda: self.state_of(1) == "running")
 
 
-class RevocationLists(NodeTest):
-    @classmethod
-    def prepare(cls):
-        cls.list = cls.cluster.tls_file("revoked.crl")
-        cls.revoke()
-        for changes in cls.cluster.changes.values():
-            changes |= {"ssl.crl.location": cls.list, "ssl.reload.interval.ms": 100}
-
+class ListTest(NodeTest):
     @classmethod
     def revoke(cls, *names, ca=None, file=None):
         ca, file = ca or cls.cluster.certificates, file or cls.list
@@ -114,6 +107,28 @@ class RevocationLists(NodeTest):
             openssl(*words, "-revoke", cls.cluster.tls_file(name + ".pem"))
         openssl(*words, "-gencrl", "-crldays", "1", "-out", file + ".new")
         os.replace(file + ".new", file)
+
+
+class OneRevokedController(ListTest):
+    controllers, brokers = 3, 1
+
+    def test_the_cli_names_an_active_one_instead_of_an_outage(self):
+        file = self.cluster.tls_file("cli.crl")
+        self.revoke(f"controller-{self.cluster.active_controller().number}", file=file)
+        for command in (["status"], ["topic", "create", "withheld"]):
+            refused = self.run_as("client-admin", *command, "-X", "ssl.crl.location=" + file)
+            self.assertEqual(refused.returncode, UNAUTHORISED, refused.stdout + refused.stderr)
+            self.assertIn("revocation list names the active controller", refused.stderr)
+        self.assertNotIn("withheld", self.cluster.barnabas("topic", "list").stdout)
+
+
+class RevocationLists(ListTest):
+    @classmethod
+    def prepare(cls):
+        cls.list = cls.cluster.tls_file("revoked.crl")
+        cls.revoke()
+        for changes in cls.cluster.changes.values():
+            changes |= {"ssl.crl.location": cls.list, "ssl.reload.interval.ms": 100}
 
     def test_a_controller_on_the_list_of_the_cli_gets_no_request(self):
         file = self.cluster.tls_file("cli.crl")
