@@ -30,8 +30,9 @@ def stage(contents: Contents, linked: dict[str, Path]) -> None:
         run("strip", "--strip-unneeded", copy)
         run("patchelf", "--remove-rpath", copy)
     if carried:
+        # LD_LIBRARY_PATH would precede a RUNPATH, and may lead to Debian's older libraries.
         for name in BINARIES:
-            run("patchelf", "--set-rpath", f"$ORIGIN/../{DIRECTORY}", contents.tree / "bin" / name)
+            run("patchelf", "--force-rpath", "--set-rpath", f"$ORIGIN/../{DIRECTORY}", contents.tree / "bin" / name)
 
 
 def staged(contents: Contents) -> list[Path]:

@@ -83,6 +83,7 @@ class Installed:
         self.assertEqual(root.run("dpkg --verify barnabas; stat -c '%U:%G %a' /etc/barnabas /var/lib/barnabas"),
                          "root:barnabas 750\nbarnabas:barnabas 750\n")
         self.assert_debug_symbols_match(root)
+        self.assertRegex(root.run("LD_LIBRARY_PATH=/usr/lib/$(uname -m)-linux-gnu barnabas --version"), r"^barnabas \d")
         self.assertIn("read back 20000 records", root.run("kill_leader.sh /var/lib/barnabas/six", user="barnabas"))
         self.assert_runtime_libraries_load(root, user="barnabas")
 
