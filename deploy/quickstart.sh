@@ -16,7 +16,7 @@ for arg in "$@"; do
 done
 if ((building)); then
   echo "The quickstart installs Bazel, mold and C++ libraries with apt if they are missing,"
-  echo "and builds Barnabas. The first run takes 13 to 20 minutes on two cores."
+  echo "and builds Barnabas. The first run takes 15 to 20 minutes on two cores."
   "$deploy/install_deps.sh" --only=build
 elif ! command -v python3 >/dev/null; then
   echo "quickstart.sh: install Python 3.11 or later"
