@@ -412,6 +412,13 @@ TEST_F(PartitionFollow, ARestartedReplicaKnowsItsHighWatermarkNoFurtherThanItsLo
   EXPECT_EQ(a.partition->view().high_watermark, Offset{3});
 }
 
+TEST_F(PartitionFollow, AClosedPartitionReportsNoStorageError) {
+  lead(kSelf);
+  ASSERT_TRUE(a.partition->close().ok());
+  EXPECT_EQ(a.fetch(0).error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(a.produce({})->error, ErrorCode::kNotLeaderOrFollower);
+}
+
 TEST_F(PartitionFollow, AnAbandonedPartitionAnswersItsWaitersAndHoldsNothing) {
   lead(kSelf);
   a.produce({});

@@ -128,8 +128,7 @@ void Replica::begin_epoch(Outcome& outcome) {
 // ---- Role ----
 
 ErrorCode Replica::check_epoch(LeaderEpoch epoch, bool any_replica) const {
-  if (log_ == nullptr) return ErrorCode::kUnknownTopicOrPartition;
-  if (core_.role() == Role::kFenced) return ErrorCode::kKafkaStorageError;
+  if (is_out_of_service()) return out_of_service_error();
   // A follower's high watermark counts once its log is known to equal the leader's (KIP-392).
   const bool may_serve = any_replica && core_.role() == Role::kFollowing && core_.has_agreed();
   if (!core_.leading() && !may_serve) return ErrorCode::kNotLeaderOrFollower;
@@ -161,6 +160,19 @@ PartitionView Replica::view() const {
 }
 
 // ---- Failures ----
+
+// Some clients, such as kafka-go, pass KAFKA_STORAGE_ERROR on to the application.
+ErrorCode Replica::out_of_service_error() const {
+  if (log_ == nullptr) return ErrorCode::kUnknownTopicOrPartition;
+  return closed_cleanly_ ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kKafkaStorageError;
+}
+
+absl::Status Replica::close(Outcome& outcome) {
+  absl::Status status = log_->close();
+  closed_cleanly_ = status.ok();
+  core_.fence("closed", outcome.effects);
+  return status;
+}
 
 const char* Replica::check_invariants() {
   if (log_->broken_invariant() != nullptr) return log_->broken_invariant();

@@ -106,6 +106,10 @@ class Replica {
 
   // ---- Failures ----
   bool is_out_of_service() const { return log_ == nullptr || core_.role() == Role::kFenced; }
+  // The error for a request to a replica that is out of service.
+  kafka::ErrorCode out_of_service_error() const;
+  // Closes the log for the trash, a move or a stop, and takes the replica out of service.
+  absl::Status close(Outcome& outcome);
   // As Invariants::require(). If it is false, the replica is fenced at the end of the step.
   bool require(bool holds, const char* failure) const {
     return invariants_.require(holds, failure);
@@ -147,6 +151,7 @@ class Replica {
   bool full_disk_logged_ = false;  // a full disk is logged once until it has space
   bool damaged_ = false;
   bool fenced_for_error_ = false;
+  bool closed_cleanly_ = false;
 };
 
 }  // namespace barnabas::partition

@@ -62,7 +62,7 @@ ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
   }
   if (replica_.is_out_of_service()) {
     message = absl::StrCat("this replica is out of service: ", core_.trouble());
-    return ErrorCode::kKafkaStorageError;
+    return replica_.out_of_service_error();
   }
   if (!core_.leading()) return ErrorCode::kNotLeaderOrFollower;
   if (acks == -1 && !core_.enough_in_sync()) {

@@ -371,9 +371,8 @@ absl::Status PartitionShell::close(absl::FunctionRef<void(const storage::Log&)> 
   if (parts_.replica.is_out_of_service())
     return absl::FailedPreconditionError(parts_.replica.core().trouble());
   parts_.producers.before_close();
-  absl::Status status = parts_.replica.log().close();
+  absl::Status status = parts_.replica.close(step.outcome);
   if (status.ok()) closed(parts_.replica.log());
-  parts_.replica.core().fence("closed", step.outcome.effects);
   parts_.after_step(step.outcome);
   return status;
 }

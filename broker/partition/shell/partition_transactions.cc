@@ -44,8 +44,7 @@ ErrorCode PartitionShell::check_marker(const MarkerArgs& args) {
 
 ActiveProducers PartitionShell::describe_producers() {
   MutexLock lock(parts_.mutex);
-  if (!parts_.replica.has_log()) return {.error = ErrorCode::kUnknownTopicOrPartition};
-  if (parts_.replica.is_out_of_service()) return {.error = ErrorCode::kKafkaStorageError};
+  if (parts_.replica.is_out_of_service()) return {.error = parts_.replica.out_of_service_error()};
   // S58: no coordinator here knows the source's transactions, so tools would take them for hanging.
   if (parts_.replica.write_policy().is_copy) return {};
   return {.producers = parts_.producers.state().describe()};
