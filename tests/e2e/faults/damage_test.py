@@ -234,7 +234,7 @@ class FoundByReads(Damage):
     def test_a_consumer_of_a_damaged_leader_gets_every_record(self):
         brokers = self.fill("leader", 3)
         self.restart(*brokers)
-        self.cluster.wait_in_sync("leader")
+        self.cluster.wait_settled("leader")
         self.flip(self.cluster.leader("leader"), "leader", 4)
         self.assertEqual(self.read("leader"), (list(range(RECORDS)), ""))
         self.assert_healed("leader")
