@@ -161,7 +161,9 @@ class Tokens(TokenTest):
         first, second = ([self.log_in(token, broker) for broker in (1, 2)] for token in (lapsing, removed))
         self.assertTrue(all(map(is_served, first + second)))
         expiry_ms = int(self.change("bob", "expire", lapsing.hmac, 500))
-        wait_until("its sessions end", lambda: not any(map(is_served, first)), every=0.05)
+        # One by one: after a write to a closed TLS socket, Python reports that error for other sockets too.
+        for session in first:
+            wait_until("its session ends", lambda session=session: not is_served(session), every=0.05)
         self.assertGreaterEqual(time.time() * 1000, expiry_ms)
         self.assertEqual(self.run_as(lapsing, "offsets", "orders"), REFUSED)
         self.assertEqual(self.run_as("bob", "renew", lapsing.hmac, 60_000), "DelegationTokenExpiredException")
