@@ -419,6 +419,14 @@ TEST_F(PartitionFollow, AClosedPartitionReportsNoStorageError) {
   EXPECT_EQ(a.produce({})->error, ErrorCode::kNotLeaderOrFollower);
 }
 
+TEST_F(PartitionFollow, APartitionThatMovesToAnotherDiskIsNotUnknown) {
+  lead(kSelf);
+  ASSERT_TRUE(a.partition->close().ok());
+  a.partition->abandon();
+  EXPECT_EQ(a.fetch(0).error, ErrorCode::kNotLeaderOrFollower);
+  EXPECT_EQ(a.produce({})->error, ErrorCode::kNotLeaderOrFollower);
+}
+
 TEST_F(PartitionFollow, AnAbandonedPartitionAnswersItsWaitersAndHoldsNothing) {
   lead(kSelf);
   a.produce({});

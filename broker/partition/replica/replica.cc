@@ -163,8 +163,8 @@ PartitionView Replica::view() const {
 
 // Some clients, such as kafka-go, pass KAFKA_STORAGE_ERROR on to the application.
 ErrorCode Replica::out_of_service_error() const {
-  if (log_ == nullptr) return ErrorCode::kUnknownTopicOrPartition;
-  return closed_cleanly_ ? ErrorCode::kNotLeaderOrFollower : ErrorCode::kKafkaStorageError;
+  if (closed_cleanly_) return ErrorCode::kNotLeaderOrFollower;
+  return log_ == nullptr ? ErrorCode::kUnknownTopicOrPartition : ErrorCode::kKafkaStorageError;
 }
 
 absl::Status Replica::close(Outcome& outcome) {

@@ -53,7 +53,7 @@ std::optional<ProduceResult> LeaderAppender::reject_early(const Buffer& records,
 
 ErrorCode LeaderAppender::refusal(metadata::Writer writer, int16_t acks,
                                   std::string& message) const {
-  if (!replica_.has_log()) return ErrorCode::kUnknownTopicOrPartition;
+  if (!replica_.has_log()) return replica_.out_of_service_error();
   // A producer hears this from any replica, because no retry would help it.
   if (!replica_.write_policy().allows(writer) &&
       (writer == metadata::Writer::kProducer || core_.leading())) {

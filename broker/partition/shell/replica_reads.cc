@@ -252,8 +252,8 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
                   DurableReportAnswer& answer, Outcome& outcome) {
   PartitionCore& core = replica.core();
   answer.leader_epoch = core.leader_epoch();
-  answer.error = !replica.has_log() ? ErrorCode::kUnknownTopicOrPartition
-                                    : core.check_replica(from, report.leader_epoch);
+  answer.error = replica.is_out_of_service() ? replica.out_of_service_error()
+                                             : core.check_replica(from, report.leader_epoch);
   if (answer.error != ErrorCode::kNone) return false;
   note_follower_start(core, from.broker, report.durable_end, report.local_start);
   const bool same = agrees(replica.log(), report.durable_end, report.epoch_before_end) ||
