@@ -3,6 +3,9 @@
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
 
+#include <tuple>
+
+#include "common/mutex.h"
 #include "common/status.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
@@ -10,6 +13,42 @@
 #include "security/sasl/text.h"
 
 namespace barnabas::sasl {
+namespace {
+
+// Named limit. A node remembers one hash for each salt of its peers.
+constexpr size_t kMaxSaltedPasswords = 256;
+
+// Nodes log in on their event loops, and most often when they are overloaded. Hashing the password
+// each time would delay the heartbeats whose lateness made them reconnect.
+class SaltedPasswords {
+ public:
+  std::string get(ScramHash hash, const std::string& password, const ScramServerFirst& server) {
+    Key key(hash, password, server.salt, server.iterations);
+    {
+      const MutexLock lock(mutex_);
+      if (const auto found = known_.find(key); found != known_.end()) return found->second;
+    }
+    std::string salted = salt_password(hash, password, server.salt, server.iterations);
+    const MutexLock lock(mutex_);
+    if (known_.size() == kMaxSaltedPasswords) known_.clear();
+    known_.emplace(std::move(key), salted);
+    return salted;
+  }
+
+ private:
+  using Key = std::tuple<ScramHash, std::string, std::string, int32_t>;
+
+  Mutex mutex_;
+  std::map<Key, std::string> known_;
+};
+
+// Never destroyed, because a thread may log in while the process exits.
+SaltedPasswords& salted_passwords() {
+  static auto* const passwords = new SaltedPasswords;
+  return *passwords;
+}
+
+}  // namespace
 
 std::string ClientExchange::scram_bare() const {
   std::string bare = absl::StrCat("n=", escape_sasl_name(user_), ",r=", nonce_);
@@ -42,7 +81,7 @@ absl::StatusOr<std::optional<std::string>> ClientExchange::next_message(std::str
   if (server.nonce.size() <= nonce_.size() || !server.nonce.starts_with(nonce_)) {
     return absl::UnauthenticatedError("the server's nonce does not extend the client's");
   }
-  const std::string salted = salt_password(*hash, secret_, server.salt, server.iterations);
+  const std::string salted = salted_passwords().get(*hash, secret_, server);
   const std::string start = absl::StrCat("c=", absl::Base64Escape("n,,"), ",r=", server.nonce);
   const std::string transcript = absl::StrCat(scram_bare(), ",", as_absl(reply), ",", start);
   server_signature_ = hmac(*hash, derive_credential(*hash, salted, "", 0).server_key, transcript);

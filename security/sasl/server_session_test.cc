@@ -1,10 +1,12 @@
 #include "security/sasl/server_session.h"
 
 #include <absl/strings/escaping.h>
+#include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
 #include "common/random.h"
 #include "security/sasl/client_exchange.h"
+#include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
 
 namespace barnabas::sasl {
@@ -75,6 +77,25 @@ TEST_F(ServerSessionTest, BothSidesMatchTheRfcExample) {
   ServerSession replayed = begin("SCRAM-SHA-256", "another");
   replayed.receive(client.first_message(), now_);
   EXPECT_EQ(replayed.receive(last, now_).kind, Step::Kind::kFailed);
+}
+
+TEST(ClientExchangeTest, ARememberedHashServesOnlyItsOwnLogin) {
+  const auto proof = [](Mechanism mechanism, const char* password, const std::string& salt,
+                        int32_t iterations) {
+    const std::string reply = absl::StrCat("r=nm,s=", absl::Base64Escape(salt), ",i=", iterations);
+    const ScramHash hash = hash_of(mechanism).value();
+    const std::string expected = client_proof(hash, salt_password(hash, password, salt, iterations),
+                                              "n=user,r=n," + reply + ",c=biws,r=nm");
+    EXPECT_EQ(ClientExchange(mechanism, "user", password, "n").next_message(reply).value(),
+              "c=biws,r=nm,p=" + absl::Base64Escape(expected));
+  };
+  for (int round = 0; round < 2; ++round) {
+    proof(Mechanism::kScramSha256, "pen", "salt", kMinIterations);
+    proof(Mechanism::kScramSha512, "pen", "salt", kMinIterations);
+    proof(Mechanism::kScramSha256, "ink", "salt", kMinIterations);
+    proof(Mechanism::kScramSha256, "pen", "sand", kMinIterations);
+    proof(Mechanism::kScramSha256, "pen", "salt", kMinIterations + 1);
+  }
 }
 
 // CVE-2024-56128.
