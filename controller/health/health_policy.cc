@@ -169,8 +169,11 @@ void HealthPolicy::update_tracks(const HealthComparison& comparison, Instant now
     const auto before = tracks_.find(subject);
     const bool continues = before != tracks_.end() && state(before->second) == state(verdict);
     const Instant since = continues ? before->second.since : now;
-    next[subject] = {std::move(verdict.finding), verdict.is_healthy, since,
-                     reports_.at(subject.broker).at - since >= kConfirm};
+    const Reports& known = reports_.at(subject.broker);
+    const bool keeps_hanging = known.stalls.size() >= HealthComparison::kFlappingStalls;
+    const bool is_confirmed =
+        known.at - since >= kConfirm || (keeps_hanging && now - since >= kConfirmInSilence);
+    next[subject] = {std::move(verdict.finding), verdict.is_healthy, since, is_confirmed};
   }
   tracks_ = std::move(next);
 }

@@ -38,6 +38,9 @@ class HealthPolicy {
   static constexpr Duration kSettle = std::chrono::seconds(3);
   // A finding counts once the suspect has sent a report this much later.
   static constexpr Duration kConfirm = std::chrono::milliseconds(200);
+  // A broker that keeps hanging may send none before its next fence. Its finding counts after this
+  // long, in which the other brokers have reported again.
+  static constexpr Duration kConfirmInSilence = std::chrono::milliseconds(400);
   static constexpr Duration kRecentStall = std::chrono::seconds(20);
   static constexpr Duration kForgetAfter = std::chrono::hours(1);
 

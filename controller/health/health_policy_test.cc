@@ -91,6 +91,16 @@ class HealthWorld {
     awake_since_[id] = now_;
     mute.erase(id);
   }
+  // The report that ends a fence is the last one before the session expires again.
+  void hang_once_unfenced(int32_t id) {
+    mute.insert(id);
+    policy_.report(broker(id), report_of(broker(id)), now_);
+    cluster.unfence(id);
+    pass(seconds(2));
+    policy_.session_expired(broker(id));
+    cluster.fence(id);
+    pass(seconds(2));
+  }
   void fail_over() { policy_.clear(); }
   void pass(Duration time) {
     for (const Instant end = now_ + time; now_ < end; now_ += kTick) {
@@ -327,6 +337,24 @@ TEST_F(HealthPolicyTest, HangsCountAcrossRestartsUnlessTheBrokerWasStopping) {
   }
   EXPECT_EQ(world_.changes, 1);
   EXPECT_EQ(after(seconds(30)), "");
+}
+
+TEST_F(HealthPolicyTest, ABrokerThatHangsAsSoonAsItIsUnfencedIsDemoted) {
+  world_.pass(seconds(1));
+  world_.cluster.fence(2);
+  for (const std::string expected : {"", "", "2 flapping", "2 flapping"}) {
+    world_.hang_once_unfenced(2);
+    ASSERT_EQ(world_.state(), expected);
+  }
+  world_.mute.clear();
+  world_.cluster.unfence(2);
+  EXPECT_EQ(after(seconds(35)), "");
+}
+
+TEST_F(HealthPolicyTest, ABrokerThatDiesAfterOneBadReportIsNotDemoted) {
+  world_.disks[2] = W::constant(2000);
+  world_.hang_once_unfenced(2);
+  EXPECT_EQ(world_.changes, 0);
 }
 
 TEST_F(HealthPolicyTest, ADiskThatKeepsStallingIsDemotedUntilTheStallsEnd) {
