@@ -23,7 +23,8 @@ constexpr size_t kMaxSaltedPasswords = 256;
 class SaltedPasswords {
  public:
   std::string get(ScramHash hash, const std::string& password, const ScramServerFirst& server) {
-    Key key(hash, password, server.salt, server.iterations);
+    // A digest, so that a console user's password does not outlive the session.
+    Key key(hash, hmac(hash, server.salt, password), server.salt, server.iterations);
     {
       const MutexLock lock(mutex_);
       if (const auto found = known_.find(key); found != known_.end()) return found->second;
