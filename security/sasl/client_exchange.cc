@@ -23,7 +23,7 @@ constexpr size_t kMaxSaltedPasswords = 256;
 class SaltedPasswords {
  public:
   std::string get(ScramHash hash, const std::string& password, const ScramServerFirst& server) {
-    // A digest, so that a console user's password does not outlive the session.
+    // A digest, so that the cache holds no console user's password in plain text.
     Key key(hash, hmac(hash, server.salt, password), server.salt, server.iterations);
     {
       const MutexLock lock(mutex_);
