@@ -6,13 +6,13 @@ workspace(name = "barnabas")
 # Bazel's C++ toolchain loads this; Debian's bazel-rules-cc is for a newer Bazel.
 local_repository(
     name = "rules_cc",
-    path = "tools/bazel/rules_cc",
+    path = "tools/build/rules_cc",
 )
 
 # Every `bazel test` resolves this one, and these two would be downloaded.
 local_repository(
     name = "remote_coverage_tools",
-    path = "tools/bazel/remote_coverage_tools",
+    path = "tools/build/remote_coverage_tools",
 )
 
 local_repository(

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures three brokers on slow disks.
 
-    tools/bazel/run build //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas //tests/harness
+    tools/bazel build //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas //tests/harness
     benchmarks/measure_slow_disks.py [first_writes] [create] [uncached]
 
 It needs confluent-kafka, which tests/run.sh installs into ~/.cache/barnabas-python.

@@ -141,7 +141,7 @@ class CountResults(unittest.TestCase):
     def test_the_script_counts_even_where_nothing_can_be_installed_and_bazel_does_not_start(self):
         for name, text in {
                 "deploy/install_deps.sh": "exit 1", "tests/clients/install.sh": "exit 1",
-                "tests/requirements.txt": "", "tools/bazel/run": "exit 2", "tools/bazel/prune_cache.py": "",
+                "tests/requirements.txt": "", "tools/bazel": "exit 2", "tools/build/prune_cache.py": "",
                 "bin/python3": f'[ "$2" = venv ] || exec {sys.executable} "$@"\n'
                                'mkdir -p "$3/bin"; ln -s /bin/false "$3/bin/pip"'}.items():
             os.makedirs(os.path.join(self.directory, os.path.dirname(name)), exist_ok=True)

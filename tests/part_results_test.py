@@ -16,7 +16,7 @@ class Parts(unittest.TestCase):
         self.cache = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.root = self.cache / "checkout"
         for name, text in {"deploy/install_deps.sh": "#!/bin/sh\n", "tests/fuzz/run.sh": LOGGED,
-                           "tools/bazel/prune_cache.py": "",
+                           "tools/build/prune_cache.py": "",
                            "tests/client_setup.sh": "cache=$XDG_CACHE_HOME python_env=none clients=none\n"
                                                     "install_python_env() { :; }\ninstall_other_clients() { :; }\n"
                            }.items():

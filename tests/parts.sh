@@ -54,7 +54,7 @@ has_tag() {
   for target in "${targets[@]}"; do
     if [[ $target == -* ]]; then tests+=" - ${target#-}"; else tests+=" + $target"; fi
   done
-  [[ -n $(tools/bazel/run query "attr(tags, '$1', tests($tests))" 2>/dev/null) ]]
+  [[ -n $(tools/bazel query "attr(tags, '$1', tests($tests))" 2>/dev/null) ]]
 }
 
 # need_conda DIRECTORY "PROGRAM..." PACKAGE...: the cases of a program that is still missing are skipped.
@@ -65,7 +65,7 @@ need_conda() {
   fi
 }
 
-lint_cc() { tools/bazel/run build --keep_going --config=lint //... && python3 -B tools/lint/coverage.py; }
+lint_cc() { tools/bazel build --keep_going --config=lint //... && python3 -B tools/lint/coverage.py; }
 
 # run_examples KIND SCRIPT...
 run_examples() {
@@ -100,7 +100,7 @@ run_long() {
 # Outside Bazel, because it runs Bazel in a clone. That build finds this one in the disk cache.
 test_packages() {
   deploy/install_deps.sh --only=bootstrap &&
-    tools/bazel/run build //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas &&
+    tools/bazel build //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas &&
     PYTHONPATH=tests/harness python3 -B tests/package/installed_test.py
 }
 
@@ -162,7 +162,7 @@ run_part() {
       run --test_tag_filters=browser,-full //...
       ;;
     deploy)
-      step "all programs" tools/bazel/run build --keep_going "${options[@]}" --build_tag_filters=-full,-lint //...
+      step "all programs" tools/bazel build --keep_going "${options[@]}" --build_tag_filters=-full,-lint //...
       run_crowded --test_tag_filters=deploy,-full //...
       ;;
     secure-core) run_crowded --test_tag_filters=secure,-full //tests/... ;;

@@ -73,7 +73,7 @@ class Cloud(Local):
         library = os.path.abspath(os.path.join(self.binaries, "libslow_disk.so"))
         if not os.path.exists(library):  # the loader would only warn
             raise ClusterError("slow down the disk", f"{library} is missing", "",
-                               "tools/bazel/run build //tests/harness:libslow_disk.so, and copy it there")
+                               "tools/bazel build //tests/harness:libslow_disk.so, and copy it there")
         return {"LD_PRELOAD": library, "BARNABAS_CLOUD_SYNC_US": str(SYNC_US)}
 
     @contextlib.contextmanager

@@ -8,7 +8,7 @@ import sys
 from cluster import ClusterError
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-BAZEL = os.path.join(ROOT, "tools", "bazel", "run")
+BAZEL = os.path.join(ROOT, "tools", "bazel")
 TARGETS = {"barnabas-controller": "controller", "barnabas-broker": "broker", "barnabas": "cli"}
 
 

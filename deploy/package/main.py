@@ -19,7 +19,7 @@ from contents import stage
 from programs import BINARIES, ROOT, PackageError
 
 BUILDERS = {"tar": tarball.build, "deb": debs.build, "dbgsym": debs.build_debug_symbols, "image": image.build}
-BAZEL = ROOT / "tools/bazel/run"
+BAZEL = ROOT / "tools/bazel"
 PACKAGES = ["tar", "deb", "dbgsym"]
 
 

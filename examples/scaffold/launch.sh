@@ -31,8 +31,8 @@ install_python_env "$examples_env" examples/requirements.txt
 if [[ -z ${BARNABAS_BIN:-} ]]; then
   echo "Building Barnabas. The first build takes several minutes."
   deploy/install_deps.sh --only=build
-  tools/bazel/run build //cli:barnabas //broker:barnabas-broker //controller:barnabas-controller
-  BARNABAS_BIN=$(tools/bazel/run info bazel-bin)/examples-bin
+  tools/bazel build //cli:barnabas //broker:barnabas-broker //controller:barnabas-controller
+  BARNABAS_BIN=$(tools/bazel info bazel-bin)/examples-bin
   mkdir -p "$BARNABAS_BIN"
   ln -sf ../cli/barnabas ../broker/barnabas-broker ../controller/barnabas-controller "$BARNABAS_BIN"
 fi

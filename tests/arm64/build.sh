@@ -35,8 +35,8 @@ touch "$work/debian/WORKSPACE"
 
 options+=("--repo_env=CC=$work/toolchain/gcc" "--override_repository=debian=$work/debian" --platform_suffix=-arm64)
 # The link bazel-bin must keep leading to this machine's programs.
-tools/bazel/run build --experimental_convenience_symlinks=ignore "${options[@]}" "${targets[@]}" >&2
-built=$(tools/bazel/run info "${options[@]}" bazel-bin)
+tools/bazel build --experimental_convenience_symlinks=ignore "${options[@]}" "${targets[@]}" >&2
+built=$(tools/bazel info "${options[@]}" bazel-bin)
 for target in "${targets[@]}"; do
   program=${target#//}
   write_script "$work/bin/${target#*:}" /usr/bin/qemu-aarch64 -L "$sysroot" "$built/${program/://}"

@@ -59,7 +59,7 @@ def namespace_command():
 def build_binaries():
     if not os.environ.get("BARNABAS_BIN"):
         targets = {"barnabas-broker": "broker", "barnabas-controller": "controller", "barnabas": "cli"}
-        fetch.run("tools/bazel/run", "build", *(f"//{package}:{name}" for name, package in targets.items()),
+        fetch.run("tools/bazel", "build", *(f"//{package}:{name}" for name, package in targets.items()),
                   directory=ROOT)
         (CACHE / "bin").mkdir(parents=True, exist_ok=True)
         for name, package in targets.items():

@@ -16,7 +16,7 @@ fi
 deploy/install_deps.sh --no-lint --no-test --fuzz
 work=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-fuzz
 mkdir -p "$work"
-tools/bazel/run build --config=fuzz //tests/fuzz \
+tools/bazel build --config=fuzz //tests/fuzz \
   "--linkopt=/usr/lib/llvm-22/lib/clang/22/lib/linux/libclang_rt.fuzzer_no_main-$(uname -m).a"
 cp -f bazel-bin/tests/fuzz/fuzz "$work"
 ((${#names[@]})) || mapfile -t names < <("$work/fuzz")

@@ -143,7 +143,7 @@ class FromClone(Installed, unittest.TestCase):
         place = temporary_directory(cls)
         clone = place / "clone"
         subprocess.run(["git", "clone", "--quiet", "--depth=1", Path(harness.ROOT).as_uri(), clone], check=True)
-        cls.addClassCleanup(subprocess.run, ["tools/bazel/run", "clean", "--expunge"], cwd=clone, timeout=300)
+        cls.addClassCleanup(subprocess.run, ["tools/bazel", "clean", "--expunge"], cwd=clone, timeout=300)
         subprocess.run(["clone/deploy/package.sh", "--out", "out"], cwd=place, check=True, timeout=3600)
         cls.out = place / "out"
 

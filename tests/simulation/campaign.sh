@@ -39,7 +39,7 @@ if [[ -z $first ]]; then
 fi
 
 deploy/install_deps.sh --only=build,test-libraries >&2
-tools/bazel/run build --noshow_progress //tests/simulation:simulate
+tools/bazel build --noshow_progress //tests/simulation:simulate
 simulate=$reports/simulate # a copy: the tree may be built again meanwhile
 rm -f "$simulate" "$reports"/totals.*
 cp bazel-bin/tests/simulation/simulate "$simulate"

@@ -5,9 +5,9 @@ set -euo pipefail
 here=$(dirname "$(realpath "${BASH_SOURCE[0]}")")
 tree=$(mktemp -d)
 trap 'rm -rf "$tree"' EXIT
-mkdir -p "$tree"/{tests/simulation,reports,bin,deploy,tools/bazel,bazel-bin/tests/simulation}
+mkdir -p "$tree"/{tests/simulation,reports,bin,deploy,tools/build,bazel-bin/tests/simulation}
 cp "$here/campaign.sh" "$tree/tests/simulation/"
-for command in deploy/install_deps.sh tools/bazel/run bin/git; do
+for command in deploy/install_deps.sh tools/bazel bin/git; do
   printf '#!/bin/bash\necho abc1234\n' >"$tree/$command"
 done
 # Process N ends with the N-th number of $ENDS; one that is killed has told nothing.
@@ -25,7 +25,7 @@ code=$(cut -d' ' -f$((first % 2 + 1)) <<<"$ENDS")
 printf 'seeds=10\nlast=%d\nsimulated_us=3600000000\nfault:kill-all=5\n' $((first + 20)) >"$totals"
 exit "$code"
 FAKE
-chmod +x "$tree"/{bin/git,deploy/install_deps.sh,tools/bazel/run} "$tree/bazel-bin/tests/simulation/simulate"
+chmod +x "$tree"/{bin/git,deploy/install_deps.sh,tools/bazel} "$tree/bazel-bin/tests/simulation/simulate"
 export PATH="$tree/bin:$PATH" ENDS
 
 record=$tree/reports/campaigns.txt

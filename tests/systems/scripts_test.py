@@ -94,8 +94,8 @@ class Scripts(unittest.TestCase):
 
     def test_another_bazel_is_ignored(self):
         self.mock("bin/bazel", "exit 9")
-        self.assertIn("bazel", self.call(0, "tools/bazel/run", "--version", USE_BAZEL_VERSION="9.0.0"))
-        self.assertIn("install_deps.sh", self.call(127, "tools/bazel/run", BARNABAS_BAZEL="absent"))
+        self.assertIn("bazel", self.call(0, "tools/bazel", "--version", USE_BAZEL_VERSION="9.0.0"))
+        self.assertIn("install_deps.sh", self.call(127, "tools/bazel", BARNABAS_BAZEL="absent"))
 
     def test_the_container_build_needs_an_engine_that_responds(self):
         self.mock("bin/docker", "exit 1")

@@ -34,7 +34,7 @@ PAGES: dict[str, Callable[[Path], str]] = {
 def build_into(directory: Path) -> Path:
     """Builds the binaries and links them into the directory."""
     labels = [f"//{package}:{name}" for name, package in BINARIES.items()]
-    subprocess.run([ROOT / "tools/bazel/run", "build", *labels], cwd=ROOT, check=True)
+    subprocess.run([ROOT / "tools/bazel", "build", *labels], cwd=ROOT, check=True)
     for name, package in BINARIES.items():
         (directory / name).symlink_to((ROOT / "bazel-bin" / package / name).resolve())
     return directory

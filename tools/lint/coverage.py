@@ -17,7 +17,7 @@ UNCHECKED = {"tools/lint/own_declarations.cc"}
 
 def analyzed() -> set[str]:
     """The files that the stamps of the lint build name. A stamp exists only if its action passed."""
-    output = subprocess.run(["tools/bazel/run", "info", "bazel-bin"], cwd=ROOT, check=True, text=True,
+    output = subprocess.run(["tools/bazel", "info", "bazel-bin"], cwd=ROOT, check=True, text=True,
                             capture_output=True).stdout.strip()
     return {line for stamp in Path(output).glob("**/_lint/*/*.tidy") for line in stamp.read_text().split()}
 

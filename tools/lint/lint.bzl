@@ -7,11 +7,11 @@ clang-tidy action, with its include paths and defines. Results are cached like a
 other output. Generated files are skipped; coverage.py checks that no source file is.
 """
 
-load("//tools/bazel:unit.bzl", "UnitInfo")
+load("//tools/build:unit.bzl", "UnitInfo")
 
 _KINDS = [
-    "_cc_proto",  # //tools/bazel:proto.bzl
-    "library",  # binaries and tests keep their sources in one too (//tools/bazel:cc.bzl)
+    "_cc_proto",  # //tools/build:proto.bzl
+    "library",  # binaries and tests keep their sources in one too (//tools/build:cc.bzl)
     "cc_library",  # Bazel's own rule, for the few files that are in no unit
 ]
 

@@ -9,7 +9,7 @@ commit=${1:-349bd24}
 bin="${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-$commit"
 if [[ ! -d $bin ]]; then
   deploy/install_deps.sh --no-lint --no-test >&2
-  bazel=$PWD/tools/bazel/run
+  bazel=$PWD/tools/bazel
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"

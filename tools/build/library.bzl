@@ -56,7 +56,7 @@ library = rule(
         "srcs": attr.label_list(allow_files = [".cc", ".h"]),
         "hdrs": attr.label_list(allow_files = [".h", ".inc"]),
         "deps": attr.label_list(providers = [CcInfo]),
-        "_check": attr.label(default = "//tools/bazel:check_includes.sh", allow_single_file = True),
+        "_check": attr.label(default = "//tools/build:check_includes.sh", allow_single_file = True),
     },
     provides = [CcInfo, LibraryInfo],
 )

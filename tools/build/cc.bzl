@@ -1,6 +1,6 @@
 """The project's C++ rules: one library and one test target for each folder.
 
-    load("//tools/bazel:cc.bzl", "folder_library", "folder_test")
+    load("//tools/build:cc.bzl", "folder_library", "folder_test")
 
     folder_library(name = "log", deps = [...])      # *.cc and *.h, except tests
     folder_test(name = "log_test", deps = [...])    # *_test.cc
@@ -47,7 +47,7 @@ def cc_test(name, srcs, deps = [], size = "small", **kwargs):
     binaries = ["//tools/units:" + binary for binary, tests in TESTS.items() if label in tests]
     main = "//tools/test_main" if binaries else "@debian//:gtest_main"
     library(name = cases, srcs = srcs, deps = deps + [main], testonly = True, visibility = _UNITS)
-    kwargs.update(size = size, visibility = ["//tests/rules:__pkg__", "//tools/bazel:__pkg__"])
+    kwargs.update(size = size, visibility = ["//tests/rules:__pkg__", "//tools/build:__pkg__"])
     if binaries:
         shared_test(name = name, binary = binaries[0], cases = cases, **kwargs)
     else:

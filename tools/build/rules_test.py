@@ -22,7 +22,7 @@ class Rules(unittest.TestCase):
         headers, source = self.directory / "headers", self.directory / "file.cc"
         headers.write_text("a/a.h\nbazel-out/k8-opt/bin/a/made.h\nbazel-out/k8-opt/bin/proto/_cc/p/proto/p.pb.h\n")
         source.write_text(text)
-        return run("tools/bazel/check_includes.sh", "//a", self.directory / "stamp", headers, source)
+        return run("tools/build/check_includes.sh", "//a", self.directory / "stamp", headers, source)
 
     def test_a_library_may_include_only_declared_headers(self):
         declared = '#include <map>\n#include "a/a.h"\n#include "a/made.h"\n#include "proto/p.pb.h"\n'
@@ -62,7 +62,7 @@ class Rules(unittest.TestCase):
         for name, read_and_written in {"old": (2, 2), "read": (4, 1), "new": (3, 3)}.items():
             (folder / name).write_bytes(bytes(1000))
             os.utime(folder / name, read_and_written)
-        run(sys.executable, "tools/bazel/prune_cache.py", HOME=str(self.directory), BARNABAS_CACHE_GB="2.5e-6")
+        run(sys.executable, "tools/build/prune_cache.py", HOME=str(self.directory), BARNABAS_CACHE_GB="2.5e-6")
         self.assertEqual(sorted(path.name for path in folder.iterdir()), ["new", "read"])
 
 

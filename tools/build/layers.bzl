@@ -229,7 +229,7 @@ def users_of_this_folder():
         return users + [_tree(component)]
     order = _FOLDERS[component]
     if folder not in order:
-        fail("add %s to _FOLDERS in tools/bazel/layers.bzl" % package)
+        fail("add %s to _FOLDERS in tools/build/layers.bzl" % package)
     above = order[order.index(folder) + 1:] + ["testing", "sim"]
     above += [(name + "/testing").lstrip("/") for name in order[order.index(folder):] if name]
     return users + ["//%s:__pkg__" % (component + "/" + name).rstrip("/") for name in above]
