@@ -14,7 +14,7 @@ all_parts=(
 # The parsers, storage, Raft and the partition. Tests that take minutes under ASan are left to the part `asan`.
 asan_core=(
   //{common,security,monitoring,kafka,schema,storage,raft}/... //broker/{partition,replication}/...
-  -//raft/node:node_test -//broker/partition:replication_simulation_test
+  -//raft/node:node_test
 )
 asan_core_omits=(
   '*Planted*' '*InjectedBugs*' # as in .bazelrc

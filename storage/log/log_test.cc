@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "common/random.h"
+#include "common/sim/probes.h"
 #include "storage/log/resources.h"
 #include "storage/log/segment/file_checks.h"
 #include "storage/log/segment/segment_index.h"
@@ -124,6 +125,7 @@ TEST_F(Logs, S17_ATruncationLowersTheDurableEndAndVoidsTheRoundThatIsOut) {
   ASSERT_TRUE(log_->truncate(Offset{2}).ok());
   append(2, 50, 1);
   EXPECT_FALSE(log_->complete_flush(round->ticket, absl::OkStatus()));
+  EXPECT_TRUE(reached_branches().contains("storage: a flush completion was too old to count"));
   EXPECT_EQ(log_->durable_end(), Offset{0});
   ASSERT_TRUE(flush());
   EXPECT_EQ(log_->durable_end(), Offset{4});

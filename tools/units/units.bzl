@@ -117,7 +117,6 @@ FIXTURES = {
     "schema_fixtures": _cold("schema/avro/testing"),
     "raft_fixtures": _hot("raft/testing"),
     "controller_fixtures": _cold("controller/decide/testing controller/testing"),
-    "partition_fixtures": _hot("broker/partition/testing"),
     "broker_fixtures": _cold("broker/group/testing broker/registry/rest/testing"),
     "fuzzers": _cold("tests/fuzz:fuzzers"),
     "simulated_clients": _hot("""
@@ -155,10 +154,7 @@ TESTS = {
         controller/state controller/health metadata
     """),
     # CI builds this one under ASan. A test that needs //broker/testing would add the whole broker.
-    "partition_tests": _tests("""
-        broker/partition broker/partition/core broker/partition/producers broker/partition/testing
-        broker/partition:replication_simulation_test broker/replication
-    """),
+    "partition_tests": _tests("broker/partition broker/partition/core broker/partition/producers broker/replication"),
     "coordinator_tests": _tests("""
         broker/coordinator broker/group broker/group/assignment broker/group/classic broker/group/consumer
         broker/group/share broker/group/streams broker/group/testing broker/share/delivery broker/share/service

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "broker/partition/testing/core_replica.h"
+#include "common/sim/probes.h"
 
 namespace barnabas::partition {
 namespace {
@@ -45,6 +46,8 @@ TEST(CoreLeader, S9_NeverLeadsInAnEpochThatItsLogAlreadyHoldsFromBefore) {
   EXPECT_EQ(replica.check(kB, 12, 1), ErrorCode::kNotLeaderOrFollower);
   EXPECT_TRUE(replica.lead().begin_epoch.has_value());  // epoch 2
   EXPECT_TRUE(replica.core.leading());
+  EXPECT_TRUE(reached_branches().contains(
+      "partition: a leader waits for an epoch that its log does not hold"));
 }
 
 TEST(CoreLeader, S21_LosingTheLeadershipOrItsEpochEndsWhatIsParked) {
@@ -125,6 +128,8 @@ TEST(CoreLeader, S15_AReportOfAnotherLeaderEpochOrIncarnationIsRefused) {
   EXPECT_EQ(replica.check(kB, 12, 3), ErrorCode::kUnknownLeaderEpoch);
   EXPECT_EQ(replica.check(kB, 11, 2), ErrorCode::kStaleBrokerEpoch);
   EXPECT_EQ(replica.check(BrokerId{9}, 12, 2), ErrorCode::kNotLeaderOrFollower);
+  EXPECT_TRUE(reached_branches().contains("partition: a replica spoke of an epoch that is over"));
+  EXPECT_TRUE(reached_branches().contains("partition: a replica was of another incarnation"));
 }
 
 TEST(CoreLeader, S15_AReportThatFailsTheDivergenceCheckDoesNotCount) {
