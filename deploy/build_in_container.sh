@@ -1,5 +1,6 @@
 #!/bin/bash
-# Builds the archive and the container image in a Debian 12 container, and puts them in dist/.
+# Builds the archive and the container image in a container, and puts them in dist/. The container is
+# Debian 12 with micromamba, which installs GCC 16.
 #
 #   deploy/build_in_container.sh
 #
@@ -32,10 +33,10 @@ trap 'rm -rf "$work"' EXIT
 # Pipes, unlike a bind mount, need no user mapping or SELinux label. COPYFILE_DISABLE is for macOS's tar.
 COPYFILE_DISABLE=1 tar -cf - "${sources[@]}" |
   "$engine" run --rm --interactive --log-driver=none --volume barnabas-build-cache:/root/.cache/barnabas-bazel \
-    debian:12 sh -ec '
+    --user=root --entrypoint=sh docker.io/mambaorg/micromamba:debian12 -ec '
       mkdir barnabas && cd barnabas
       tar --no-same-owner --ignore-zeros -xf -
-      BARNABAS_DISTRIBUTION_TOOLS=1 deploy/package.sh --image --only tar --out dist >&2
+      deploy/package.sh --image --only tar --out dist >&2
       tar -C dist -cf - .' >"$work/.result"
 tar -xf "$work/.result" -C "$work"
 

@@ -8,14 +8,14 @@
 set -euo pipefail
 deploy=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 
-install=0 needs=(--only=build --only=package)
+install=0 groups=build,package extras=()
 for arg in "$@"; do
   case "$arg" in
     --out | --out=*) install=1 ;;
-    --image) install=1 needs+=(--image) ;;
-    --bin | --bin=*) export BARNABAS_DISTRIBUTION_TOOLS=1 ;; # nothing is compiled
+    --image) install=1 extras=(--image) ;;
+    --bin | --bin=*) groups=libraries,package ;;
     --help | -h) install=0 && break ;;
   esac
 done
-if ((install)); then "$deploy/install_deps.sh" "${needs[@]}" >&2; fi
+if ((install)); then "$deploy/install_deps.sh" "--only=$groups" "${extras[@]}" >&2; fi
 exec python3 -B "$deploy/package/main.py" "$@"

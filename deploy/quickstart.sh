@@ -15,8 +15,8 @@ for arg in "$@"; do
   case "$arg" in --stop | --help | -h | --bin | --bin=*) building=0 ;; esac
 done
 if ((building)); then
-  echo "The quickstart installs Bazel, mold and C++ libraries with apt if they are missing,"
-  echo "and builds Barnabas. The first run takes 15 to 20 minutes on two cores."
+  echo "The quickstart installs what is missing: Bazel, mold and C++ libraries with apt, and GCC 16 from conda-forge."
+  echo "Then it builds Barnabas. The first run takes 15 to 20 minutes on two cores."
   "$deploy/install_deps.sh" --only=build
 elif ! command -v python3 >/dev/null; then
   echo "quickstart.sh: install Python 3.11 or later"

@@ -11,7 +11,11 @@ clients=$cache/barnabas-clients
 # and the version of python3.
 install_python_env() {
   if cmp -s "$2" "$1/requirements.txt" && [[ $("$1/bin/python" --version) == "$(python3 --version)" ]]; then return; fi
-  python3 -c 'import sys; sys.version_info >= (3, 14) or sys.exit("python3 must be Python 3.14 or later")' || return
+  if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 14))'; then
+    echo "python3 must be Python 3.14 or later. To get it:" \
+      "micromamba create -y -c conda-forge -p ~/python python=3.14 && export PATH=~/python/bin:\$PATH" >&2
+    return 1
+  fi
   echo "Installing Python packages into $1"
   python3 -m venv --clear "$1" &&
     "$1/bin/pip" install --quiet --disable-pip-version-check -r "$2" &&

@@ -17,28 +17,22 @@ done
 deploy/install_deps.sh --only=build,arm64 >&2
 tests/arm64/sysroot.sh "$sysroot" >&2
 
-# write_script FILE COMMAND...: the script appends its arguments to the command.
-write_script() {
-  printf '#!/bin/bash\nexec %s"$@"\n' "$(printf '%q ' "${@:2}")" >"$1"
-  chmod +x "$1"
-}
-
-mkdir -p "$work"/{toolchain,debian,bin}
-# A cross compiler looks for the linker only in its own directories.
-ln -sfn /usr/bin/mold "$work/toolchain/ld.mold"
-write_script "$work/toolchain/gcc" /usr/bin/aarch64-linux-gnu-gcc "--sysroot=$sysroot" "-B$work/toolchain/"
+compiler=$(deploy/gcc.sh --arm64 "$sysroot")
+mkdir -p "$work"/{debian,bin}
 
 # Replaces /usr as @debian. Its programs run during the build, so they stay the machine's own.
 ln -sfn -t "$work/debian" /usr/{bin,share} "$sysroot"/usr/{include,lib}
 cp debian.BUILD "$work/debian/BUILD.bazel"
 touch "$work/debian/WORKSPACE"
 
-options+=("--repo_env=CC=$work/toolchain/gcc" "--override_repository=debian=$work/debian" --platform_suffix=-arm64)
+options+=("--repo_env=CC=$compiler" "--override_repository=debian=$work/debian" --platform_suffix=-arm64)
 # The link bazel-bin must keep leading to this machine's programs.
 tools/bazel build --experimental_convenience_symlinks=ignore "${options[@]}" "${targets[@]}" >&2
 built=$(tools/bazel info "${options[@]}" bazel-bin)
 for target in "${targets[@]}"; do
   program=${target#//}
-  write_script "$work/bin/${target#*:}" /usr/bin/qemu-aarch64 -L "$sysroot" "$built/${program/://}"
+  script=$work/bin/${target#*:}
+  printf '#!/bin/bash\nexec /usr/bin/qemu-aarch64 -L %q %q "$@"\n' "$sysroot" "$built/${program/://}" >"$script"
+  chmod +x "$script"
 done
 echo "$work/bin"

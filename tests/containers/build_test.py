@@ -2,7 +2,8 @@
 
     PYTHONPATH=tests/harness:tests/package python3 tests/containers/build_test.py [Dockerfile|ContainerBuild]
 
-Nothing is pulled: a minimal Debian 12 from this machine's apt sources stands for debian:12 and debian:12-slim.
+Nothing is pulled: a minimal Debian 12 from this machine's apt sources stands for debian:12-slim, and with this
+machine's micromamba for mambaorg/micromamba:debian12.
 """
 
 import functools
@@ -20,11 +21,18 @@ from podman import execute, output
 ROOT = Path(harness.ROOT)
 
 
+def import_image(archive, name):
+    output("podman", "import", f"--change=ENV=PATH={debian_root.PATH}", archive, name, seconds=600)
+
+
 @functools.cache
 def import_debian():
-    output("podman", "import", f"--change=ENV=PATH={debian_root.PATH}", debian_root.base_archive("bookworm"),
-           "docker.io/library/debian:12", seconds=600)
-    output("podman", "tag", "debian:12", "docker.io/library/debian:12-slim")
+    import_image(debian_root.base_archive("bookworm"), "docker.io/library/debian:12-slim")
+    root = debian_root.DebianRoot("bookworm", podman.new_directory())
+    root.add_micromamba()
+    archive = podman.new_directory() / "root.tar"
+    output("tar", "-cf", archive, "-C", root.path, ".", seconds=600)
+    import_image(archive, "docker.io/mambaorg/micromamba:debian12")
 
 
 class BuildTest(podman.PodmanTest):
@@ -61,7 +69,8 @@ class Dockerfile(BuildTest):
         for name in ("barnabas", "barnabas-broker", "barnabas-controller"):
             (context / harness.BINARIES[name]).mkdir()
             shutil.copy(Path(harness.binaries(), name), context / harness.BINARIES[name])
-        shutil.copy(output("gcc", "-print-file-name=libstdc++.so.6").strip(), context / "cli")
+        gcc = output(ROOT / "deploy/gcc.sh").strip()
+        shutil.copy(output(gcc, "-print-file-name=libstdc++.so.6").strip(), context / "cli")
         self.assert_serves_a_record(self.build(context))
 
 

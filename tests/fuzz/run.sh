@@ -16,7 +16,10 @@ fi
 deploy/install_deps.sh --no-lint --no-test --fuzz
 work=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-fuzz
 mkdir -p "$work"
-tools/bazel build --config=fuzz //tests/fuzz \
+# By itself, Clang would use the distribution's older standard library.
+gcc_files=$(dirname "$("$(deploy/gcc.sh)" -print-libgcc-file-name)")
+tools/bazel build --config=fuzz //tests/fuzz "--repo_env=BAZEL_CXXOPTS=--gcc-install-dir=$gcc_files" \
+  "--linkopt=--gcc-install-dir=$gcc_files" "--linkopt=-Wl,-rpath,$gcc_files" \
   "--linkopt=/usr/lib/llvm-22/lib/clang/22/lib/linux/libclang_rt.fuzzer_no_main-$(uname -m).a"
 cp -f bazel-bin/tests/fuzz/fuzz "$work"
 ((${#names[@]})) || mapfile -t names < <("$work/fuzz")

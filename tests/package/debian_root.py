@@ -57,6 +57,16 @@ class DebianRoot:
     def remove(self):
         shutil.rmtree(self.path)
 
+    def add_micromamba(self):
+        """Copies this machine's micromamba and the CAs that it trusts, for deploy/gcc.sh."""
+        program = shutil.which("micromamba")
+        if not program:
+            raise RuntimeError("there is no micromamba on PATH")
+        self.copy_in(program, "usr/bin")
+        (self.path / "etc/conda").mkdir(exist_ok=True)
+        authorities = self.copy_in("/etc/ssl/certs/ca-certificates.crt", "etc/conda")
+        (self.path / "etc/conda/.condarc").write_text(f"ssl_verify: {authorities}\n")
+
     def copy_in(self, file, directory="tmp"):
         """Returns the path inside the root."""
         target = self.path / directory / Path(file).name

@@ -1,4 +1,4 @@
-"""Runs the last commit's quickstart in a clean Debian chroot, with a decoy `bazel` first on PATH."""
+"""Runs the last commit's quickstart in a clean Debian chroot, with micromamba and a decoy `bazel` first on PATH."""
 
 import argparse
 import os
@@ -14,7 +14,7 @@ SCRIPT = r"""
 mkdir -p /decoy && rm -f /decoy/called
 printf '#!/bin/sh\ntouch /decoy/called\nexit 1\n' >/decoy/bazel
 chmod +x /decoy/bazel
-export PATH=/decoy:$PATH USE_BAZEL_VERSION=9.0.0 HOME=/root BARNABAS_DISTRIBUTION_TOOLS=1
+export PATH=/decoy:$PATH USE_BAZEL_VERSION=9.0.0 HOME=/root
 cd /clone
 set -x
 grep -x "VERSION_CODENAME=$RELEASE" /etc/os-release
@@ -38,6 +38,7 @@ def main():
         raise SystemExit("This test needs root, for chroot and for namespaces.")
     subprocess.run([CHECKOUT / "deploy/install_deps.sh", "--only=bootstrap"], check=True)
     root = DebianRoot(args.release, args.root)
+    root.add_micromamba()
     shutil.rmtree(root.path / "clone", ignore_errors=True)
     subprocess.run(["git", "clone", "--quiet", "--depth=1", CHECKOUT.as_uri(), root.path / "clone"], check=True)
     try:

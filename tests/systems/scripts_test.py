@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The install and build scripts, with mocks of dpkg, sudo and Bazel."""
+"""The install and build scripts, with mocks of dpkg, sudo, conda and Bazel."""
 
 import runpy
 import shutil
@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PROGRAMS = "basename comm dirname gzip mkdir mktemp mv readlink rm sed sh sort tar touch"
+PROGRAMS = "basename chmod comm cp dirname gzip ln mkdir mktemp mv readlink rm sed sh sort tar touch"
 
 
 class Scripts(unittest.TestCase):
@@ -35,7 +35,8 @@ class Scripts(unittest.TestCase):
 
     def call(self, code, script, *words, **variables):
         ran = subprocess.run([ROOT / script, *words], cwd=self.place, stdin=subprocess.DEVNULL, text=True, timeout=50,
-                             env={"PATH": f"{self.place}/bin", "BARNABAS_RELEASE": "bookworm", **variables},
+                             env={"PATH": f"{self.place}/bin", "BARNABAS_RELEASE": "bookworm",
+                                  "XDG_CACHE_HOME": f"{self.place}/cache", **variables},
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.assertEqual(ran.returncode, code, ran.stdout)
         return ran.stdout
@@ -66,21 +67,46 @@ class Scripts(unittest.TestCase):
         self.assertNotRegex(output, "chromium|kcat|gtest|patchelf|clang")
         self.assertFalse((self.place / "prompted").exists())
 
-    def test_the_build_names_a_compiler_or_a_python_that_is_too_old(self):
-        def check(code, gcc, python, **variables):
-            self.mock("bin/gcc", f"echo {gcc}")
-            self.mock("bin/python3", f"echo Python {python}")
-            return self.call(code, "deploy/install_deps.sh", "--only=build", **variables)
+    def mock_gcc(self, name, version, sysroot=""):
+        self.mock(name, f'case $* in *-dumpversion) echo {version};; *-print-sysroot) echo {sysroot};;\n'
+                        '-print-libgcc-file-name) echo /gcc/libgcc.a;; *) printf "%s\\n" "$@";; esac')
 
+    def mock_conda(self, name):
+        """Installs a compiler for this machine and one for arm64, and appends its arguments to the file `asked`."""
+        self.mock_gcc("compiler", "16.2.0")
+        self.mock(f"bin/{name}", 'echo "$*" >>asked; until [ "$1" = --prefix ]; do shift; done; mkdir -p "$2/bin"\n'
+                                 'for cpu in x86_64 aarch64; do cp compiler "$2/bin/$cpu-conda-linux-gnu-gcc"; done')
+
+    def test_a_new_enough_gcc_on_the_path_is_used(self):
+        self.mock_gcc("bin/gcc", "12")
+        self.mock_gcc("bin/gcc-16", "16")
+        self.assertEqual(self.call(0, "deploy/gcc.sh"), f"{self.place}/bin/gcc-16\n")
+        self.mock_gcc("bin/gcc", "17.0.1", sysroot="/conda/sysroot")
+        self.assertEqual(self.call(0, "deploy/gcc.sh"), f"{self.place}/bin/gcc-16\n")
+        self.mock_gcc("bin/gcc", "17.0.1", sysroot="/")
+        self.assertEqual(self.call(0, "deploy/gcc.sh", "--install"), f"{self.place}/bin/gcc\n")
+
+    def test_a_missing_gcc_is_installed_once_or_the_command_is_printed(self):
         self.mock("bin/dpkg-query", "shift 3; printf 'installed %s\\n' \"$@\"")
-        check(0, "16.1.0", "3.14.0")
-        check(0, "17.0.1", "3.15.1")
-        self.assertRegex(check(1, "12.2.0", "3.15.1"), r"GCC 16 .* found 12\.2\.0\.\n.*BARNABAS_DISTRIBUTION_TOOLS=1")
-        self.assertRegex(check(1, "16.1.0", "3.9.2"), r"Python 3\.14 .* found 3\.9\.2")
-        check(0, "12.2.0", "3.11.2", BARNABAS_DISTRIBUTION_TOOLS="1")
-        self.assertIn("GCC 12", check(1, "9.5.0", "3.11.2", BARNABAS_DISTRIBUTION_TOOLS="1"))
-        (self.place / "bin/gcc").unlink()
-        self.assertIn("found none", self.call(1, "deploy/check_tools.sh"))
+        self.mock_gcc("bin/gcc", "12")
+        self.assertRegex(self.call(1, "deploy/install_deps.sh", "--only=build"),
+                         r"GCC 16 .*\n  micromamba create .*conda-forge .*gxx_impl_linux-\w+=16")
+        self.call(0, "deploy/install_deps.sh", "--only=libraries,package")
+        self.mock_conda("conda")
+        self.assertIn("GCC 16", self.call(1, "deploy/install_deps.sh", "--only=build", "--check"))
+        self.assertIn("install_deps.sh", self.call(127, "tools/bazel", "--version"))
+        for _ in range(2):
+            self.call(0, "deploy/install_deps.sh", "--only=build")
+        self.assertEqual(len((self.place / "asked").read_text().splitlines()), 1)
+        self.mock("bin/real-bazel", '"$CC" main.cc')
+        words = self.call(0, "tools/bazel", BARNABAS_BAZEL="bin/real-bazel").splitlines()
+        self.assertLessEqual({"--sysroot=/", "-Wl,-rpath,/gcc", "main.cc"}, set(words))
+
+    def test_the_cross_compiler_is_the_newest_and_uses_the_sysroot(self):
+        self.mock_conda("micromamba")
+        compiler = self.call(0, "deploy/gcc.sh", "--arm64", "/arm root").splitlines()[-1]
+        self.assertIn(" gxx_impl_linux-aarch64 ", (self.place / "asked").read_text())
+        self.assertIn("--sysroot=/arm root/", self.call(0, compiler).splitlines())
 
     def test_other_systems_are_referred_to_the_container_build(self):
         self.assertIn("deploy/build_in_container.sh", self.call(1, "deploy/quickstart.sh"))
@@ -94,6 +120,7 @@ class Scripts(unittest.TestCase):
 
     def test_another_bazel_is_ignored(self):
         self.mock("bin/bazel", "exit 9")
+        self.mock_gcc("bin/gcc", "16")
         self.assertIn("bazel", self.call(0, "tools/bazel", "--version", USE_BAZEL_VERSION="9.0.0"))
         self.assertIn("install_deps.sh", self.call(127, "tools/bazel", BARNABAS_BAZEL="absent"))
 

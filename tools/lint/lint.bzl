@@ -49,8 +49,8 @@ def _tidy(ctx, context, chunk, is_test):
     ctx.actions.run(
         executable = ctx.executable._run,
         arguments = ["tidy", stamp.path, joined.path, ctx.file._plugin.path] + _flags(context) +
-                    ["-include-pch", headers.path],
-        inputs = chunk + [joined, ctx.file._tidy_config, ctx.file._plugin, headers] +
+                    ["--config=" + ctx.file._clang_config.path, "-include-pch", headers.path],
+        inputs = chunk + [joined, ctx.file._clang_config, ctx.file._tidy_config, ctx.file._plugin, headers] +
                  [file for file in context.headers.to_list() if file.extension != "gch"],
         outputs = [stamp],
         mnemonic = "ClangTidy",
@@ -84,6 +84,7 @@ lint = aspect(
         ),
         "_format_config": attr.label(default = "//:.clang-format", allow_single_file = True),
         "_tidy_config": attr.label(default = "//:.clang-tidy", allow_single_file = True),
+        "_clang_config": attr.label(default = "//tools/lint:clang.cfg", allow_single_file = True),
         "_plugin": attr.label(default = "//tools/lint:own_declarations.so", allow_single_file = True),
         "_headers": attr.label(default = "//tools/lint:headers.pch", allow_single_file = True),
         "_test_headers": attr.label(

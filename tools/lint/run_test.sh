@@ -11,7 +11,8 @@ verdict() {
   local wanted=$1 name=$2 what=$3 word=${4:-} said rc=0
   local more=()
   if [[ $what == tidy ]]; then
-    more=(tools/lint/own_declarations.so -std=c++23 -Wthread-safety -I. -include-pch tools/lint/headers.pch)
+    more=(tools/lint/own_declarations.so -std=c++23 -Wthread-safety -I. --config=tools/lint/clang.cfg
+      -include-pch tools/lint/headers.pch)
   fi
   rm -f "$scratch/stamp"
   said=$("$run" "$what" "$scratch/stamp" "$scratch/$name" "${more[@]}" 2>&1) || rc=$?
@@ -62,6 +63,19 @@ std::string twice(std::string text) {
   return out + text;
 }
 EOF
+cat >"$scratch/library.cc" <<'EOF'
+#include <expected>
+#include <format>
+#include <ranges>
+#include <string>
+#include <vector>
+
+std::expected<std::string, int> numbers(const std::expected<int, int>& count) {
+  return count.transform([](int end) {
+    return std::format("{}", std::views::iota(0, end) | std::ranges::to<std::vector>());
+  });
+}
+EOF
 
 printf 'message One {\n  int32 one = 1;\n}\n' >"$scratch/formatted.proto"
 echo 'message One { int32  one=1; }' >"$scratch/unformatted.proto"
@@ -71,6 +85,7 @@ verdict bad unformatted.cc format "run clang-format-22 -i"
 verdict good formatted.proto format
 verdict bad unformatted.proto format
 verdict good guarded.cc tidy
+verdict good library.cc tidy # needs the standard library of GCC 16
 verdict bad unguarded.cc tidy thread-safety
 verdict bad moved.cc tidy bugprone-use-after-move
 # In a unity chunk, a finding names the source file and its line.
