@@ -1,7 +1,7 @@
 // CPU cost of appending and reading, per gigabyte, on a real disk's page cache. Prints CPU-seconds
 // per GB (user and system) for each scenario; no flushes.
 //
-//   bazel run --config=opt //storage/log:log_benchmark -- [directory [megabytes [batch bytes]]]
+//   bazel run //storage/log:log_benchmark -- [directory [megabytes [batch bytes]]]
 
 #include <sys/resource.h>
 
