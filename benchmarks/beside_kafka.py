@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the CPU of Barnabas and Apache Kafka at equal durability, with the workloads of `run.sh compare`.
 
-    benchmarks/beside_kafka.py                 both sections, builds with --config=opt first
+    benchmarks/beside_kafka.py                 both sections, builds first
     benchmarks/beside_kafka.py sync --runs 3
 
 Sections: sync throughput. Replicated is what Kafka does by default; on disk is flush.messages=1 there.

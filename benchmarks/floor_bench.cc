@@ -2,7 +2,7 @@
 // blocks written past the page cache, messages over loopback, checksums; and for all of them
 // together, in a bare relay of three replicas. What a record costs beyond that is ours.
 //
-//   bazel run --config=opt //benchmarks:floor_bench -- --directory /var/tmp
+//   bazel run //benchmarks:floor_bench -- --directory /var/tmp
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures Barnabas alone, on a cluster of three controllers and three brokers.
 
-    benchmarks/measure.py                      all sections, builds with --config=opt first
+    benchmarks/measure.py                      all sections, builds first
     benchmarks/measure.py start failover       some of them
     benchmarks/measure.py --runs 5 --out /tmp/figures.json
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what a broker spends on its clients: CPU for client accounting, and memory for telemetry (KIP-714).
 
-    benchmarks/measure_clients.py             builds with --config=opt first
+    benchmarks/measure_clients.py             builds first
     benchmarks/measure_clients.py --bin DIR   DIR also needs kload
 
 Sections: cpu memory. Accounting cannot be switched off, so its cost is the share of the three brokers' `perf record`

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the consumer group protocol (KIP-848) on Barnabas and on Apache Kafka in turn, at their default durability.
 
-    benchmarks/measure_consumer_groups.py                     builds with --config=opt first
+    benchmarks/measure_consumer_groups.py                     builds first
     benchmarks/measure_consumer_groups.py --bin DIR --short   about 2 minutes
 
 Sections: cpu memory. A group has 1,000 members on 10 topics of 500 partitions. The members are simulated: they send

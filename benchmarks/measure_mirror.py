@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the mirror beside MirrorMaker 2. In turn, both copy from one Apache Kafka broker into one Barnabas cluster.
 
-    PATH=~/.cache/barnabas-python/bin:$PATH benchmarks/run.sh mirror            builds with --config=opt first
+    PATH=~/.cache/barnabas-python/bin:$PATH benchmarks/run.sh mirror            builds first
     PATH=~/.cache/barnabas-python/bin:$PATH benchmarks/run.sh mirror delay --bin DIR
 
 Sections: throughput (catching up with a full topic, and the CPU of the destination's brokers plus Connect), delay (from

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures partition moves against their targets.
 
-    benchmarks/measure_moves.py                     builds with --config=opt first
+    benchmarks/measure_moves.py                     builds first
     benchmarks/measure_moves.py --short --bin DIR   under three minutes; DIR also has kload and plan_bench
 
 Sections: rate (an unthrottled move, in turn with Apache Kafka), throttle (its accuracy), latency (produce p99 on

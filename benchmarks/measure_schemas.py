@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures the schema registry and validation, on three controllers and three brokers.
 
-    benchmarks/measure_schemas.py             builds with --config=opt first
+    benchmarks/measure_schemas.py             builds first
     benchmarks/measure_schemas.py --bin DIR   DIR also needs kload
 
 registry    Registers 10,000 Avro schemas of ten fields. One broker then restarts with and without its listener in turn.

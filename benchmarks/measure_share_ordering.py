@@ -11,22 +11,51 @@ are keys and values. Needs a JDK and Maven.
 """
 
 import argparse
+import glob
 import os
+import subprocess
 import sys
 from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
 from bench import Bench, ClusterError, main, processes  # noqa: E402
-from kafka_cluster import fetch_jars  # noqa: E402
-from measure_share import SETTINGS, Client  # noqa: E402
+from kafka_cluster import JARS, fetch_jars  # noqa: E402
 
+# They only shorten the wait for a new group's assignment.
+SETTINGS = {"group.share.heartbeat.interval.ms": 500, "group.share.min.heartbeat.interval.ms": 500,
+            "offsets.topic.num.partitions": 6, "share.coordinator.state.topic.num.partitions": 6}
 TOPIC = "orders"
 CONSUMER_GROUP, UNORDERED, ORDERED, OTHER = "consumer group", "unordered", "ordered", "other build"
 RATE, CPU, BYTES = "records per second", "broker CPU us per record", "bytes sent per byte consumed"
 RATIOS = {(RATE, ORDERED, CONSUMER_GROUP): ">= 25", (CPU, ORDERED, UNORDERED): "<= 1.5", (CPU, UNORDERED, OTHER): "1"}
 JOIN_SECONDS = 20  # the backlog also lasts this long while the workers join
 CONSUMER_GROUP_SECONDS = 2  # its rate hardly varies
+
+
+class Client:
+    """OrderingLoad.java, which reads commands and prints results."""
+
+    def __init__(self, log: str) -> None:
+        jars = [jar for name in ("kafka-clients", "slf4j-api") for jar in glob.glob(f"{JARS}/{name}-*.jar")]
+        source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "OrderingLoad.java")
+        self.log = log
+        with open(log, "w", encoding="utf-8") as errors:
+            self.process = subprocess.Popen(
+                ["java", "-Xms1g", "-Xmx1g", "-XX:+UseSerialGC", "-cp", ":".join(jars), source],
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, text=True)
+
+    def send(self, *words: object) -> None:
+        assert self.process.stdin
+        print(*words, file=self.process.stdin, flush=True)
+
+    def read(self) -> list[str]:
+        assert self.process.stdout
+        words: list[str] = self.process.stdout.readline().split()
+        if not words:
+            with open(self.log, encoding="utf-8") as errors:
+                raise ClusterError("run OrderingLoad.java", errors.read()[-3000:])
+        return words
 
 
 class ShareOrdering(Bench):  # type: ignore[misc, unused-ignore]
@@ -94,7 +123,7 @@ class ShareOrdering(Bench):  # type: ignore[misc, unused-ignore]
 
     def ordering(self) -> None:
         fetch_jars()
-        client = Client("OrderingLoad.java", os.path.join(self.args.dir, "client.log"))
+        client = Client(os.path.join(self.args.dir, "client.log"))
         try:
             self.measure(client)
         finally:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures tiered storage against its targets, each as a ratio within one run.
 
-    benchmarks/run.sh tiering --megabytes 10000               builds with --config=opt first
+    benchmarks/run.sh tiering --megabytes 10000               builds first
     benchmarks/run.sh tiering --store minio cold --bin DIR    DIR also has kload
 
 Sections: produce (throughput of a tiered and an untiered topic in turn), cold (one reader of tiered records against

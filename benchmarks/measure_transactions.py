@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures transactions on Barnabas and on Apache Kafka in turn, both at their default durability.
 
-    benchmarks/measure_transactions.py                     builds with --config=opt first
+    benchmarks/measure_transactions.py                     builds first
     benchmarks/measure_transactions.py --bin DIR --short   under 3 minutes; DIR also needs kload
 
 Sections: rate memory. A transaction writes two records of 1 KiB to two of six partitions, waits for them and commits.

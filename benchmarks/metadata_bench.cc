@@ -2,7 +2,7 @@
 // brokers share, the rows of the store, snapshots. One thread; processor time per partition or
 // record.
 //
-//   bazel run --config=opt //benchmarks:metadata_bench -- [--partitions 100000] [--topics 1000]
+//   bazel run //benchmarks:metadata_bench -- [--partitions 100000] [--topics 1000]
 //       [--store DIRECTORY]   also writes and reads a RocksDB there
 
 #include <fmt/core.h>

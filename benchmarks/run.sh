@@ -8,9 +8,8 @@
 #   benchmarks/run.sh main          start-up, idle cost and failover of Barnabas alone
 #   benchmarks/run.sh beside-build  this build against another one
 #   benchmarks/run.sh beside-kafka  CPU against Kafka at equal durability
-#   benchmarks/run.sh FEATURE       acls, clients, console, consumer-groups, container, disks, everyday, gray-faults,
-#                                   logins, mirror, mirror-verify, moves, neighbours, scale, schemas, share,
-#                                   share-ordering, slow-disks, streams-groups, tiering, tls, transactions or undelete
+#   benchmarks/run.sh FEATURE       clients, consumer-groups, disks, gray-faults, mirror, moves, schemas,
+#                                   share-ordering, tiering, transactions or undelete
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 

@@ -38,7 +38,6 @@ class Measure:
     key: str
     label: str
     higher_is_better: bool = False
-    target: None = None  # a field of the released JSON
 
 
 @dataclass(frozen=True)

@@ -15,7 +15,7 @@ TARGETS = {"barnabas-controller": "controller", "barnabas-broker": "broker", "ba
 def build(cluster, configuration, more=None):
     """`more`: further binaries, name to package. Copies, so that a later build changes nothing."""
     targets = {**TARGETS, **(more or {})}
-    options = [f"--config={configuration}"]
+    options = [] if configuration == "opt" else [f"--config={configuration}"]
     labels = [f"//{package}:{name}" for name, package in targets.items()]
     command = [BAZEL, "build", *options, *labels]
     code = subprocess.run(command, cwd=ROOT, stdout=sys.stderr).returncode

@@ -25,9 +25,9 @@ PACKAGES = ["tar", "deb", "dbgsym"]
 
 def build_binaries() -> dict[str, Path]:
     labels = [f"//{package}:{name}" for name, package in BINARIES.items()]
-    if subprocess.run([BAZEL, "build", "--config=opt", *labels], cwd=ROOT, stdout=sys.stderr).returncode != 0:
+    if subprocess.run([BAZEL, "build", *labels], cwd=ROOT, stdout=sys.stderr).returncode != 0:
         raise PackageError("bazel build failed; see its first error above")
-    output = subprocess.run([BAZEL, "info", "--config=opt", "bazel-bin"], cwd=ROOT, check=True,
+    output = subprocess.run([BAZEL, "info", "bazel-bin"], cwd=ROOT, check=True,
                             stdout=subprocess.PIPE, text=True).stdout.strip()
     return {name: Path(output, package, name) for name, package in BINARIES.items()}
 

@@ -35,7 +35,6 @@ STOP_SECONDS = 30
 POLL_SECONDS = 0.05
 LOG_TAIL_BYTES, LOG_TAIL_LINES = 4000, 15
 FIND_COORDINATOR = 10
-MAX_PROOF = "broker.demotion.max.proof.ms"
 TOKEN_LIFETIME_MS = 7 * 24 * 3600 * 1000  # outlasts the longest run
 
 
@@ -104,10 +103,9 @@ class Testbed(harness.Barnabas):
                          "group.streams.min.heartbeat.interval.ms": 500, "group.streams.heartbeat.interval.ms": 500}
         self.controller_settings = {"allow.insecure.listener": "true", "min.insync.replicas": 2,
                                     "balance.disk.reserve.bytes": 0,
-                                    "metadata.log.max.record.bytes.between.snapshots": 65536}
-        # The same broker is demoted again and again, and each round waits for its return. Older builds lack the key.
-        if subprocess.run(self.tool("barnabas", "config", "explain", MAX_PROOF), capture_output=True).returncode == 0:
-            self.controller_settings[MAX_PROOF] = 5000
+                                    "metadata.log.max.record.bytes.between.snapshots": 65536,
+                                    # One broker is demoted again and again, and each round waits for its return.
+                                    "broker.demotion.max.proof.ms": 5000}
         self.network: Network | None = None
         self.logins: NodeLogins | None = None
         self.unavailable: dict[str, str] = {}  # by Fault.needs: why such faults cannot be injected

@@ -207,7 +207,7 @@ class ClusterScript(unittest.TestCase):
         self.run_script("down", "--dir", self.directory)
         up()  # optimized, where nothing is said and nothing runs
         with open(noted, encoding="utf-8") as file:
-            self.assertIn("build --config=opt ", file.read())
+            self.assertIn("build //controller:", file.read())
         os.remove(noted)
         up()
         self.assertFalse(os.path.exists(noted), "what runs is not built again")
