@@ -30,10 +30,10 @@ def kafka_class_path():
 
 def toxiproxy():
     def make(folder):
-        source = fetch.go_module("github.com/Shopify/toxiproxy/v2", "v2.12.0", checksum, folder)
+        source = fetch.go_module("github.com/Shopify/toxiproxy/v2", "v2.13.0", checksum, folder)
         fetch.run("go", "build", "-buildvcs=false", "-o", folder / "toxiproxy", "./cmd/server", directory=source)
 
-    checksum = "h1:d1x++lYZg/zijXPPcv7PH0MvHMzEI5aX/YuUi/Sw+yg="
+    checksum = "h1:+SASZmq0GBNEc38gHzWvWkntJCk7olgfZr1sP6O/Bhk="
     return fetch.cached("toxiproxy", checksum, make) / "toxiproxy"
 
 

@@ -33,7 +33,7 @@ class JavaSuite(Suite):
 
 
 class ConnectSuite(JavaSuite):
-    version = "4.3.1"  # tests/differential/connect/pom.xml
+    version = "4.4.0"  # tests/differential/connect/pom.xml
 
     def class_path(self):
         return fetch.java_classes("connect", [SOURCES / f"{name}.java" for name in ("Connect", "Fixture", "Scenarios")],

@@ -1,6 +1,6 @@
-"""librdkafka's own tests, of Debian's version and of the newest.
+"""librdkafka's own tests, of Debian's version and of the newest whose sources a package has.
 
-The library is not compiled. The tests link to Debian's, or to the one in the confluent-kafka wheel.
+The library is not compiled. The tests link to Debian's, or to the one in a confluent-kafka wheel.
 """
 
 import concurrent.futures
@@ -9,12 +9,12 @@ import os
 import re
 from pathlib import Path
 
-import confluent_kafka
 import fetch
 import layouts
 import outputs
-from model import CACHE, KAFKA_VERSION, CannotRun, Job, Suite
+from model import CACHE, KAFKA_VERSION, Job, Suite
 
+WHEEL = "confluent-kafka==2.16.2"  # has the librdkafka of NEWEST
 # Replaces the output of ./configure.
 CONFIG = "".join(f"#define {name} 1\n" for name in (
     "WITH_SOCKEM", "WITH_SSL", "WITH_ZLIB", "WITH_ZSTD", "WITH_SNAPPY", "HAVE_ATOMICS_32", "HAVE_ATOMICS_32_ATOMIC",
@@ -125,9 +125,9 @@ def download_newest(folder):
 
 def wheel_libraries(release):
     """Linker arguments, and the sources of the C++ interface, which the wheel lacks."""
-    if confluent_kafka.libversion()[0] != release.version:
-        raise CannotRun(f"confluent-kafka has librdkafka {confluent_kafka.libversion()[0]}, not {release.version}")
-    library = next((Path(confluent_kafka.__file__).parent.parent / "confluent_kafka.libs").glob("librdkafka*"))
+    wheel = fetch.cached("librdkafka-wheel", WHEEL,
+                         lambda folder: fetch.pip("install", "--no-deps", "--target", folder, WHEEL))
+    library = next((wheel / "confluent_kafka.libs").glob("librdkafka*"))
     return [str(library), f"-Wl,-rpath,{library.parent}", *sorted((release.source / "src-cpp").glob("*.cpp"))]
 
 
