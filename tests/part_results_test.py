@@ -65,7 +65,7 @@ class Parts(unittest.TestCase):
     def test_the_summary_fails_for_each_part_that_has_not_run_on_this_commit(self):
         self.run_sh("--full=fuzz")
         ran = self.run_sh("--summary")
-        self.assertEqual((ran.returncode, ran.stdout.splitlines()[-1]), (1, "1 passed, 20 failed"))
+        self.assertEqual((ran.returncode, ran.stdout.splitlines()[-1]), (1, "1 passed, 21 failed"))
         self.assertRegex(ran.stdout, r"\nfuzz +[0-9a-f]{8} .* 1 +0 +0\n")
         self.commit()
         self.assertIn("FAILED fuzz has not run on this commit", self.run_sh("--summary").stdout)
@@ -95,13 +95,13 @@ class Parts(unittest.TestCase):
 
     def test_ci_counts_every_part_and_fails_with_any(self):
         passes, fails = "echo 1 skipped; echo 7 passed, 0 failed", "echo 2 passed, 1 failed; exit 1"
-        self.assertEqual(self.ci(passes, passes), (0, "15 passed, 0 failed"))
-        self.assertEqual(self.ci(passes, fails), (1, "10 passed, 1 failed"))
-        self.assertEqual(self.ci(fails, passes), (1, "10 passed, 1 failed"))
+        self.assertEqual(self.ci(passes, passes), (0, "16 passed, 0 failed"))
+        self.assertEqual(self.ci(passes, fails), (1, "11 passed, 1 failed"))
+        self.assertEqual(self.ci(fails, passes), (1, "11 passed, 1 failed"))
 
     def test_ci_fails_if_a_part_runs_nothing(self):
         for nothing in ("echo 0 passed, 0 failed", "true", "exit 9"):
-            self.assertEqual(self.ci("echo 7 passed, 0 failed", nothing), (1, "8 passed, 1 failed"))
+            self.assertEqual(self.ci("echo 7 passed, 0 failed", nothing), (1, "9 passed, 1 failed"))
 
 
 if __name__ == "__main__":

@@ -3,12 +3,12 @@
 
 # After `quick`, .ci/run runs these. docs/internals/notes/build.md has its time budget.
 # shellcheck disable=SC2034
-ci_parts=(lint asan-core)
+ci_parts=(thorough lint asan-core)
 # `secure` and `asan` include these.
 core_parts=(secure-core asan-core)
 all_parts=(
-  quick lint injected clients browser chaos deploy long asan tsan slow secure fuzz s3 examples package systems
-  containers kubernetes conformance arm64
+  quick thorough lint injected clients browser chaos deploy long asan tsan slow secure fuzz s3 examples package
+  systems containers kubernetes conformance arm64
 )
 
 # The parsers, storage, Raft and the partition. Tests that take minutes under ASan are left to the part `asan`.
@@ -149,14 +149,16 @@ run_part() {
       if has_tag lint; then need_packages lint; fi
       run_crowded -- "${targets[@]}"
       ;;
-    quick) run_crowded --test_tag_filters=-full,-lint,-injected,-clients,-browser,-chaos,-deploy,-secure //... ;;
+    quick) # each test that has no other part's tag
+      run_crowded --test_tag_filters=-full,-thorough,-lint,-injected,-clients,-browser,-chaos,-deploy,-secure //...
+      ;;
     lint)
       need_packages lint
       step "C++ lint" lint_cc
       step "JavaScript lint" tools/lint/javascript_test.sh
       run --test_tag_filters=lint //...
       ;;
-    injected | clients | chaos) run_crowded "--test_tag_filters=$1,-full" //... ;;
+    thorough | injected | clients | chaos) run_crowded "--test_tag_filters=$1,-full" //... ;;
     browser)
       need_packages browser
       run --test_tag_filters=browser,-full //...

@@ -5,6 +5,29 @@ load(":secure.bzl", "NOT_SECURED", "SECURE_CORE")
 # Each of these tags takes a test out of the default run.
 _PARTS = ["browser", "clients", "deploy", "full"]
 
+# The default run has these tests, which cover the main features. Any other test without a tag of _PARTS gets the tag
+# "thorough", so each is in a part.
+_MAIN = [
+    "acls_test",
+    "admin_test",
+    "cli_test",
+    "clients_test",
+    "compaction_test",
+    "console_api_test",
+    "controller_kill_test",
+    "docs_test",
+    "exactly_once_test",
+    "groups_test",
+    "kafka_quickstart_test",
+    "mirror_test",
+    "moves_test",
+    "reference_test",
+    "registry_api_test",
+    "share_admin_test",
+    "tiered_reads_test",
+    "tls_test",
+]
+
 def e2e_test(src, size = "medium", data = [], tags = [], name = None, split_clients = False, **kwargs):
     """The test is named after its file: faults/damage_test.py is :damage_test, unless `name` is set.
 
@@ -28,6 +51,7 @@ def e2e_test(src, size = "medium", data = [], tags = [], name = None, split_clie
         parts = ["secure"] if name in SECURE_CORE else ["secure", "full"]
         variants.append((name + "_secure", ["--secure", path], [tag for tag in tags if tag not in _PARTS] + parts))
     for variant, args, variant_tags in variants:
+        has_part = variant in _MAIN or [tag for tag in variant_tags if tag in _PARTS + ["secure"]]
         native.sh_test(
             name = variant,
             size = size,
@@ -43,6 +67,6 @@ def e2e_test(src, size = "medium", data = [], tags = [], name = None, split_clie
                 "//tests/harness",
                 "//tests/tools:ledger",
             ] + data,
-            tags = ["e2e"] + variant_tags,
+            tags = ["e2e"] + variant_tags + ([] if has_part else ["thorough"]),
             **kwargs
         )
