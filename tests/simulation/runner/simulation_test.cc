@@ -18,7 +18,7 @@
 namespace barnabas::simulation {
 namespace {
 
-// A run of this many seeds must reach every mark. BUILD.bazel has two such runs, and a short one.
+// A run of this many seeds must reach every mark. BUILD.bazel has two such runs, and short ones.
 constexpr uint64_t kSeedsForAllMarks = 150;
 constexpr uint64_t kSeedsUnderAsan = 8;
 constexpr double kSimulatedHoursMin = 25;
