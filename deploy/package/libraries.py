@@ -12,7 +12,7 @@ from programs import PackageError, execute, run
 EMBEDDED = [
     "libabsl-dev", "libc-ares-dev", "libcli11-dev", "libcpp-jwt-dev", "libgrpc++-dev",
     "libgrpc-dev", "libjs-chart.js", "libprotobuf-dev", "libprotoc-dev", "libre2-dev", "librocksdb-dev",
-    "liburing-dev", "libpcre2-dev", "nlohmann-json3-dev",
+    "liburing-dev", "libpcre2-dev", "libutfcpp-dev", "nlohmann-json3-dev",
 ]
 BOOST_HEADER = Path("/usr/include/boost/version.hpp")  # its package depends on the release
 # Loaded with dlopen(), so ldd does not list them. The paths are relative to the library directory.
