@@ -1,6 +1,9 @@
 #include "common/utf8.h"
 
+#include <utf8.h>
+
 #include <cstdint>
+#include <iterator>
 
 namespace barnabas {
 namespace {
@@ -22,40 +25,21 @@ std::string with_question_marks(std::string_view text, Predicate stays) {
 }  // namespace
 
 CodePoint first_code_point(std::string_view text) {
-  constexpr CodePoint kInvalid = {kReplacementCharacter, 1, false};
-  constexpr char32_t kSmallestBySize[] = {0, 0, 0x80, 0x800, 0x10000};
-  const char32_t lead = static_cast<uint8_t>(text[0]);
-  if (lead < 0x80) return {lead, 1, true};
-  const size_t size = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-  if (lead < 0xC0 || lead > 0xF7 || text.size() < size) return kInvalid;
-  char32_t value = lead & (0x7FU >> size);
-  for (const char byte : text.substr(1, size - 1)) {
-    if (!is_continuation(byte)) return kInvalid;
-    value = value << 6U | (static_cast<uint8_t>(byte) & 0x3FU);
-  }
-  const bool is_surrogate = value >= 0xD800 && value <= 0xDFFF;
-  if (value < kSmallestBySize[size] || value > 0x10FFFF || is_surrogate) return kInvalid;
-  return {value, size, true};
+  constexpr size_t kLongestSequence = 4;
+  if (const char32_t lead = static_cast<uint8_t>(text[0]); lead < 0x80) return {lead, 1, true};
+  text = text.substr(0, kLongestSequence);
+  auto at = text.begin();
+  // utf8::next() would throw for each invalid byte, and clients choose the bytes.
+  if (utf8::find_invalid(at, text.end()) == at) return {kReplacementCharacter, 1, false};
+  const char32_t value = utf8::unchecked::next(at);
+  return {value, static_cast<size_t>(at - text.begin()), true};
 }
 
 void append_utf8(std::string& out, char32_t code) {
-  if (code < 0x80) return out.push_back(static_cast<char>(code));
-  constexpr char32_t kLeadBytes[] = {0xC0, 0xE0, 0xF0};
-  int following = code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
-  out.push_back(static_cast<char>(kLeadBytes[following - 1] | (code >> (6 * following))));
-  while (following-- > 0) {
-    out.push_back(static_cast<char>(0x80 | ((code >> (6 * following)) & 0x3F)));
-  }
+  utf8::unchecked::append(code, std::back_inserter(out));
 }
 
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const CodePoint point = first_code_point(text);
-    if (!point.valid) return false;
-    text.remove_prefix(point.size);
-  }
-  return true;
-}
+bool is_utf8(std::string_view text) { return utf8::is_valid(text.begin(), text.end()); }
 
 std::string_view cut_utf8(std::string_view text, size_t size) {
   if (text.size() <= size) return text;
