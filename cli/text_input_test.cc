@@ -7,7 +7,6 @@
 #include <sstream>
 
 #include "cli/framework/shell_line.h"
-#include "common/utf8.h"
 
 namespace barnabas::cli {
 namespace {
@@ -23,17 +22,6 @@ LineList lines_in(const std::string& bytes, LineReader::Mode mode = LineReader::
   return lines;
 }
 
-template <class Char>
-std::string encoded(std::basic_string_view<Char> text, bool big_endian) {
-  std::string bytes;
-  for (const uint32_t unit : text) {
-    for (size_t i = 0; i < sizeof(Char); ++i) {
-      bytes += static_cast<char>(unit >> (8 * (big_endian ? sizeof(Char) - 1 - i : i)));
-    }
-  }
-  return bytes;
-}
-
 TEST(LineReader, GivesTheSameLinesForEachLineEnding) {
   for (const char* text : {"a\n\nb\n", "a\r\n\r\nb\r\n", "a\r\rb\r", "a\n\r\nb",
                            "\xef\xbb\xbf"
@@ -44,18 +32,9 @@ TEST(LineReader, GivesTheSameLinesForEachLineEnding) {
   EXPECT_EQ(lines_in("\xef\xbb\xbf"), LineList{});
 }
 
-TEST(LineReader, DecodesUtf16AndUtf32) {
-  // U+4E00 after the mark looks like the start of UTF-32's mark. U+010A contains the byte of LF.
-  const LineList expected = {"\u4e00\u010a", "\U0001f600\u00e9"};
-  for (const bool big : {false, true}) {
-    EXPECT_EQ(lines_in(encoded<char16_t>(u"\ufeff\u4e00\u010a\r\n\U0001f600\u00e9", big)),
-              expected);
-    EXPECT_EQ(lines_in(encoded<char32_t>(U"\ufeff\u4e00\u010a\n\U0001f600\u00e9\n", big)),
-              expected);
-    EXPECT_EQ(*decode_text(encoded<char16_t>(u"a\r\nb", big)), "a\nb\n");
-  }
-  EXPECT_THAT(lines_in(encoded<char16_t>(u"\ufeffa\n", false) + "b"),
-              testing::ElementsAre("a", testing::StartsWith("line 2: ")));
+TEST(LineReader, DecodesNothing) {
+  const std::string utf16("\xff\xfek\0", 4);
+  EXPECT_EQ(lines_in(utf16 + "\ncaf\xe9\n"), (LineList{utf16, "caf\xe9"}));
 }
 
 TEST(LineReader, KeepsBytesThatOnlyResembleAMark) {
@@ -74,8 +53,6 @@ TEST(LineReader, ExactModeLosesNoByteOfRandomInput) {
       joined += line + "\n";
     }
     ASSERT_EQ(joined, bytes + "\n") << seed;
-    const auto text = decode_text("\xff\xfe" + bytes);
-    ASSERT_TRUE(!text.ok() || is_utf8(*text)) << seed;
   }
 }
 

@@ -41,6 +41,7 @@ TEST(OffsetsCsv, NamesTheLineAndTheCause) {
            {"t,0,1\nt,0,2\n", "line 2: an earlier line sets t-0 to 1"},
            {"team,topic,partition,offset\ng,t,0,1\n", "line 1: the column 'team' is unknown"},
            {"group,partition,offset\ng,0,1\n", "line 1: the header needs"},
+           {"# caf\xe9\n#caf\xe9,t,0,1\n", "line 2: not UTF-8"},
            {"t,0,1,replay\n", "line 1: remove the extra field 'replay'"},
        }) {
     EXPECT_THAT(std::string(parse_reset_plan(text).status().message()), testing::StartsWith(error));

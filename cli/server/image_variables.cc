@@ -92,11 +92,12 @@ void add_variable_error(NodeSettings& settings, const std::string& name, const s
 
 // Reports a file that cannot be read.
 std::string read_named_file(NodeSettings& settings, const std::string& variable,
-                            const std::string& path) {
+                            const std::string& path, Comments comments = {}) {
   std::vector<ConfigFinding> findings;
-  std::string text = decode_text(read_whole_file(path, findings));
+  const auto text = decode_text(read_whole_file(path, findings), path, comments);
   if (!findings.empty()) add_variable_error(settings, variable, findings[0].text);
-  return text;
+  if (!text.ok()) add_variable_error(settings, variable, std::string(text.status().message()));
+  return text.value_or("");
 }
 
 }  // namespace
@@ -175,7 +176,7 @@ void ImageVariables::add_secret_files(NodeSettings& settings) const {
         std::pair("ssl.truststore.password", "KAFKA_SSL_TRUSTSTORE_CREDENTIALS")}) {
     if (get(name).empty()) continue;
     const std::string text = read_named_file(settings, name, path(name));
-    settings.set_default(key, text.substr(0, text.find_first_of("\r\n")), name);
+    settings.set_default(key, text.substr(0, text.find('\n')), name);
   }
 }
 
@@ -283,7 +284,7 @@ void ImageVariables::add_jaas_file(NodeSettings& settings) const {
   }
   if (path.empty()) return;
   const absl::StatusOr<Pairs> lines =
-      parse_jaas_file(read_named_file(settings, "KAFKA_OPTS", path));
+      parse_jaas_file(read_named_file(settings, "KAFKA_OPTS", path, kSlashComments));
   if (!lines.ok()) {
     return add_variable_error(settings, "KAFKA_OPTS",
                               absl::StrCat(path, ": ", lines.status().message()));

@@ -1,4 +1,4 @@
-// Text as Java and JSON libraries write it: ISO-8859-1, and escapes of UTF-16 units.
+// Text as Java and JSON libraries write it: escapes of UTF-16 units.
 
 #pragma once
 
@@ -11,21 +11,6 @@
 #include "common/utf8.h"
 
 namespace barnabas {
-
-// Converts each line that is not UTF-8 from ISO-8859-1.
-inline std::string utf8_or_latin1(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find_first_of("\r\n", 1));
-    text.remove_prefix(line.size());
-    if (is_utf8(line)) {
-      out += line;
-    } else {
-      for (const char c : line) append_utf8(out, static_cast<unsigned char>(c));
-    }
-  }
-  return out;
-}
 
 inline constexpr size_t kUnitEscapeBytes = 6;
 

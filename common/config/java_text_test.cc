@@ -10,13 +10,9 @@
 namespace barnabas {
 namespace {
 
-TEST(JavaText, APropertiesFileMayMixLatin1AndUtf8Lines) {
-  const Properties file =
-      Properties::parse("a=p\xe4ss\r\nb=p\xc3\xa4ss\nc=\\\\ud83d\\\\udcb0\n", "file").value();
-  EXPECT_EQ(file.find("a")->value, "p\xc3\xa4ss");
-  EXPECT_EQ(file.find("b")->value, "p\xc3\xa4ss");
-  EXPECT_EQ(Properties::parse("log.dirs=/\xe4", "file")->find("log.dirs")->value, "/\xe4");
-  EXPECT_EQ(file.find("c")->value, "\\ud83d\\udcb0");
+TEST(JavaText, AnEscapedBackslashStartsNoSurrogatePair) {
+  EXPECT_EQ(Properties::parse("c=\\\\ud83d\\\\udcb0\n", "file")->find("c")->value,
+            "\\ud83d\\udcb0");
 }
 
 TEST(JavaText, AnEscapedSurrogatePairIsOneCharacter) {

@@ -19,6 +19,8 @@ namespace barnabas {
 namespace {
 
 constexpr size_t kMaxFileBytes = size_t{16} << 20;
+// A line that continues another one is no comment.
+constexpr Comments kPropertiesComments = {R"(^[ \t\f]*([#!].*)|(?:\\(?s:.)|.)+)"};
 
 absl::string_view view(std::string_view text) { return {text.data(), text.size()}; }
 
@@ -86,20 +88,6 @@ std::string_view surprise_in(std::string_view value) {
   return {};
 }
 
-// Java reads ISO-8859-1. A directory keeps its bytes, so that a node finds the data stored there.
-std::string properties_as_utf8(std::string text) {
-  if (is_utf8(text)) return text;
-  std::string out;
-  for (const std::string_view line : split_lines(text)) {
-    const std::string_view key = without_trailing_blanks(line.substr(0, line.find_first_of("=:")));
-    out +=
-        key.ends_with(".dir") || key.ends_with(".dirs") ? std::string(line) : utf8_or_latin1(line);
-    out += '\n';
-  }
-  if (text.back() != '\n' && text.back() != '\r') out.pop_back();
-  return out;
-}
-
 // `line` as messages quote it.
 std::string quoted(std::string_view key, std::string_view line) {
   return is_secret(key) ? absl::StrCat(view(key), "=[hidden]") : std::string(line);
@@ -133,9 +121,15 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
                                  std::vector<ConfigFinding>& findings, bool any_keys) {
   Properties out;
   out.source_ = std::move(source);
-  const std::string text = properties_as_utf8(decode_text(bytes));
+  int bad_line = 0;
+  const auto decoded = decode_text(bytes, out.source_, kPropertiesComments, &bad_line);
+  if (!decoded.ok()) {
+    findings.push_back({bad_line, "", std::string(decoded.status().message())});
+    return out;
+  }
+  const std::string& text = *decoded;
   const std::vector<std::string_view> lines = split_lines(text);
-  const bool is_cut = !text.empty() && text.back() != '\n' && text.back() != '\r';
+  const bool is_cut = !text.empty() && text.back() != '\n';
   std::string secret;  // the last key with a dot, if its value is a secret
   for (size_t i = 0; i < lines.size(); ++i) {
     std::string_view line = without_leading_blanks(lines[i]);
@@ -148,14 +142,6 @@ Properties Properties::parse_all(std::string_view bytes, std::string source,
                           absl::StrCat(out.source_, ":", number, ": ", quoted(key, first_line),
                                        "\n  ", view(why))});
     };
-    if (line.find('\0') != std::string_view::npos) {
-      findings.push_back(
-          {number, "",
-           absl::StrCat(out.source_, ":", number,
-                        ": the line holds zero bytes: the file was not written to "
-                        "the end before a crash, or is UTF-32. Save it again as UTF-8")});
-      continue;
-    }
     std::string logical(line);
     bool ended = true;
     while (continues(logical)) {

@@ -83,23 +83,24 @@ TEST(Properties, WarnsAboutQuotesAndCommentsThatBecomePartOfAValue) {
   EXPECT_EQ(warning("log.dirs=/data#1\n"), "");
 }
 
-TEST(Properties, EncodingsLineEndingsAndInvisibleBlanksChangeNothing) {
-  const std::u16string wide = u"a=1\r\nb=\u00e9\U0001F600\r\n";
-  std::string little, big;
-  for (const char16_t unit : wide) {
-    little += {static_cast<char>(unit & 0xff), static_cast<char>(unit >> 8)};
-    big += {static_cast<char>(unit >> 8), static_cast<char>(unit & 0xff)};
-  }
+TEST(Properties, AMarkLineEndingsAndInvisibleBlanksChangeNothing) {
   const std::string b = "\u00e9\U0001F600";
   for (const std::string& text :
-       {"\ufeffa=1\nb=" + b, "a=1\rb=" + b + "\r", "a=1\r\r\nb=" + b + "\r\n\x1a",
-        "\u00a0a\u00a0=\u200b1\u00a0\n\ufeffb=" + b, "\xff\xfe" + little, "\xfe\xff" + big, little,
-        big}) {
+       {"\ufeffa=1\nb=" + b, "a=1\rb=" + b + "\r", "a=1\r\r\nb=" + b + "\r\n",
+        "\u00a0a\u00a0=\u200b1\u00a0\n\ufeffb=" + b}) {
     const auto parsed = Properties::parse(text, "t");
     ASSERT_TRUE(parsed.ok()) << parsed.status();
     ASSERT_EQ(value(text, "a"), "1") << text;
     ASSERT_EQ(value(text, "b"), b) << text;
     EXPECT_EQ(parsed->find("b")->line, 2);
+  }
+}
+
+TEST(Properties, OnlyACommentMayBeInAnotherEncoding) {
+  EXPECT_EQ(value("# caf\xe9\\\n  ! caf\xe9\na=1\n", "a"), "1");
+  for (const char* text :
+       {"# \xe9\na=p\xe4ss\n", "a=1\nlog.dirs=/\xe4\n", "a=1\\\n#\xe9\n", "\nb=1 #\xe9\n"}) {
+    EXPECT_EQ(error(text), "test.properties, line 2: not UTF-8; save it as UTF-8") << text;
   }
 }
 
@@ -127,7 +128,7 @@ TEST(Properties, AFileThatWasCutIsNamedWithItsLine) {
   EXPECT_THAT(error("a=1\nb=2,\\\n"), HasSubstr("the file ends inside this line"));
   EXPECT_THAT(error("node.id=1\nlog.di"), HasSubstr("test.properties:2: log.di"));
   EXPECT_EQ(value("node.id=1\nlog.dirs=/d", "log.dirs"), "/d");  // no end of the line: well
-  EXPECT_THAT(error(std::string_view("a=1\nb\0\0\0", 8)), HasSubstr("test.properties:2"));
+  EXPECT_THAT(error(std::string_view("a=1\nb\0\0\0", 8)), HasSubstr("test.properties, line 2"));
   EXPECT_THAT(error(std::string_view("a=1\nb\0\0\0", 8)), HasSubstr("zero bytes"));
 }
 

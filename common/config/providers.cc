@@ -73,7 +73,8 @@ absl::StatusOr<std::string> value_in_file(const Provider& provider, const Placeh
   const Properties file = Properties::parse_all(text, wanted.path, findings, /*any_keys=*/true);
   if (!findings.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat(wanted.path, ":", findings[0].line, " is cut or is not KEY=VALUE"));
+        absl::StrCat(wanted.path, ":", findings[0].line,
+                     " is cut, is not KEY=VALUE or is not UTF-8; correct it and save it as UTF-8"));
   }
   const Properties::Entry* const entry = file.find(wanted.key);
   if (entry == nullptr) return absl::NotFoundError(wanted.path + " has no key " + wanted.key);

@@ -1,8 +1,12 @@
 #include "common/config/text_file.h"
 
-#include <algorithm>
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <re2/re2.h>
+#include <utf8.h>
 
-#include "common/utf8.h"
+#include <algorithm>
+#include <ranges>
 
 namespace barnabas {
 namespace {
@@ -12,60 +16,49 @@ constexpr std::string_view kBlanks[] = {
     " ", "\t", "\f", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x8b", "\xe3\x80\x80", kByteOrderMark,
 };
 
-std::string from_utf16(std::string_view bytes, bool big_endian) {
-  const auto unit = [&](size_t at) -> char32_t {
-    if (at + 1 >= bytes.size()) return kReplacementCharacter;
-    const char32_t first = static_cast<unsigned char>(bytes[at]);
-    const char32_t second = static_cast<unsigned char>(bytes[at + 1]);
-    return big_endian ? (first << 8) | second : (second << 8) | first;
-  };
-  std::string out;
-  for (size_t at = 0; at < bytes.size(); at += 2) {
-    char32_t code = unit(at);
-    if ((code & 0xfc00) == 0xd800 && (unit(at + 2) & 0xfc00) == 0xdc00) {
-      at += 2;
-      code = 0x10000 + ((code & 0x3ff) << 10) + (unit(at) & 0x3ff);
-    } else if ((code & 0xf800) == 0xd800) {
-      code = kReplacementCharacter;
-    }
-    append_utf8(out, code);
+// The position of the first byte that is not text, or the size.
+size_t first_unreadable(std::string_view text) {
+  const auto invalid = utf8::find_invalid(text.begin(), text.end());
+  return std::min<size_t>(invalid - text.begin(), text.find('\0'));
+}
+
+// Overwrites comments with spaces, so that all other bytes keep their positions.
+std::string without_comments(const std::string& text, Comments comments) {
+  std::string out = text;
+  if (comments.pattern == nullptr) return out;
+  const RE2 pattern(std::string("(?m)") + comments.pattern, RE2::Latin1);
+  re2::StringPiece match[2];
+  for (size_t at = 0; pattern.Match(text, at, text.size(), RE2::UNANCHORED, match, 2);) {
+    at = match[0].data() + match[0].size() - text.data();
+    if (match[1].empty()) continue;
+    std::fill_n(out.begin() + (match[1].data() - text.data()), match[1].size(), ' ');
   }
   return out;
 }
 
-// Without a mark, UTF-16 shows as a zero in every other byte of its first ASCII characters.
-bool starts_as_utf16(std::string_view bytes, bool big_endian) {
-  if (bytes.starts_with(big_endian ? "\xfe\xff" : "\xff\xfe")) return true;
-  constexpr size_t kSampleBytes = 8;
-  if (bytes.size() < kSampleBytes) return false;
-  for (size_t at = 0; at < kSampleBytes; ++at) {
-    if ((bytes[at] == '\0') != (at % 2 == (big_endian ? 0 : 1))) return false;
-  }
-  return true;
-}
-
 }  // namespace
 
-std::string decode_text(std::string_view bytes) {
-  const bool big_endian = starts_as_utf16(bytes, /*big_endian=*/true);
-  std::string text = big_endian || starts_as_utf16(bytes, /*big_endian=*/false)
-                         ? from_utf16(bytes, big_endian)
-                         : std::string(bytes);
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
-  if (text.ends_with('\x1a')) text.pop_back();
-  return text;
+absl::StatusOr<std::string> decode_text(std::string_view bytes, std::string_view file,
+                                        Comments comments, int* bad_line) {
+  if (bytes.starts_with(kByteOrderMark)) bytes.remove_prefix(kByteOrderMark.size());
+  // CR CR LF is a CRLF file that was converted twice.
+  std::string text = absl::StrReplaceAll({bytes.data(), bytes.size()},
+                                         {{"\r\r\n", "\n"}, {"\r\n", "\n"}, {"\r", "\n"}});
+  if (first_unreadable(text) == text.size()) return text;
+  const size_t at = first_unreadable(without_comments(text, comments));
+  if (at == text.size()) return text;
+  const int line = 1 + static_cast<int>(std::ranges::count(text | std::views::take(at), '\n'));
+  if (bad_line != nullptr) *bad_line = line;
+  return absl::InvalidArgumentError(absl::StrCat(
+      std::string(file), ", line ", line, ": ",
+      text[at] == '\0' ? "holds zero bytes, as in UTF-16 or after a crash" : "not UTF-8",
+      "; save it as UTF-8"));
 }
 
 std::vector<std::string_view> split_lines(std::string_view text) {
   std::vector<std::string_view> out;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find_first_of("\r\n"), text.size());
-    out.push_back(text.substr(0, end));
-    text.remove_prefix(end);
-    // CR CR LF is a CRLF file that was converted twice.
-    const size_t ending = text.starts_with("\r\r\n") ? 3 : text.starts_with("\r\n") ? 2 : 1;
-    text.remove_prefix(std::min(ending, text.size()));
-  }
+  for (const auto line : std::views::split(text, '\n')) out.emplace_back(line);
+  if (text.ends_with('\n')) out.pop_back();
   return out;
 }
 

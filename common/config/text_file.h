@@ -1,7 +1,9 @@
-// Reads text as editors save it: with a byte order mark, as UTF-16, with any line ending, and with
-// the invisible characters that come along when text is copied from a web page.
+// Turns the bytes of a user's file into text. Also trims the invisible characters that come along
+// when text is copied from a web page.
 
 #pragma once
+
+#include <absl/status/statusor.h>
 
 #include <string>
 #include <string_view>
@@ -9,10 +11,22 @@
 
 namespace barnabas {
 
-// Converts UTF-16 to UTF-8, and drops a byte order mark and a final Ctrl-Z. Other bytes are kept.
-std::string decode_text(std::string_view bytes);
+// The comments of a file format, as an RE2 pattern over bytes. Group 1 matches a comment. Other
+// alternatives skip text in which no comment can start, such as a string.
+struct Comments {
+  const char* pattern = nullptr;
+};
 
-// Splits at LF, CRLF and CR.
+inline constexpr Comments kHashComments = {R"((?:^|\s)(#.*))"};
+inline constexpr Comments kSlashComments = {
+    R"("(?:\\.|[^"\n])*"?|'(?:\\.|[^'\n])*'?|(//.*|/\*(?s:.*?)(?:\*/|\z)))"};
+
+// Reads UTF-8. Drops a byte order mark, and turns every line end into LF. A comment may hold any
+// bytes, and keeps them. An error is "FILE, line N: ...", and sets `bad_line` to N.
+absl::StatusOr<std::string> decode_text(std::string_view bytes, std::string_view file,
+                                        Comments comments = {}, int* bad_line = nullptr);
+
+// Splits the result of decode_text().
 std::vector<std::string_view> split_lines(std::string_view text);
 
 // These remove spaces, tabs, form feeds, and Unicode's no-break and zero-width spaces.

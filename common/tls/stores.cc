@@ -26,6 +26,8 @@ namespace {
 
 // Named limit: about twenty times a system's whole CA bundle.
 constexpr size_t kMaxStoreBytes = size_t{4} << 20;
+// Also all text outside the blocks, where OpenSSL writes names in ISO-8859-1.
+constexpr Comments kPemComments = {R"(-----BEGIN (?s:.*?)(?:-----END |\z)|(^[ \t]*#.*|[^-\n]+))"};
 
 struct Store {
   Owned<EVP_PKEY> key;
@@ -60,12 +62,13 @@ std::string trimmed_pem_lines(std::string_view text) {
 
 // Java ignores the layout of PEM, and OpenSSL needs its lines: a properties file joins them, and
 // YAML indents them. Binary stores are unchanged, and a damaged block stays damaged.
-std::string restore_pem_lines(const std::string& bytes) {
+absl::StatusOr<std::string> restore_pem_lines(const std::string& bytes, const std::string& name) {
   static const RE2& block = *new RE2(
       R"((?s)(.*?)(-----BEGIN [A-Z0-9 ]+-----)([A-Za-z0-9+/=\\\s]*)(-----END [A-Z0-9 ]+-----))",
       RE2::Latin1);
   if (is_java_key_store(bytes)) return bytes;
-  const std::string text = trimmed_pem_lines(decode_text(bytes));
+  ASSIGN_OR_RETURN(const std::string decoded, decode_text(bytes, name, kPemComments));
+  const std::string text = trimmed_pem_lines(decoded);
   if (!is_pem(text)) return bytes;
   constexpr size_t kLineLength = 64;
   std::string out, before, begin, body, end;
@@ -95,7 +98,10 @@ absl::StatusOr<Store> parse_pkcs12(const std::string& bytes, const StoreSource& 
   const Owned<PKCS12> file(d2i_PKCS12_bio(reading_bio(bytes).get(), nullptr));
   if (file == nullptr) {
     ERR_clear_error();
-    return store_error(source.name, "is not PEM, PKCS#12 or JKS");
+    const absl::Status as_text = decode_text(bytes, source.name).status();
+    return store_error(source.name,
+                       absl::StrCat("is not PEM, PKCS#12 or JKS",
+                                    as_text.ok() ? "" : ". If it is PEM: ", as_text.message()));
   }
   EVP_PKEY* key = nullptr;
   X509* leaf = nullptr;
@@ -204,10 +210,10 @@ absl::Status parse_keystore(const KeyStore& settings, const StoreBytes& bytes, C
 
 // Inline text wins over a file.
 absl::StatusOr<std::string> read_one_store(const std::string& text, const std::string& path) {
-  if (!text.empty()) return restore_pem_lines(text);
+  if (!text.empty()) return restore_pem_lines(text, "the PEM text");
   if (path.empty()) return std::string();
   ASSIGN_OR_RETURN(const std::string bytes, read_store_file(path));
-  return restore_pem_lines(bytes);
+  return restore_pem_lines(bytes, path);
 }
 
 // The certificates in a directory's PEM files, in the order of their names.

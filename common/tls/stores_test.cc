@@ -86,6 +86,20 @@ TEST_F(Stores, ACertificateInACommentIsNotTrustedAndACutOneIsAnError) {
   EXPECT_FALSE(load("  " + own_.chain.substr(0, 200)).ok());
 }
 
+TEST_F(Stores, OnlyTheBlocksOfAPemFileMustBeUtf8) {
+  const auto load = [&](const std::string& bytes) {
+    return load_credentials({.truststore = {.location = write("a.pem", bytes)}});
+  };
+  EXPECT_EQ(load("friendlyName: caf\xe9-1\n" + own_.trust + "# -----BEGIN \xe9\n")->trust,
+            own_.trust);
+  EXPECT_THAT(load(absl::StrReplaceAll(own_.trust, {{"\n", "\n\xa0"}})).status().ToString(),
+              testing::HasSubstr("a.pem, line 2: not UTF-8; save it as UTF-8"));
+  std::string utf16 = "\xff\xfe";
+  for (const char c : own_.trust) utf16 += {c, '\0'};
+  EXPECT_THAT(load(utf16).status().ToString(),
+              testing::HasSubstr("a.pem, line 1: not UTF-8; save it as UTF-8"));
+}
+
 TEST_F(Stores, AJavaKeyStoreGivesItsKeyOrAllItsCertificates) {
   const std::string path = write("a.jks", test_java_key_store());
   const auto loaded = load_credentials(

@@ -33,7 +33,7 @@ absl::StatusOr<std::string> read_file_url(std::string_view url) {
   if (file.bad()) return absl::UnavailableError("the file cannot be read");
   text.resize(static_cast<size_t>(file.gcount()));
   if (text.size() > kMaxDocumentBytes) return document_too_large();
-  return decode_text(text);
+  return decode_text(text, url);
 }
 
 absl::StatusOr<std::string> read_http_url(const std::string& url, const FetchOptions& options) {

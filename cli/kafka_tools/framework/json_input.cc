@@ -191,14 +191,14 @@ absl::StatusOr<std::vector<NamedPartition>> parse_partitions(const std::string& 
 
 absl::StatusOr<std::vector<NamedPartition>> read_partitions(const std::string& file,
                                                             bool with_offsets) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
   auto partitions = parse_partitions(text, with_offsets);
   if (partitions.ok()) return partitions;
   return in_json_file(file, partitions.status());
 }
 
 absl::StatusOr<AssignmentFile> read_assignments(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
   const auto partitions = parse_partitions(text, /*with_offsets=*/false);
   if (!partitions.ok()) return in_json_file(file, partitions.status());
   JsonDocument document{};
@@ -222,7 +222,7 @@ absl::StatusOr<AssignmentFile> read_assignments(const std::string& file) {
 }
 
 absl::StatusOr<std::set<std::string>> read_topic_names(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kSlashComments));
   JsonDocument document{};
   if (absl::Status status = parse_document(text, document, "topics"); !status.ok()) {
     return in_json_file(file, status);

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "cli/framework/text_input.h"
-#include "common/config/java_text.h"
 #include "common/escape.h"
 #include "common/status.h"
 #include "common/topic_names.h"
+#include "common/utf8.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
@@ -186,7 +186,12 @@ absl::Status add_row(const CsvRow& row, const CsvColumns& columns, ResetPlan& pl
   if (topic.empty()) return csv_error(row.line, "the topic is missing");
   if (!is_topic_name(topic)) return wrong("topic", columns.topic, kTopicNameRule);
   std::optional<std::string> group;
-  if (columns.group.has_value()) group = name_in(field(*columns.group));
+  if (columns.group.has_value()) {
+    // decode_text() takes a '#' in a group's name for the start of a comment.
+    if (!is_utf8(field(*columns.group).text))
+      return csv_error(row.line, "not UTF-8; save it as UTF-8");
+    group = name_in(field(*columns.group));
+  }
   const auto [entry, is_new] =
       plan.rows[group].insert({{topic, static_cast<int32_t>(*partition)}, *offset});
   if (is_new || entry->second == *offset) return absl::OkStatus();
@@ -279,8 +284,8 @@ absl::StatusOr<ResetPlan> parse_reset_plan(std::string_view text) {
 }
 
 absl::StatusOr<ResetPlan> read_reset_plan(const std::string& file) {
-  ASSIGN_OR_RETURN(const auto text, read_text_file(file));
-  auto plan = parse_reset_plan(utf8_or_latin1(text));
+  ASSIGN_OR_RETURN(const auto text, read_text_file(file, kHashComments));
+  auto plan = parse_reset_plan(text);
   if (plan.ok()) return plan;
   return absl::InvalidArgumentError(absl::StrCat(file, ", ", plan.status().message()));
 }
