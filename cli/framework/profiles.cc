@@ -79,7 +79,7 @@ std::vector<std::string> Profiles::names() const {
 std::string Profiles::current() const {
   std::string name;
   if (!directory_.empty()) std::getline(std::ifstream(directory_ + "/current"), name);
-  return std::string(absl::StripAsciiWhitespace(barnabas::decode_text(name)));
+  return std::string(absl::StripAsciiWhitespace(decode_text(name, "current").value_or(name)));
 }
 
 absl::StatusOr<ClientProperties> Profiles::read(const std::string& name) const {

@@ -15,7 +15,6 @@
 #include "common/config/properties.h"
 #include "common/config/providers.h"
 #include "common/config/service_variables.h"
-#include "common/config/text_file.h"
 #include "common/metrics/conditions.h"
 #include "common/process/cpu_limit.h"
 #include "common/process/process.h"
@@ -110,6 +109,9 @@ CheckedSettings check_settings(const std::string& text, const std::string& sourc
                                const ConfigCheckOptions& options) {
   std::vector<ConfigFinding> findings;
   Properties properties = Properties::parse_all(text, source, findings);
+  if (properties.entries().empty() && !findings.empty()) {
+    return {role_of(properties, options), 0, std::move(findings)};  // every key would be missing
+  }
   for (std::string& remark :
        properties.take_environment(without_service_variables(environment()))) {
     findings.push_back({0, "", std::move(remark), false});
@@ -159,8 +161,7 @@ int config_check(const Output& output, const ConfigCheckOptions& options) {
   }
   const std::string source = options.file.empty() ? "the environment" : options.file;
   auto [role, settings, findings] = check_settings(text, source, options);
-  if (const std::string decoded = decode_text(text);
-      !decoded.empty() && decoded.back() != '\n' && decoded.back() != '\r') {
+  if (!text.empty() && text.back() != '\n' && text.back() != '\r') {
     findings.push_back(
         {0, "", options.file + ": the last line has no newline: is the file complete?", false});
   }

@@ -36,18 +36,16 @@ void schema_file_options(Command& command, SchemaFileOptions& options) {
 }
 
 Result<std::string> read_input(const std::string& path) {
-  auto text = read_text_file(path == "-" ? "/dev/stdin" : path);
+  auto text = read_text_file(path == "-" ? "/dev/stdin" : path, kSlashComments);
   if (!text.ok()) {
     return Problem{absl::IsNotFound(text.status()) ? ExitCode::kNotFound : ExitCode::kFailed,
                    "read " + path, std::string(text.status().message()),
                    "the path is wrong, or the file is not text", "check the file"};
   }
-  const bool is_empty = absl::StripAsciiWhitespace(*text).empty();
-  if (!is_empty && is_utf8(*text)) return *std::move(text);
-  return Problem{ExitCode::kFailed, "read " + path,
-                 is_empty ? "it is empty" : "it is not UTF-8 or UTF-16",
-                 is_empty ? "the command that wrote it has failed" : "it has a legacy encoding",
-                 "save it again, as UTF-8"};
+  // The registry takes only UTF-8, also in comments.
+  if (!absl::StripAsciiWhitespace(*text).empty()) return readable_utf8(*text);
+  return Problem{ExitCode::kFailed, "read " + path, "it is empty",
+                 "the command that wrote it has failed", "write it again"};
 }
 
 Result<SchemaVersion> read_schema_file(const std::string& path, const std::string& type) {

@@ -198,7 +198,8 @@ std::vector<std::string> changed_validating_topics(const TopicFile& file,
 
 int topic_apply(const Context& context, const ApplyOptions& options) {
   const Output& output = context.output;
-  const auto text = read_text_file(options.file == "-" ? "/dev/stdin" : options.file);
+  const auto text =
+      read_text_file(options.file == "-" ? "/dev/stdin" : options.file, kHashComments);
   if (!text.ok()) {
     return reject_file(output, options.file, {std::string(text.status().message())},
                        ExitCode::kUsage);

@@ -3,13 +3,14 @@
 #include <absl/strings/str_cat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include "common/config/text_file.h"
+#include "common/utf8.h"
 #include "security/sasl/messages.h"
 
 namespace barnabas::cli {
@@ -40,10 +41,12 @@ Result<std::string> read_password(const std::string& file, bool confirm) {
   if (!file.empty() && file != "-") {
     std::ifstream in(file);
     if (!in) return password_problem(absl::StrCat(file, ": ", std::strerror(errno)), "wrong path");
-    std::string bytes(2 * (sasl::kMaxPasswordBytes + 3), '\0');  // also enough for UTF-16
+    std::string bytes(2 * sasl::kMaxPasswordBytes + 1, '\0');  // a longer password stays too long
     bytes.resize(static_cast<size_t>(in.read(bytes.data(), std::ssize(bytes)).gcount()));
-    std::istringstream text(barnabas::decode_text(bytes));
-    password = first_line(text);
+    bytes.resize(std::min(bytes.find_first_of("\r\n"), bytes.size()));
+    const auto text = decode_text(cut_utf8(bytes, 2 * sasl::kMaxPasswordBytes), file);
+    if (!text.ok()) return password_problem(std::string(text.status().message()), "wrong encoding");
+    password = *text;
   } else if (::isatty(STDIN_FILENO) == 1) {
     password = prompt_for_password("Password: ");
     if (confirm && password != prompt_for_password("Password again: ")) {

@@ -30,7 +30,8 @@ absl::Status source_error(const std::string& message) {
 
 absl::StatusOr<std::string> read_token(Disk& disk, const std::string& path) {
   ASSIGN_OR_RETURN(const std::string bytes, read_small_file(disk, path));
-  std::string token(absl::StripAsciiWhitespace(decode_text(bytes)));
+  ASSIGN_OR_RETURN(const std::string text, decode_text(bytes, path));
+  std::string token(absl::StripAsciiWhitespace(text));
   if (token.empty()) return source_error(absl::StrCat(path, " is empty"));
   return token;
 }

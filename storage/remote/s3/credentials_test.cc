@@ -95,16 +95,15 @@ TEST_F(CredentialSources, VariablesMustBeComplete) {
 
 TEST_F(CredentialSources, AProfileIsReadAsEditorsSaveIt) {
   const std::string text =
-      "[other]\r\naws_access_key_id=no\r\n[ logs ] # ours\r\n  AWS_ACCESS_KEY_ID = id ; old\r\n"
+      "[other]\r\naws_access_key_id=no\r\n[ logs ] # caf\xe9\r\n  AWS_ACCESS_KEY_ID = id ; old\r\n"
       "s3 =\r\n  aws_access_key_id = nested\r\naws_secret_access_key=a#b=\xc2\xa0\r\n";
   environment_["AWS_PROFILE"] = "logs";
   write("/home/.aws/config",
         "[logs]\nrole_arn=no\n[profile logs]\naws_session_token=t\naws_access_key_id=no");
   write("/home/.aws/credentials", "\xef\xbb\xbf" + text);
   EXPECT_EQ(load(Source::kProfile), "id a#b= t 0");
-  std::string utf16 = "\xff\xfe";
-  for (const char c : std::string("[default]\nkey=value")) utf16 += {c, '\0'};
-  EXPECT_EQ(parse_profile("default", utf16, ""), (Profile{{"key", "value"}}));
+  write("/home/.aws/credentials", "[logs]\naws_secret_access_key=\xe9\n");
+  EXPECT_THAT(load(Source::kProfile), testing::HasSubstr("credentials, line 2: not UTF-8"));
 }
 
 TEST_F(CredentialSources, AProfileThatCannotBeUsedIsAnError) {

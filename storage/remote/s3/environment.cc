@@ -33,14 +33,14 @@ absl::StatusOr<Profile> read_profile(const Environment& environment, Disk& disk)
     const std::string home = value_of(environment, "HOME");
     std::string path = value_of(environment, variable);
     if (path.starts_with("~/")) path.replace(0, 1, home);
-    if (!path.empty()) {
-      absl::StatusOr<std::string> text = read_small_file(disk, path);
-      if (absl::IsNotFound(text.status())) return "";
-      return text;
+    if (path.empty()) {
+      path = absl::StrCat(home, "/.aws/", name);
+      if (home.empty() || !disk.exists(path)) return "";
     }
-    path = absl::StrCat(home, "/.aws/", name);
-    if (home.empty() || !disk.exists(path)) return "";
-    return read_small_file(disk, path);
+    const absl::StatusOr<std::string> bytes = read_small_file(disk, path);
+    if (absl::IsNotFound(bytes.status())) return "";
+    RETURN_IF_ERROR(bytes.status());
+    return decode_text(*bytes, path, kProfileComments);
   };
   ASSIGN_OR_RETURN(const std::string keys, read("AWS_SHARED_CREDENTIALS_FILE", "credentials"));
   ASSIGN_OR_RETURN(const std::string config, read("AWS_CONFIG_FILE", "config"));

@@ -3,8 +3,6 @@
 #include <absl/strings/ascii.h>
 #include <re2/re2.h>
 
-#include "common/config/text_file.h"
-
 namespace barnabas::storage::s3 {
 namespace {
 
@@ -20,9 +18,8 @@ bool is_section_of(const std::string& section, const std::string& name, bool is_
   return section == name && (!is_config || name == "default");
 }
 
-void add_settings(const std::string& name, std::string_view file, bool is_config, Profile& out) {
-  static const LazyRE2 kComment = {R"((^|\s)[#;].*)", RE2::Latin1};
-  const std::string text = decode_text(file);
+void add_settings(const std::string& name, std::string_view text, bool is_config, Profile& out) {
+  static const LazyRE2 kComment = {kProfileComments.pattern, RE2::Latin1};
   bool is_wanted = false;
   bool is_nested = false;  // under a key without a value, such as "s3 ="
   for (const std::string_view raw : split_lines(text)) {

@@ -87,8 +87,12 @@ class ConfigCheck(unittest.TestCase):
             self.assertRegex("".join(warnings), "^log.dirs: /tmp/none is a temporary directory", findings)
 
     def test_a_file_saved_on_windows_is_read(self):
-        for encoding in ("utf-8-sig", "utf-16"):
-            self.assertEqual(self.findings(GOOD.replace("\n", "\r\n").encode(encoding)), [])
+        for encoding in ("utf-8-sig", "cp1252"):
+            self.assertEqual(self.findings(f"# café\n{GOOD}".replace("\n", "\r\n").encode(encoding)), [])
+
+    def test_utf16_is_one_error_with_its_fix(self):
+        (error,) = self.errors(GOOD.encode("utf-16"))
+        self.assertEqual(error["text"], f"{self.path}, line 1: not UTF-8; save it as UTF-8")
 
     def test_contradictions_quote_both_lines(self):
         (error,) = self.errors(GOOD + "broker.id=7\n")

@@ -11,8 +11,7 @@ from clicase import CliTest
 
 def saved_forms(text):
     crlf = text.replace("\n", "\r\n")
-    return [text.encode(), crlf.encode(), crlf.encode("utf-8-sig"), crlf.encode("utf-16"),
-            ("\ufeff" + text).encode("utf-16-be"), text.replace("\n", "\r").encode()]
+    return [text.encode(), crlf.encode(), crlf.encode("utf-8-sig"), text.replace("\n", "\r").encode()]
 
 
 class SavedFiles(CliTest):
@@ -59,6 +58,15 @@ class SavedFiles(CliTest):
         for data in saved_forms('{"partitions": [\n{"topic": "plans", "partition": 0, "offset": "3"}]}\n'):
             self.assertIn("plans-0\tlow_watermark: 3\n",
                           self.tool("kafka-delete-records", "--offset-json-file", self.save(data)))
+
+    def test_only_a_comment_may_be_in_another_encoding(self):
+        self.create("legacy", replicas=1)
+        words = ("kafka-consumer-groups", "--reset-offsets", "--group", "g", "--export", "--from-file")
+        self.assertEqual(self.tool(*words, self.save("# café\nlegacy;0;0\n".encode("cp1252"))), "legacy,0,0\n\n")
+        for encoding, line in (("cp1252", 2), ("utf-16", 1)):
+            path = self.save("g,legacy,0,0\ncafé,legacy,0,0\n".encode(encoding))
+            self.tool(*words, path, exit_code=1)
+            self.assertIn(f"{path}, line {line}: not UTF-8; save it as UTF-8", self.said)
 
     def test_a_syntax_error_names_the_line_and_the_cause(self):
         path = self.save(b'{"partitions": [\n{"topic": "t", "partition": 0},\n]}')

@@ -65,7 +65,7 @@ class SchemaCommands(CliTest):
         self.problem("schema", "get", "life:1", exit_code=3)
 
     def test_check_tells_incompatible_from_invalid(self):
-        old = self.save("old.avsc", record("R", a="int"), "utf-16")
+        old = self.save("old.avsc", record("R", a="int"), "utf-8-sig")
         new = self.save("new.json", record("R", a="int", b="string"), "utf-8-sig")
         broken = self.save("broken.avsc", '{"type":\n}')
         self.run_cli("schema", "check", "checked", new)

@@ -35,7 +35,7 @@ class TopicApply(CliTest):
             "partitions": 6, "replication_factor": 3,
             "configs": {"min.insync.replicas": 2, "retention.ms": 2592000000}})
         self.assertEqual(self.apply(EXAMPLE), "no changes\n")
-        self.assertEqual(self.apply(EXAMPLE.replace("\n", "\r\n"), encoding="utf-16"), "no changes\n")
+        self.assertEqual(self.apply(EXAMPLE.replace("\n", "\r\n"), encoding="utf-8-sig"), "no changes\n")
         for words in ((), ("--format", "json")):
             exported = self.run_cli("topic", "export", *words)
             self.assertEqual(self.run_cli("topic", "apply", "-f", "-", "--prune", stdin=exported), "no changes\n")

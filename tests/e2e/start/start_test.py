@@ -83,7 +83,7 @@ class Service(ServerTest):
         self.assertIn("healthy", self.run_program("status"))
 
     def test_a_file_from_windows_and_an_override(self):
-        file = self.write("windows.properties", combined(1, broker_rack="file"), "utf-16", "\r\n")
+        file = self.write("windows.properties", combined(1, broker_rack="file"), "utf-8-sig", "\r\n")
         self.start(file, "--override", "broker.rack=flag").wait_for()
         self.assertIn(" flag ", self.run_program("kafka-cluster", "list-endpoints", "-b", "127.0.0.1:9091"))
 
