@@ -80,9 +80,9 @@ TEST(PartitionsJson, AcceptsQuotedNumbersAndComments) {
 TEST(PartitionsJson, NamesTheLineAndTheCause) {
   const std::string start = "{\"partitions\":[\n{\"topic\":\"t\",\"partition\":0,\"offset\":1},\n";
   for (const auto& [rest, error] : ErrorCases{
-           {"]}", "line 2: trailing comma before ]"},
-           {"", "line 2: the file ends"},
-           {"{'topic':'t'}]}", "line 3: JSON needs straight double quotes"},
+           {"]}", "line 3, column 1: syntax error while parsing value - unexpected ']'"},
+           {"", "line 3, column 1: syntax error while parsing value - unexpected end of input"},
+           {"{'topic':'t'}]}", "line 3, column 2: syntax error while parsing object key"},
            {R"({"topic":"t","partition":1}]})", R"(line 3: the entry has no "offset")"},
            {R"({"topic":"t","partition":4294967297,"offset":1}]})", R"(line 3: "partition" is)"},
            {R"({"topic":"t","partition":1,"offset":1.5}]})", R"(line 3: "offset" is 1.5)"},

@@ -30,30 +30,6 @@ absl::Status json_error(std::string_view text, size_t at, const std::string& cau
       absl::StrCat("line ", 1 + std::count(before.begin(), before.end(), '\n'), ": ", cause));
 }
 
-// `at` is the byte at which the parser stopped.
-absl::Status syntax_error(std::string_view text, size_t at, const std::string& message) {
-  const size_t last = text.find_last_not_of(" \t\n");
-  if (last == std::string_view::npos) return json_error(text, 0, "the file is empty");
-  if (at > last) return json_error(text, last, "the file ends before a closing ], } or quote");
-  const size_t previous = at == 0 ? 0 : text.find_last_not_of(" \t\n", at - 1);
-  if ((text[at] == ']' || text[at] == '}') && previous < at && text[previous] == ',') {
-    return json_error(text, previous,
-                      absl::StrCat("trailing comma before ", std::string(1, text[at]),
-                                   "; JSON does not allow one"));
-  }
-  if (text[at] == '\'' || text.substr(at).starts_with("\xe2\x80")) {
-    return json_error(text, at, "JSON needs straight double quotes (\") around names and text");
-  }
-  if (text.substr(at).starts_with("\xc2\xa0")) {
-    return json_error(text, at, "replace the no-break space (U+00A0) with a space");
-  }
-  const size_t detail = message.find(" - ");
-  return json_error(
-      text, at,
-      "invalid JSON: " +
-          escape_text(detail == std::string::npos ? message : message.substr(detail + 3)));
-}
-
 struct JsonDocument {
   JsonValue root;
   std::vector<size_t> entry_positions;  // of the elements of the list
@@ -90,7 +66,8 @@ absl::Status parse_document(const std::string& text, JsonDocument& document,
     document.root = JsonValue::parse(in, observe, /*allow_exceptions=*/true,
                                      /*ignore_comments=*/true);
   } catch (const JsonValue::parse_error& error) {
-    return syntax_error(text, error.byte - 1, error.what());
+    const std::string_view message = error.what();  // "[...] parse error at line 1, column 2: ..."
+    return absl::InvalidArgumentError(escape_text(message.substr(message.find("line "))));
   } catch (const JsonValue::exception&) {
     return json_error(text, position(), "a number is too large");
   }

@@ -72,7 +72,7 @@ class SavedFiles(CliTest):
         path = self.save(b'{"partitions": [\n{"topic": "t", "partition": 0},\n]}')
         self.tool("kafka-leader-election", "--election-type", "preferred", "--path-to-json-file", path,
                   exit_code=1)
-        self.assertIn(f"{path}, line 2: trailing comma", self.said)
+        self.assertIn(f"{path}, line 3, column 1: syntax error while parsing value - unexpected ']'", self.said)
 
     def test_deleting_records_of_an_unknown_topic_fails(self):
         path = self.save(b'{"partitions": [{"topic": "absent", "partition": 0, "offset": 1}]}')
