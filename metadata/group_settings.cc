@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/config/java_text.h"
 #include "common/status.h"
 #include "common/topic_names.h"
 #include "metadata/config_keys.h"
@@ -19,7 +20,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr int64_t kMaxResetDurationMs = int64_t{100} * 365 * 86'400'000;
+constexpr milliseconds kMaxResetDuration = std::chrono::days(100 * 365);
 constexpr const char* kStandbysKey = StreamsGroupSettings::standby_replicas_row.c_name();
 constexpr const char* kMaxStandbysKey = StreamsGroupSettings::kMaxStandbyReplicas.c_name();
 
@@ -100,33 +101,6 @@ class GroupValues {
   const ConfigMap& defaults_;
 };
 
-// Takes "<number><unit>" from the front of `text`, if it is there.
-bool take_duration_part(std::string_view& text, char unit, double unit_ms, double& total_ms) {
-  const size_t end = text.find_first_not_of(unit == 'S' ? "0123456789." : "0123456789");
-  if (end == 0 || end == std::string_view::npos || text[end] != unit) return false;
-  double count = 0;
-  if (!absl::SimpleAtod(std::string(text.substr(0, end)), &count)) return false;
-  total_ms += count * unit_ms;
-  text.remove_prefix(end + 1);
-  return true;
-}
-
-std::optional<milliseconds> parse_iso_duration(std::string_view text) {
-  if (!text.starts_with('P')) return std::nullopt;
-  text.remove_prefix(1);
-  double total_ms = 0;
-  bool valid = take_duration_part(text, 'D', 86'400'000, total_ms);
-  if (text.starts_with('T')) {
-    text.remove_prefix(1);
-    valid = take_duration_part(text, 'H', 3'600'000, total_ms);
-    valid |= take_duration_part(text, 'M', 60'000, total_ms);
-    valid |= take_duration_part(text, 'S', 1000, total_ms);
-  }
-  if (!valid || !text.empty()) return std::nullopt;
-  return milliseconds(
-      static_cast<int64_t>(std::min(total_ms + 0.5, static_cast<double>(kMaxResetDurationMs))));
-}
-
 absl::Status check_dead_letter_name(const std::string& topic, const std::string& prefix) {
   if (topic.empty()) return absl::OkStatus();
   const auto invalid = [&](const std::string& why) {
@@ -146,11 +120,12 @@ std::optional<ShareOffsetReset> parse_share_offset_reset(std::string_view text) 
   constexpr std::string_view kByDuration = "by_duration:";
   if (text == "latest") return ShareOffsetReset{.kind = Kind::kLatest};
   if (text == "earliest") return ShareOffsetReset{.kind = Kind::kEarliest};
-  if (!text.starts_with(kByDuration)) return std::nullopt;
-  const auto duration =
-      parse_iso_duration(absl::AsciiStrToUpper(std::string(text.substr(kByDuration.size()))));
-  if (!duration.has_value()) return std::nullopt;
-  return ShareOffsetReset{.kind = Kind::kByDuration, .duration = *duration};
+  // A stored duration has no sign and no decimal comma.
+  if (!text.starts_with(kByDuration) || text.find_first_of("+-,") != text.npos) return std::nullopt;
+  const auto duration = parse_iso_duration(text.substr(kByDuration.size()));
+  if (!duration.ok()) return std::nullopt;
+  return ShareOffsetReset{.kind = Kind::kByDuration,
+                          .duration = std::min(*duration, kMaxResetDuration)};
 }
 
 ConsumerGroupSettings consumer_group_settings(const ConfigMap& own, const ConfigMap& defaults) {

@@ -6,7 +6,6 @@
 #include <random>
 #include <sstream>
 
-#include "cli/kafka_tools/framework/duration_text.h"
 #include "cli/kafka_tools/framework/setting.h"
 #include "cli/kafka_tools/framework/tools.h"
 
@@ -147,27 +146,6 @@ TEST(Exceptions, AreNamedByTheirJavaClass) {
   EXPECT_EQ(exception(56, std::nullopt),
             "org.apache.kafka.common.errors.KafkaStorageException: Disk error when trying to "
             "access log file on the disk.");
-}
-
-TEST(Durations, AreTheSumOfTheirSignedParts) {
-  std::mt19937 random(1);
-  std::uniform_int_distribution<int64_t> part(-1'000'000, 1'000'000);
-  for (int round = 0; round < 1000; ++round) {
-    const int64_t days = part(random), minutes = part(random), seconds = std::abs(part(random));
-    const std::string text = absl::StrCat("p", days, "Dt", minutes, "m+", seconds, ",250000s");
-    const int64_t ms = ((days * 1440 + minutes) * 60 + seconds) * 1000 + 250;
-    ASSERT_EQ(parse_iso_duration(text)->count(), ms) << text;
-    ASSERT_EQ(parse_iso_duration("-" + text)->count(), -ms) << text;
-  }
-}
-
-TEST(Durations, AreTakenInJavasForm) {
-  EXPECT_EQ(parse_iso_duration("P1DT2H3M4.5S")->count(), ((26 * 60 + 3) * 60 + 4) * 1000 + 500);
-  EXPECT_EQ(parse_iso_duration("PT0S")->count(), 0);
-  EXPECT_EQ(parse_iso_duration("P7D")->count(), 7 * 24 * 3600 * 1000);
-  for (const char* wrong : {"", "P", "PT", "1h", "P1H", "P1DT"}) {
-    EXPECT_FALSE(parse_iso_duration(wrong).ok()) << wrong;
-  }
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
-// Text as Java and JSON libraries write it: escapes of UTF-16 units.
+// Text as Java and JSON libraries write it: durations, and escapes of UTF-16 units.
 
 #pragma once
 
+#include <absl/status/statusor.h>
+
 #include <charconv>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,6 +14,9 @@
 #include "common/utf8.h"
 
 namespace barnabas {
+
+// PnDTnHnMnS, in either case. The whole and each part may be negative.
+absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view text);
 
 inline constexpr size_t kUnitEscapeBytes = 6;
 

@@ -1,5 +1,6 @@
 #include "common/config/java_text.h"
 
+#include <absl/strings/str_cat.h>
 #include <absl/strings/str_format.h>
 #include <gtest/gtest.h>
 
@@ -26,6 +27,27 @@ TEST(JavaText, AnEscapedSurrogatePairIsOneCharacter) {
     ASSERT_EQ(Properties::parse(text, "file")->find("a")->value, expected) << text;
     const std::string cut = text.substr(0, random() % (text.size() - 1));
     ASSERT_EQ(join_escaped_surrogates(cut), cut);
+  }
+}
+
+TEST(Durations, AreTheSumOfTheirSignedParts) {
+  std::mt19937 random(1);
+  std::uniform_int_distribution<int64_t> part(-1'000'000, 1'000'000);
+  for (int round = 0; round < 1000; ++round) {
+    const int64_t days = part(random), minutes = part(random), seconds = std::abs(part(random));
+    const std::string text = absl::StrCat("p", days, "Dt", minutes, "m+", seconds, ",250000s");
+    const int64_t ms = ((days * 1440 + minutes) * 60 + seconds) * 1000 + 250;
+    ASSERT_EQ(parse_iso_duration(text)->count(), ms) << text;
+    ASSERT_EQ(parse_iso_duration("-" + text)->count(), -ms) << text;
+  }
+}
+
+TEST(Durations, AreTakenInJavasForm) {
+  EXPECT_EQ(parse_iso_duration("P1DT2H3M4.5S")->count(), ((26 * 60 + 3) * 60 + 4) * 1000 + 500);
+  EXPECT_EQ(parse_iso_duration("PT0S")->count(), 0);
+  EXPECT_EQ(parse_iso_duration("P7D")->count(), 7 * 24 * 3600 * 1000);
+  for (const char* wrong : {"", "P", "PT", "1h", "P1H", "P1DT"}) {
+    EXPECT_FALSE(parse_iso_duration(wrong).ok()) << wrong;
   }
 }
 

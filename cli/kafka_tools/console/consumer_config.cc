@@ -6,9 +6,9 @@
 #include <absl/strings/str_split.h>
 
 #include "cli/framework/interrupts.h"
-#include "cli/kafka_tools/framework/duration_text.h"
 #include "cli/kafka_tools/framework/java_pattern.h"
 #include "client/connection/tls_client.h"
+#include "common/config/java_text.h"
 #include "common/tls/context.h"
 
 namespace barnabas::cli::kafka_tools {

@@ -10,10 +10,10 @@
 #include <chrono>
 #include <utility>
 
-#include "cli/kafka_tools/framework/duration_text.h"
 #include "cli/kafka_tools/framework/offsets_csv.h"
 #include "cli/kafka_tools/groups/consumer_groups.h"
 #include "cli/kafka_tools/groups/groups.h"
+#include "common/config/java_text.h"
 #include "common/escape.h"
 #include "kafka/errors.h"
 

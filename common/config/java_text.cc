@@ -1,4 +1,4 @@
-#include "cli/kafka_tools/framework/duration_text.h"
+#include "common/config/java_text.h"
 
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
@@ -8,12 +8,13 @@
 #include <cmath>
 #include <string>
 
-namespace barnabas::cli::kafka_tools {
+namespace barnabas {
 
 absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view text) {
   constexpr double kMaxSeconds = 1e12;  // exact in milliseconds; longer durations are cut to it
-  static const RE2 pattern(R"((?i)[-+]?P(?:([-+]?\d{1,19})D)?(?:T(?:([-+]?\d{1,19})H)?)"
-                           R"((?:([-+]?\d{1,19})M)?(?:([-+]?\d{1,19}(?:[.,]\d{0,9})?)S)?)?)");
+  constexpr double kHuge = 1e30;        // keeps each part finite
+  static const RE2 pattern(R"((?i)[-+]?P(?:([-+]?\d+)D)?(?:T(?:([-+]?\d+)H)?(?:([-+]?\d+)M)?)"
+                           R"((?:([-+]?(?:\d+(?:[.,]\d*)?|\.\d+))S)?)?)");
   std::string days, hours, minutes, seconds;
   const bool matched = RE2::FullMatch(re2::StringPiece(text.data(), text.size()), pattern, &days,
                                       &hours, &minutes, &seconds);
@@ -21,9 +22,9 @@ absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view te
     return absl::InvalidArgumentError(
         absl::StrCat("'", std::string(text), "' is not a duration of the form PnDTnHnMnS"));
   }
-  const auto number = [](const std::string& digits) {
+  const auto number = [&](const std::string& digits) {
     double out = 0;
-    return absl::SimpleAtod(digits, &out) ? out : 0;
+    return absl::SimpleAtod(digits, &out) ? std::clamp(out, -kHuge, kHuge) : 0;
   };
   std::ranges::replace(seconds, ',', '.');
   const double total =
@@ -32,4 +33,4 @@ absl::StatusOr<std::chrono::milliseconds> parse_iso_duration(std::string_view te
                                                 (text.front() == '-' ? -1000 : 1000)));
 }
 
-}  // namespace barnabas::cli::kafka_tools
+}  // namespace barnabas
