@@ -1,27 +1,16 @@
 #include "common/http/request.h"
 
+#include <algorithm>
+
+#include "common/hex.h"
+
 namespace barnabas::http {
 namespace {
 
-int hex(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-std::string decoded(std::string_view text, bool plus_is_space) {
-  std::string out;
-  out.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && hex(text[i + 1]) >= 0 && hex(text[i + 2]) >= 0) {
-      out.push_back(static_cast<char>(hex(text[i + 1]) * 16 + hex(text[i + 2])));
-      i += 2;
-    } else {
-      out.push_back(plus_is_space && text[i] == '+' ? ' ' : text[i]);
-    }
-  }
-  return out;
+std::string decode_query_part(std::string_view text) {
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  return percent_decode(spaced);
 }
 
 }  // namespace
@@ -36,10 +25,10 @@ Request parse_target(std::string_view target) {
   const size_t question = target.find('?');
   Request out;
   std::string_view path = target.substr(0, question);
-  out.path = decoded(path, false);
+  out.path = percent_decode(path);
   while (path.starts_with('/')) {
     const std::string_view segment = path.substr(1, path.find('/', 1) - 1);
-    out.segments.push_back(decoded(segment, false));
+    out.segments.push_back(percent_decode(segment));
     path.remove_prefix(1 + segment.size());
   }
   if (question == std::string_view::npos) return out;
@@ -50,8 +39,8 @@ Request parse_target(std::string_view target) {
     const size_t equals = pair.find('=');
     if (!pair.empty()) {
       const auto& [name, value] = out.parameters.emplace_back(
-          decoded(pair.substr(0, equals), true),
-          equals == std::string_view::npos ? "" : decoded(pair.substr(equals + 1), true));
+          decode_query_part(pair.substr(0, equals)),
+          equals == std::string_view::npos ? "" : decode_query_part(pair.substr(equals + 1)));
       out.query[name] = value;
     }
     if (end == std::string_view::npos) break;

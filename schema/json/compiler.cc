@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "common/hex.h"
 #include "common/status.h"
 #include "schema/json/location.h"
 #include "schema/json/resolver.h"
@@ -276,7 +277,7 @@ class Compiler {
     // It acts as $ref unless it names a dynamic anchor.
     if (const size_t hash = value.text.find('#');
         keyword == kDynamicRef && hash != std::string::npos && target.resource) {
-      std::string anchor = decode_percent(value.text.substr(hash + 1));
+      std::string anchor = percent_decode(value.text.substr(hash + 1));
       if (target.resource->dynamic_anchors.contains(anchor)) {
         rule = {kDynamicRef, std::move(anchor), rule.node};
         graph_.is_dynamic = true;

@@ -5,7 +5,6 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include "common/escape.h"
@@ -67,19 +66,6 @@ std::string resolve_uri(std::string_view base, std::string_view reference) {
   }
   return (to.scheme.empty() ? from : to).scheme + to.authority + without_dot_segments(to.path) +
          to.query;
-}
-
-std::string decode_percent(std::string_view text) {
-  std::string out;
-  for (size_t i = 0; i < text.size(); ++i) {
-    uint8_t byte = 0;
-    const char* digits = text.data() + i + 1;
-    const bool is_escape = text[i] == '%' && i + 2 < text.size() &&
-                           std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
-    out += is_escape ? static_cast<char>(byte) : text[i];
-    if (is_escape) i += 2;
-  }
-  return out;
 }
 
 std::string excerpt(std::string_view text) {

@@ -9,7 +9,6 @@ namespace barnabas::schema::json {
 
 // Resolves `reference` as RFC 3986 does. Neither has a fragment, and `base` may be relative.
 std::string resolve_uri(std::string_view base, std::string_view reference);
-std::string decode_percent(std::string_view text);
 
 // The start of `text`, safe to print.
 std::string excerpt(std::string_view text);

@@ -5,6 +5,7 @@
 #include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
+#include "common/hex.h"
 #include "common/status.h"
 #include "schema/json/location.h"
 #include "schema/json/meta_schemas.h"
@@ -163,7 +164,7 @@ absl::StatusOr<Target> Resolver::load(const Schema& schema) {
 }
 
 absl::StatusOr<Target> Resolver::follow(const std::string& fragment, const Resource& resource) {
-  const std::string path = decode_percent(fragment);
+  const std::string path = percent_decode(fragment);
   Target target{resource.root, &resource};
   if (path.empty()) return target;
   if (!path.starts_with('/')) {

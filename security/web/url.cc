@@ -5,8 +5,6 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
-#include "common/hex.h"
-
 namespace barnabas::web {
 
 std::string Url::host() const {
@@ -45,22 +43,6 @@ std::string percent_encode(std::string_view text, std::string_view keep) {
       out += c;
     } else {
       absl::StrAppendFormat(&out, "%%%02X", byte);
-    }
-  }
-  return out;
-}
-
-std::string percent_decode(std::string_view text) {
-  const auto is_hex = [&](size_t at) {
-    return at < text.size() && absl::ascii_isxdigit(static_cast<unsigned char>(text[at]));
-  };
-  std::string out;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '%' && is_hex(at + 1) && is_hex(at + 2)) {
-      out += hex_to_bytes({text.data() + at + 1, 2});
-      at += 2;
-    } else {
-      out += text[at];
     }
   }
   return out;

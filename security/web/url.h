@@ -25,8 +25,6 @@ absl::StatusOr<Url> parse_url(std::string_view text);
 
 // Encodes all but RFC 3986's unreserved characters and those in `keep`.
 std::string percent_encode(std::string_view text, std::string_view keep = "");
-// Malformed escapes stay as they are.
-std::string percent_decode(std::string_view text);
 // "a=1&b=", in the order of the names.
 std::string encode_query(const std::map<std::string, std::string>& parameters);
 

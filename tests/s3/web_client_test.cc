@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 
+#include "common/hex.h"
 #include "common/http/server.h"
 #include "common/random.h"
 #include "common/tls/testing.h"

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/hex.h"
 #include "common/status.h"
 #include "storage/remote/s3/xml.h"
 
@@ -137,7 +138,7 @@ absl::StatusOr<ObjectPage> parse_listing(const web::Response& response, const st
     const bool is_folder = object.name == "CommonPrefixes";
     if (object.name != "Contents" && !is_folder) continue;
     const std::string& text = object[is_folder ? "Prefix" : "Key"].text;
-    const std::string key = is_encoded ? web::percent_decode(text) : text;
+    const std::string key = is_encoded ? percent_decode(text) : text;
     if (is_folder) {
       if (key.starts_with(prefix + folder) && is_object_folder(key.substr(prefix.size()))) {
         page.folders.push_back(key.substr(prefix.size()));
