@@ -128,8 +128,6 @@ TEST(KeyAudit, WarningsSayWhatIsNotEnforcedAndWhereAKeyBelongs) {
   for (const auto& [line, warning] : std::map<std::string, std::string>{
            {"create.topic.policy.class.name=a.B", "NOT ENFORCED"},
            {"client.quota.callback.class=a.B", "NOT ENFORCED"},
-           {"remote.log.storage.system.enable=true", "NOT ENFORCED"},
-           {"controller.listener.names=C\nlistener.security.protocol.map=C:SSL", "NOT ENFORCED"},
            {"auto.leader.rebalance.enable=false", "every controller's file"},
            {"broker.session.timeout.ms=9000", "every controller's file"},
            {"producer.id.expiration.check.interval.ms=1000", "has no effect"},
@@ -137,6 +135,15 @@ TEST(KeyAudit, WarningsSayWhatIsNotEnforcedAndWhereAKeyBelongs) {
     const Audited result = audit(line + "\n");
     EXPECT_FALSE(result.refused) << line;
     EXPECT_THAT(result.warnings, testing::HasSubstr(warning)) << line;
+  }
+}
+
+TEST(KeyAudit, AFeatureThatIsTurnedOnWithoutItsKeysIsRefused) {
+  for (const char* lines :
+       {"remote.log.storage.system.enable=true\n", "remote.log.storage.system.enable=yes\n",
+        "controller.listener.names=C\nlistener.security.protocol.map=C:SSL\n",
+        "controller.listener.names=C\nlistener.security.protocol.map=C:SASL_PLAINTEXT\n"}) {
+    EXPECT_TRUE(audit(lines).refused) << lines;
   }
 }
 

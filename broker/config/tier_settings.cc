@@ -1,7 +1,5 @@
 #include "broker/config/tier_settings.h"
 
-#include <absl/strings/ascii.h>
-
 #include "metadata/config_keys.h"
 
 namespace barnabas::broker {
@@ -38,12 +36,7 @@ void check_s3_settings(ConfigReader& reader, const TierSettings& out) {
 }
 
 // The values are not checked, because a file from Kafka may have any.
-void warn_tiering_is_disabled(ConfigReader& reader, bool lacks_only_url) {
-  if (lacks_only_url) {
-    reader.warn(kTierEnableKey,
-                "NOT ENFORCED: remote.storage.url is not set, so all records stay on the local "
-                "disk. Set it to s3://BUCKET/PREFIX or file:///DIR");
-  }
+void warn_tiering_is_disabled(ConfigReader& reader) {
   for (const ConfigKey& key : metadata::static_broker_keys()) {
     if (!key.name.starts_with("remote.") || key.name == kTierEnableKey || !reader.has(key.name)) {
       continue;
@@ -59,12 +52,13 @@ void warn_tiering_is_disabled(ConfigReader& reader, bool lacks_only_url) {
 TierSettings read_tier_settings(ConfigReader& reader) {
   TierSettings out;
   out.url = reader.text(TierSettings::url_row);
-  // Without a URL, any value is only a warning, as in the first releases.
-  const bool enabled = out.url.empty()
-                           ? absl::AsciiStrToLower(reader.text(TierSettings::kEnable)) != "false"
-                           : reader.boolean(kTierEnableKey, false);
-  if (!enabled || out.url.empty()) {
-    warn_tiering_is_disabled(reader, enabled);
+  if (!reader.boolean(kTierEnableKey, false)) {
+    warn_tiering_is_disabled(reader);
+    return {};
+  }
+  if (out.url.empty()) {
+    reader.fail(kTierEnableKey,
+                "set remote.storage.url to s3://BUCKET/PREFIX or file:///DIR, or remove this line");
     return {};
   }
   if (out.url.starts_with("s3://") ? out.url.find('@') != std::string::npos

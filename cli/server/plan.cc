@@ -35,12 +35,6 @@ bool is_security_key(const std::string& key) {
   return tls::is_config_key(key) || sasl::is_server_key(key);
 }
 
-// Without TLS, earlier releases gave a controller no sasl.* key, so it must not fail on others now.
-bool is_login_key(const std::string& key) {
-  return key == sasl::kControllerMechanismKey || key.ends_with("sasl.enabled.mechanisms") ||
-         key.ends_with("sasl.jaas.config");
-}
-
 // The settings in the form that the daemons take.
 Properties normalized(ConfigReader& reader, const NodeLayout& layout) {
   Properties out = reader.properties();
@@ -56,10 +50,10 @@ Properties normalized(ConfigReader& reader, const NodeLayout& layout) {
 }
 
 bool has_controller_login(const Properties& all, const NodeLayout& layout) {
-  ConfigReader trial(all);
-  const tls::ControllerListener listener =
-      tls::read_controller_listener(trial, /*is_controller=*/true, layout.controller_listener.name);
-  return sasl::read_controller_login(trial, listener, /*is_controller=*/false).has_value();
+  const ConfigReader reader(all);
+  const auto protocol = parse_security_protocol(
+      listener_protocol(reader.text(kProtocolMapKey, ""), layout.controller_listener.name));
+  return protocol.has_value() && uses_sasl(*protocol) && reader.has(sasl::kControllerMechanismKey);
 }
 
 Properties broker_properties(const Properties& all, const ServerPlan& plan) {
@@ -112,7 +106,7 @@ class ControllerKeys {
       return metrics_tls_;
     }
     if (is_security_key(key)) {
-      const bool is_used = uses_tls_ || (logs_in_ && is_login_key(key));
+      const bool is_used = uses_tls_ || (logs_in_ && sasl::is_server_key(key));
       return is_used && (without_listener_prefix(key) == key || key.starts_with(own_prefix_));
     }
     if (key == "metrics.address") return !shares_file_;
@@ -221,8 +215,7 @@ void plan_roles(ConfigReader& reader, ServerPlan& plan) {
   plan.controller = controller::check_config(controller_properties(all, reader, plan), findings);
   for (ConfigFinding& finding : findings) {
     // A key without effect on the controller may have one on the broker.
-    const bool is_rule = finding.text.find("NOT ENFORCED for") != std::string::npos;
-    if (finding.is_warning && !is_rule && of_broker.find(finding.key) != nullptr) continue;
+    if (finding.is_warning && of_broker.find(finding.key) != nullptr) continue;
     plan.findings.push_back(std::move(finding));
   }
   const controller::ControllerConfig& config = *plan.controller;

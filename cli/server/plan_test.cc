@@ -130,11 +130,31 @@ TEST_F(ServerPlans, AnOpenListenerInAContainerIsToldTheVariableThatAllowsIt) {
   EXPECT_THAT(remedy_for_settings("node.id is missing", true), HasSubstr("--override"));
 }
 
-TEST_F(ServerPlans, AControllerLoginThatCannotWorkStillStartsWithAWarning) {
-  const ServerPlan plan = of_variables(with_logins({"KAFKA_CFG_LOG_DIRS=" + data()}));
-  ASSERT_EQ(errors(plan), "");
-  EXPECT_THAT(everything(plan), HasSubstr("NOT ENFORCED for CONTROLLER:SASL_PLAINTEXT"));
-  EXPECT_EQ(plan.controller->login, std::nullopt);
+TEST_F(ServerPlans, AControllerLoginThatCannotWorkIsAnError) {
+  EXPECT_THAT(errors(of_variables(with_logins({"KAFKA_CFG_LOG_DIRS=" + data()}))),
+              HasSubstr("listener.name.controller.plain.sasl.jaas.config needs a username and a "
+                        "password. Correct that, or map the listener to PLAINTEXT"));
+}
+
+TEST_F(ServerPlans, ASecuredControllerListenerWithoutItsKeysIsAnErrorInEveryRole) {
+  const std::string quorum =
+      "node.id=1\nlog.dirs=" + data() +
+      "\ncontroller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@127.0.0.1:9093\n";
+  for (const char* role :
+       {"process.roles=controller\nlisteners=CONTROLLER://127.0.0.1:9093\n",
+        "process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://127.0.0.1:9092\n",
+        "process.roles=broker,controller\n"
+        "listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093\n"}) {
+    const std::string file =
+        quorum + role + "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:";
+    EXPECT_EQ(errors(of_file(file + "PLAINTEXT\n")), "");
+    for (const char* protocol : {"SSL\n", "SASL_SSL\n"}) {
+      EXPECT_THAT(errors(of_file(file + protocol)),
+                  HasSubstr("CONTROLLER uses TLS and needs ssl.keystore.location"));
+    }
+    EXPECT_THAT(errors(of_file(file + "SASL_PLAINTEXT\n")),
+                HasSubstr("sasl.mechanism.controller.protocol must be"));
+  }
 }
 
 TEST_F(ServerPlans, EachRoleGetsItsListenersKeysAndDirectory) {

@@ -79,12 +79,6 @@ bool restates_default(std::string_view key, const std::string& value) {
   return apply_tls_setting(key, value, settings).ok() && settings == TlsSettings{};
 }
 
-bool has_ssl_keys(const ConfigReader& reader) {
-  return std::ranges::any_of(reader.properties().entries(), [](const auto& entry) {
-    return without_listener_prefix(entry.first).starts_with("ssl.");
-  });
-}
-
 SecurityProtocol mapped_protocol(const ConfigReader& reader, const std::string& listener) {
   const std::string protocol = listener_protocol(reader.text(kProtocolMapKey, ""), listener);
   return parse_security_protocol(protocol).value_or(SecurityProtocol::kPlaintext);
@@ -185,15 +179,7 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   if (!is_controller && reader.has(kMixedKey)) {
     reader.warn(kMixedKey, "has no effect in a broker's file: set it in every controller's file");
   }
-  // Earlier releases accepted a file without ssl.* keys with this warning, so it must still start.
-  listener.uses_tls = uses_tls(protocol) && has_ssl_keys(reader);
-  if (uses_tls(protocol) && !listener.uses_tls) {
-    reader.warn(
-        reader.has(kProtocolMapKey) ? kProtocolMapKey : "controller.listener.names",
-        absl::StrCat("NOT ENFORCED for ", listener.name, ":", to_string(protocol),
-                     ": connections to controllers are neither encrypted nor authenticated. ",
-                     "Set ssl.keystore.location"));
-  }
+  listener.uses_tls = uses_tls(protocol);
   if (!listener.uses_tls && !listener.mixed) return listener;
   TlsSettings settings = read_listener_settings(reader, listener.name, protocol);
   if (settings.truststore.empty()) {

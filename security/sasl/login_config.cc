@@ -17,11 +17,8 @@ namespace {
 absl::StatusOr<Login> usable_controller_login(const ConfigReader& reader,
                                               const tls::ControllerListener& listener,
                                               bool is_controller) {
-  if (!uses_sasl(listener.protocol)) {
-    return absl::InvalidArgumentError("the controller listener does not use SASL");
-  }
-  if (listener.mixed || uses_tls(listener.protocol) != listener.uses_tls) {
-    return absl::InvalidArgumentError("nodes do not log in on a listener that is set up in part");
+  if (listener.mixed) {
+    return absl::InvalidArgumentError("controller.listener.mixed.protocols=true rules out logins");
   }
   ASSIGN_OR_RETURN(Login login, read_login(reader, kControllerMechanismKey, listener.name));
   if (!is_controller) return login;
@@ -62,16 +59,22 @@ absl::StatusOr<Login> read_login(const ConfigReader& reader, const char* mechani
 std::optional<Login> read_controller_login(ConfigReader& reader,
                                            const tls::ControllerListener& listener,
                                            bool is_controller) {
+  const bool has_mechanism = reader.has(kControllerMechanismKey);
+  if (!uses_sasl(listener.protocol)) {
+    if (has_mechanism) {
+      reader.warn(kControllerMechanismKey,
+                  "has no effect: the controller listener does not use SASL");
+    }
+    return std::nullopt;
+  }
+  if (listener.uses_tls && !has_mechanism) return std::nullopt;  // nodes have certificates
   const absl::StatusOr<Login> login = usable_controller_login(reader, listener, is_controller);
   if (login.ok()) return *login;
-  if (listener.protocol == SecurityProtocol::kSaslPlaintext) {
-    reader.warn("listener.security.protocol.map",
-                absl::StrCat("NOT ENFORCED for ", listener.name,
-                             ":SASL_PLAINTEXT: connections to controllers are not authenticated: ",
-                             login.status().message()));
-  } else if (reader.has(kControllerMechanismKey)) {
-    reader.warn(kControllerMechanismKey, absl::StrCat("has no effect: ", login.status().message()));
-  }
+  reader.fail(has_mechanism ? kControllerMechanismKey : kProtocolMapKey,
+              absl::StrCat("nodes cannot log in on ", listener.name, ": ", login.status().message(),
+                           ". Correct that, or ",
+                           listener.uses_tls ? "remove this line to use node certificates"
+                                             : "map the listener to PLAINTEXT"));
   return std::nullopt;
 }
 

@@ -22,8 +22,8 @@ absl::StatusOr<Mechanism> read_login_mechanism(const ConfigReader& reader, const
 absl::StatusOr<Login> read_login(const ConfigReader& reader, const char* mechanism_key,
                                  const std::string& listener);
 
-// The login at controllers. Settings that cannot work are a warning, because earlier releases
-// started with them.
+// The login at controllers. A SASL_PLAINTEXT listener needs one. A SASL_SSL listener needs one if
+// the file names a mechanism.
 std::optional<Login> read_controller_login(ConfigReader& reader,
                                            const tls::ControllerListener& listener,
                                            bool is_controller);
