@@ -19,10 +19,6 @@ std::string NodeLink::subject() const {
   return absl::StrCat(to_string(peer_), " ", reinterpret_cast<uintptr_t>(this));
 }
 
-bool NodeLink::has_lapsed() const {
-  return grant_.is_withdrawn() || (is_tolerated_ && options_.is_required());
-}
-
 bool NodeLink::send(BufferChain frame) {
   if (inner_ == nullptr) return true;
   CHECK(is_open_) << "a frame before the login";
@@ -53,7 +49,7 @@ void NodeLink::tolerate(const std::string& why) {
 
 void NodeLink::frame(Buffer bytes) {
   if (!is_open_) return login_frame(bytes.view());
-  if (has_lapsed()) return close();
+  if (grant_.is_withdrawn()) return close();
   sink_->frame(std::move(bytes));
 }
 

@@ -15,9 +15,8 @@ class NodeLink : public Link, protected LinkSink {
  public:
   enum class Reply : char {
     kChallenge = 'C',
-    kAccepted = 'A',   // with the mechanism's last message
-    kRefused = 'R',    // with a reason; the link ends
-    kTolerated = 'T',  // with a reason; the link goes on without a login
+    kAccepted = 'A',  // with the mechanism's last message
+    kRefused = 'R',   // with a reason; the link ends
   };
 
   NodeLink(const NodeLoginOptions& options, Executor& loop) : options_(options), loop_(loop) {}
@@ -55,7 +54,6 @@ class NodeLink : public Link, protected LinkSink {
 
  private:
   std::string subject() const;
-  bool has_lapsed() const;
 
   bool is_tolerated_ = false;
 };

@@ -24,11 +24,12 @@ class Authenticator;
 struct NodeLoginOptions {
   Login own;  // a controller always accepts it, so a quorum can form before it has users
   std::shared_ptr<Conditions> conditions;
-  // False while links may go on without a login, because they did in an earlier release.
-  std::function<bool()> is_required;
   // For listen(). Its only listener is the controller's.
   Authenticator* authenticator = nullptr;
   std::set<std::string, std::less<>> super_users = {};  // may be nodes too
+  // For dial(): go on without a login at a controller that takes none. Brokers restart first when a
+  // cluster moves from PLAINTEXT to SASL_PLAINTEXT.
+  bool accepts_controller_without_logins = false;
 };
 
 class NodeLoginTransport final : public Transport {

@@ -73,7 +73,7 @@ class NodeGate::Accepted final : public NodeLink {
     inner_->start(*this);
     if (!inner_->peer_uses_logins()) {
       return fail(
-          "it sent no login. Usual cause: it runs an earlier release, or its file lacks "
+          "it sent no login. Usual cause: its file lacks "
           "sasl.mechanism.controller.protocol",
           std::nullopt);
     }
@@ -169,11 +169,6 @@ class NodeGate::Accepted final : public NodeLink {
     const std::string what =
         absl::StrCat("the login of the node at ", peer_.host,
                      user.empty() ? "" : " as " + quote_peer_text(user), " failed: ", reason);
-    if (!options_.is_required()) {
-      if (told.has_value()) send_text(static_cast<char>(Reply::kTolerated) + *told);
-      tolerate(what);
-      return hand_over();
-    }
     authenticator_.report_failure(login_kind(session_.mechanism()), user,
                                   {.host = peer_.host, .listener = listener().first, .api = "gRPC"},
                                   reason);

@@ -25,9 +25,7 @@ class DialledNodeLink final : public NodeLink {
 
  private:
   void opened() override {
-    if (!inner_->peer_uses_logins()) {
-      return go_without_login("it does not accept logins from nodes");
-    }
+    if (!inner_->peer_uses_logins()) return go_without_login();
     timer_.after(NodeLoginTransport::kLoginTimeout, [this] { closed(Close::kTimeout); });
     send_text(std::string(name_of(options_.own.mechanism)) + '\0' + exchange_.first_message());
   }
@@ -36,7 +34,6 @@ class DialledNodeLink final : public NodeLink {
     if (frame.empty()) return fail("it sent an empty frame");
     const auto reply = static_cast<Reply>(frame.front());
     frame.remove_prefix(1);
-    if (reply == Reply::kTolerated) return go_without_login(std::string(frame));
     if (reply != Reply::kChallenge && reply != Reply::kAccepted) return fail(std::string(frame));
     const auto next = exchange_.next_message(frame);
     if (!next.ok()) return fail(std::string(next.status().message()));
@@ -53,8 +50,9 @@ class DialledNodeLink final : public NodeLink {
                         " failed: ", why.substr(0, Conditions::kMaxDetailBytes));
   }
 
-  void go_without_login(const std::string& why) {
-    if (options_.is_required()) return fail(why);
+  void go_without_login() {
+    const std::string why = "it does not accept logins from nodes";
+    if (!options_.accepts_controller_without_logins) return fail(why);
     tolerate(describe(why));
     sink_->opened();
   }

@@ -57,9 +57,7 @@ class NodeLoginTest : public testing::TestWithParam<Mechanism> {
   }
   LinkEnd& dial(const char* user, const char* password) {
     return dial_over(clients_.emplace_back(
-        node_transport_, NodeLoginOptions{{GetParam(), user, password}, node_conditions_, [this] {
-                                            return node_requires_;
-                                          }}));
+        node_transport_, NodeLoginOptions{{GetParam(), user, password}, node_conditions_}));
   }
 
   Simulation simulation_{1};
@@ -73,14 +71,9 @@ class NodeLoginTest : public testing::TestWithParam<Mechanism> {
   Authenticator authenticator_{settings(), {controller_, controller_, nullptr, no_audit_log()}};
   std::shared_ptr<Conditions> conditions_ = std::make_shared<Conditions>();
   std::shared_ptr<Conditions> node_conditions_ = std::make_shared<Conditions>();
-  bool controller_requires_ = true;
-  bool node_requires_ = true;
-  NodeLoginTransport server_{controller_transport_,
-                             {{GetParam(), "node", "right"},
-                              conditions_,
-                              [this] { return controller_requires_; },
-                              &authenticator_,
-                              {"User:admin"}}};
+  NodeLoginTransport server_{
+      controller_transport_,
+      {{GetParam(), "node", "right"}, conditions_, &authenticator_, {"User:admin"}}};
   std::unique_ptr<Listening> listening_;
   std::deque<NodeLoginTransport> clients_;
   std::deque<LinkEnd> accepted_;
@@ -132,27 +125,12 @@ TEST_P(NodeLoginTest, ASuperUserIsANodeUntilItIsDeleted) {
   EXPECT_TRUE(accepted_[0].frames.empty());
 }
 
-TEST_P(NodeLoginTest, AFailedLoginIsToleratedAndReportedUntilLoginsAreRequired) {
-  controller_requires_ = node_requires_ = false;
-  LinkEnd& end = dial("node", "hunter2");
-  ASSERT_TRUE(end.is_open);
-  EXPECT_EQ(accepted_.at(0).link->principal().name, kAnonymousPrincipal);
-  EXPECT_THAT(conditions_->list()[Condition::kNodeWithoutLogin], HasSubstr("failed"));
-  EXPECT_THAT(node_conditions_->list()[Condition::kNodeWithoutLogin], HasSubstr("failed"));
-  end.send("before");
-  simulation_.run_for(seconds(1));
-  controller_requires_ = true;
-  end.send("after");
-  simulation_.run_for(seconds(1));
-  EXPECT_THAT(accepted_[0].frames, ElementsAre("before"));
-  EXPECT_TRUE(end.is_closed);
-  accepted_.clear();
-  EXPECT_TRUE(conditions_->list().empty());
-}
-
-TEST_P(NodeLoginTest, AStrictNodeTakesNoControllerThatWaivesTheLogin) {
-  controller_requires_ = false;
-  EXPECT_FALSE(dial("node", "hunter2").is_open);
+TEST_P(NodeLoginTest, ANodeThatAcceptsAControllerWithoutLoginsStillNeedsItsPassword) {
+  const NodeLoginOptions options{.own = {GetParam(), "node", "hunter2"},
+                                 .conditions = node_conditions_,
+                                 .accepts_controller_without_logins = true};
+  EXPECT_FALSE(dial_over(clients_.emplace_back(node_transport_, options)).is_open);
+  EXPECT_TRUE(accepted_.empty());
 }
 
 TEST_P(NodeLoginTest, ANodeRefusesAReplyOfTheWrongKindForItsStep) {
