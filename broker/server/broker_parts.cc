@@ -137,9 +137,10 @@ Transport& controller_transport(BrokerParts& broker) {
   if (!config.controller_login.has_value()) return broker.seams.transport;
   return broker.list.make<sasl::NodeLoginTransport>(
       broker.seams.transport,
-      sasl::NodeLoginOptions{*config.controller_login, broker.seams.conditions, [&config] {
-                               return config.authorizer.strict || config.controller_tls.has_value();
-                             }});
+      sasl::NodeLoginOptions{.own = *config.controller_login,
+                             .conditions = broker.seams.conditions,
+                             .accepts_controller_without_logins =
+                                 !config.authorizer.strict && !config.controller_tls.has_value()});
 }
 
 void add_session(BrokerParts& broker) {

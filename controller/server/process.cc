@@ -85,13 +85,6 @@ GrpcOptions with_memory(GrpcOptions options, std::shared_ptr<const MemoryBudget>
   return options;
 }
 
-// Releases before level 8 ran SASL_PLAINTEXT as plaintext. A controller without metadata cannot
-// know that its cluster is that old.
-bool requires_logins(const metadata::Image& image) {
-  return image.feature_level(metadata::kMetadataVersion) == 0 ||
-         metadata::is_finalized(image, metadata::Level::kVerifiedData);
-}
-
 // The Raft log, the snapshots and the store hold the users' SCRAM keys. Other local users may still
 // read the process's logs and the files beside them.
 void remove_world_permissions(const std::string& directory, Conditions& conditions) {
@@ -165,19 +158,15 @@ absl::Status ControllerProcess::start_logins() {
   sasl::ServerSettings settings = config_.sasl;
   settings.header.plain_users.emplace(config_.login->user, config_.login->password);
   RETURN_IF_ERROR(logins_.start(settings, *audit_));
-  const bool always = config_.authorizer.strict || config_.tls.has_value();
-  if (!always) {
+  if (!config_.authorizer.strict && !config_.tls.has_value()) {
     const std::string warning =
         "SASL is NOT ENFORCED for admin calls at this controller until security.strict=true";
     LOG(WARNING) << warning;
     conditions_->set_setting_warnings({warning});
   }
   login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
-      transport_,
-      sasl::NodeLoginOptions{
-          *config_.login, conditions_,
-          [this, always] { return always || requires_logins(controller_->committed_image()); },
-          logins_.authenticator(), config_.node_users});
+      transport_, sasl::NodeLoginOptions{*config_.login, conditions_, logins_.authenticator(),
+                                         config_.node_users});
   return absl::OkStatus();
 }
 

@@ -1,15 +1,11 @@
 """Nodes without node certificates log in at the controllers with SASL."""
 
-import os
-import unittest
-
 import harness
 from harness import wait_until
 from logins import openssl
 from tls_cluster import TlsCluster
 
 MODULES = {"PLAIN": "plain.PlainLoginModule", "SCRAM-SHA-256": "scram.ScramLoginModule"}
-RELEASE = os.environ.get("BARNABAS_SECOND_RELEASE_BIN", "")
 UNAUTHORISED = 5
 
 
@@ -102,6 +98,17 @@ class ControllerLogins(LoginCase):
                                "sasl.password=unknown-here")
         self.assertEqual(self.cluster.asked("status")["verdict"], "healthy")
 
+    def test_a_running_cluster_moves_from_plaintext_with_its_brokers_first(self):
+        self.define(1, 1, "PLAINTEXT", {})
+        controller, broker = self.cluster.nodes
+        self.cluster.up()
+        secured = {**login(), "listener.security.protocol.map": "CONTROLLER:SASL_PLAINTEXT"}
+        self.restart(broker, secured)
+        self.wait_logged(broker, "it does not accept logins from nodes")
+        wait_until("the broker serves", lambda: self.cluster.ready(broker), every=0.2)
+        self.restart(controller, secured)
+        self.wait_healthy()
+
     def test_in_strict_mode_admin_calls_need_a_login_and_acls_apply(self):
         self.define(1, 1, "SASL_PLAINTEXT", {**login(), "security.strict": "true"})
         self.cluster.controller_settings = {"authorizer.class.name": "StandardAuthorizer", "super.users": "User:node"}
@@ -155,49 +162,6 @@ class ControllerLogins(LoginCase):
                               "ssl.keystore.location": self.cluster.tls_file("client-alice.pem")})
         self.wait_logged(second, "it needs a broker's certificate")
         self.assertEqual([self.cluster.ready(node) for node in (controller, first, second)], [True, True, False])
-
-
-@unittest.skipUnless(RELEASE, "needs the release: tests/run.sh --full=long builds it")
-class Upgrade(LoginCase):
-    def test_a_wrong_password_that_the_release_ignored_stops_nothing_but_the_finalization(self):
-        self.define(3, 2, "SASL_PLAINTEXT", login())
-        cluster, careless = self.cluster, self.cluster.node("broker", 2)
-        cluster.changes[careless.name] = login(password="wrong")
-        current, cluster.bin = cluster.bin, RELEASE
-        cluster.up()
-        cluster.bin = current
-        cluster.create("orders", 2, 2)
-        producer = self.produce("orders")
-        for node in (cluster.nodes[3], *cluster.nodes[:3], careless):
-            self.restart(node, cluster.changes[node.name])
-            cluster.wait_writable(watched=[node])
-            cluster.wait_in_sync("orders")
-            producer.wait_progress()
-        self.wait_healthy()
-        self.assertIn("node_without_login", self.status())
-        wait_until("only that broker is in the way", lambda: cluster.barnabas(
-            "upgrade", "finalize", check=False).stderr.count("wrong password") == 1)
-        self.restart(careless, {})
-        wait_until("it is finalized", lambda: cluster.barnabas("upgrade", "finalize"), every=0.2)
-        self.wait_healthy()
-        self.assert_faithful(producer.finish())
-        self.restart(careless, login(password="wrong"))
-        wait_until("it is refused now", lambda: cluster.metric(
-            careless, 'barnabas_condition{condition="node_login_failing",severity="degraded"}'))
-
-    def test_an_active_controller_without_a_login_stops_the_finalization(self):
-        self.define(3, 1, "SASL_PLAINTEXT", login())
-        cluster = self.cluster
-        cluster.changes["controller-1"] = dict.fromkeys(login())
-        current, cluster.bin = cluster.bin, RELEASE
-        cluster.up()
-        cluster.bin = current
-        cluster.down()
-        cluster.up()
-        wait_until("controller 1 is active", lambda: cluster.active_controller().number == 1
-                   or not cluster.barnabas("quorum", "transfer", 1), every=0.2)
-        wait_until("the others object", lambda: "login" in cluster.barnabas(
-            "upgrade", "finalize", "--dry-run", check=False).stderr, every=0.2)
 
 
 if __name__ == "__main__":

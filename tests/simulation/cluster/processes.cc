@@ -63,8 +63,8 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
     process->authenticator_ = make_authenticator(login_settings("CONTROLLER"), loop);
     options.authenticator = process->authenticator_.get();
     process->login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
-        *transport, sasl::NodeLoginOptions{node_login(), options.conditions, [] { return true; },
-                                           options.authenticator});
+        *transport,
+        sasl::NodeLoginOptions{node_login(), options.conditions, options.authenticator});
     transport = process->login_transport_.get();
   }
   process->controller_ = std::make_unique<controller::Controller>(
