@@ -14,7 +14,6 @@
 namespace barnabas::cli {
 
 bool LineReader::next(std::string& line) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (split_.empty()) {
     if (!std::getline(in_, line)) return false;
     ++lines_;

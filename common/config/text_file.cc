@@ -11,7 +11,6 @@
 namespace barnabas {
 namespace {
 
-constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 constexpr std::string_view kBlanks[] = {
     " ", "\t", "\f", "\xc2\xa0", "\xe2\x80\xaf", "\xe2\x80\x8b", "\xe3\x80\x80", kByteOrderMark,
 };

@@ -11,6 +11,8 @@
 
 namespace barnabas {
 
+inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
 // The comments of a file format, as an RE2 pattern over bytes. Group 1 matches a comment. Other
 // alternatives skip text in which no comment can start, such as a string.
 struct Comments {
