@@ -1,6 +1,5 @@
 #include "metadata/group_settings.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>

@@ -110,6 +110,8 @@ TEST(KeyAudit, EveryAcceptedKeyWorksHasNoMeaningOrWarns) {
       const Audited with_key = audit(key + "=1\n");
       EXPECT_FALSE(with_key.refused) << key;
       EXPECT_THAT(with_key.warnings, testing::StartsWith("f:4: " + key + ": "));
+    } else if (key == "remote.log.storage.system.enable") {
+      EXPECT_TRUE(changes_something(key, tiering_without(key)));
     } else if (key.starts_with("remote.")) {
       EXPECT_THAT(audit(key + "=true\n").warnings, testing::StartsWith("f:4: " + key + ": "));
       EXPECT_TRUE(changes_something(key, tiering_without(key))) << key;

@@ -1,9 +1,7 @@
 #include "cli/kafka_tools/framework/arguments.h"
 
-#include <absl/strings/str_cat.h>
 #include <gtest/gtest.h>
 
-#include <random>
 #include <sstream>
 
 #include "cli/kafka_tools/framework/setting.h"
