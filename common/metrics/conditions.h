@@ -148,9 +148,8 @@ inline constexpr ConditionType kConditionTypes[] = {
     {"node_login_failing", Severity::kDegraded, "this node cannot connect to that controller",
      "give all nodes the same user and password: see \"Controllers\" in "
      "docs/guide/authentication.md"},
-    {"node_without_login", Severity::kWarning,
-     "that connection works only until metadata.version 8 or security.strict",
-     "upgrade both nodes, and give them the same user and password"},
+    {"node_without_login", Severity::kWarning, "this broker uses a controller that takes no logins",
+     "restart the controllers with the same login settings as this broker"},
     {"topic_default_overridden", Severity::kNotice,
      "a topic default in this node's file is not the value in force",
      "remove the line, or what overrides it"},
