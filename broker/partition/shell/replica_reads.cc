@@ -104,23 +104,6 @@ absl::StatusOr<Buffer> read_nonempty_batches(const storage::Log& log, storage::R
   return last;
 }
 
-// Reads the records below `below`, or only counts their bytes, as `args` requests.
-absl::Status read_or_count_records(const storage::Log& log, const FetchArgs& args, Offset below,
-                                   Offset pin_below, FetchResult& answer, storage::ColdBytes* cold,
-                                   storage::FileRead& unlocked) {
-  if (args.count_from != kNoOffset) {
-    ASSIGN_OR_RETURN(answer.counted_bytes, log.bytes_between(args.count_from, below, cold));
-  } else if (args.offset < below && (args.max_bytes > 0 || args.at_least_one)) {
-    const storage::ReadRequest request{args.offset, args.max_bytes, below, args.at_least_one,
-                                       pin_below};
-    ASSIGN_OR_RETURN(answer.records, args.replica.has_value() || args.with_emptied
-                                         ? log.read(request, cold, &unlocked)
-                                         : read_nonempty_batches(log, request, cold, unlocked));
-    if (answer.records.piped()) answer.piped_end = unlocked.result->next.base.value_or(kNoOffset);
-  }
-  return absl::OkStatus();
-}
-
 // The epoch of a remote offset is added later, if it is known.
 ListOffsetsResult offset_with_epoch(const Replica& replica, Offset offset) {
   const storage::Log& log = replica.log();
@@ -133,111 +116,242 @@ bool starts_in_gap(const storage::Log& log, Offset offset) {
   return gap.has_value() && gap->begin.offset <= offset;
 }
 
-bool may_read_above_high_watermark(const FetchArgs& args) {
-  INJECTED_BUG("partition: consumers read beyond the high watermark", return true);
-  return args.replica.has_value();
-}
+// One fetch of one partition, with a path for each kind of reader. A step that returns false has
+// completed the response.
+class FetchPaths {
+ public:
+  FetchPaths(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
+             storage::ColdBytes* cold, storage::FileRead& unlocked, FetchResult& answer,
+             Outcome& outcome)
+      : replica_(replica),
+        core_(replica.core()),
+        producers_(producers),
+        args_(args),
+        cold_(cold),
+        unlocked_(unlocked),
+        answer_(answer),
+        outcome_(outcome) {}
+
+  // Reads up to the log end offset. Each fetch, even one that only counts, reports progress.
+  void serve_follower(const ReplicaIdentity& follower) {
+    if (!check_epoch() || !check(core_.check_replica(follower, args_.leader_epoch))) return;
+    if (!add_offsets()) return;
+    // A follower that ends in the deleted range has nothing to truncate that matters.
+    const bool in_deleted = replica_.verified_data() && args_.offset <= log().local_start();
+    if ((!in_deleted && !check_history()) || !check_range()) return;
+    if (must_start_again(replica_, args_)) {
+      core_.forget_progress(follower.broker, replica_.clock().now());
+      return reject(ErrorCode::kOffsetOutOfRange);
+    }
+    note_follower_start(core_, follower.broker, args_.offset, args_.local_start);
+    answer_.readable_end = log().end();
+    const absl::Status status = args_.count_from != kNoOffset ? count_bytes() : read_all_batches();
+    if (!end_read()) return;
+    if (status.ok()) return note_progress(follower.broker);
+    if (!is_uncommitted_gap(status, follower.broker)) return read_failed(status);
+    replica_.log_failed(status, "reading", outcome_);
+    reject(ErrorCode::kKafkaStorageError);
+  }
+
+  // Reads committed records, without the batches that compaction has emptied.
+  void serve_consumer() {
+    if (!locate_consumer()) return;
+    limit_to_committed();
+    end_committed_read(has_room() ? keep(read_nonempty_batches(log(), request(), cold_, unlocked_))
+                                  : absl::OkStatus());
+  }
+
+  // Reads committed batches of the local log, also the emptied ones.
+  void serve_repair() {
+    if (!check_epoch() || !add_offsets() || !check_history() || !check_range()) return;
+    if (!check_preferred_replica()) return;
+    limit_to_committed();
+    end_committed_read(read_all_batches());
+  }
+
+  // Counts the committed bytes that a waiting client could read.
+  void serve_count() {
+    if (!locate_consumer()) return;
+    limit_to_committed();
+    end_committed_read(count_bytes());
+  }
+
+  // False: the request ended early, and the outcome needs no carrying out.
+  bool has_outcome() const { return has_outcome_; }
+
+ private:
+  const storage::Log& log() const { return replica_.log(); }
+  void reject(ErrorCode error) { answer_ = failed_fetch(replica_, args_, error); }
+  bool check(ErrorCode error) {
+    if (error != ErrorCode::kNone) reject(error);
+    return error == ErrorCode::kNone;
+  }
+
+  // ---- Before the read ----
+
+  bool check_epoch() { return check(replica_.check_epoch(args_.leader_epoch, args_.any_replica)); }
+
+  bool add_offsets() {
+    answer_.high_watermark = core_.high_watermark();
+    answer_.last_stable_offset = producers_.last_stable();
+    answer_.log_start = start_for(replica_, args_);
+    if (replica_.require(answer_.last_stable_offset <= answer_.high_watermark,
+                         "the last stable offset is above the high watermark")) {
+      return true;
+    }
+    has_outcome_ = true;
+    return check(ErrorCode::kKafkaStorageError);
+  }
+
+  bool check_history() {
+    const std::optional<storage::EpochEnd> diverging = divergence(log(), args_);
+    if (!diverging.has_value()) return true;
+    if (diverging->end == kNoOffset) return check(ErrorCode::kOffsetOutOfRange);
+    answer_.diverging = diverging;
+    return false;
+  }
+
+  bool check_range() {
+    return (args_.offset >= answer_.log_start && args_.offset <= log().end()) ||
+           check(ErrorCode::kOffsetOutOfRange);
+  }
+
+  bool check_preferred_replica() {
+    if (!core_.leading() || args_.nearby.empty()) return true;
+    answer_.preferred = core_.best_follower(args_.nearby, args_.offset);
+    return answer_.preferred == kNoBroker;
+  }
+
+  // True if this replica's local log serves the consumer's offset.
+  bool locate_consumer() {
+    if (!check_epoch() || !add_offsets()) return false;
+    // The local log does not know the epochs of remote records.
+    const Offset local_start = log().local_start();
+    const bool follows_remote = answer_.log_start < local_start && args_.offset <= local_start;
+    if ((!follows_remote && !check_history()) || !check_range()) return false;
+    if (args_.offset >= local_start) return check_preferred_replica();
+    // A follower's metadata may not show the remote records yet.
+    if (!core_.leading()) return check(ErrorCode::kNotLeaderOrFollower);
+    answer_.readable_end = committed_end();
+    answer_.remote = replica_.remote_reader();
+    return false;
+  }
+
+  Offset committed_end() const {
+    return args_.read_committed ? answer_.last_stable_offset : answer_.high_watermark;
+  }
+
+  void limit_to_committed() {
+    answer_.readable_end = committed_end();
+    INJECTED_BUG("partition: consumers read beyond the high watermark",
+                 answer_.readable_end = log().end());
+    answer_.in_older_segment = log().segment_end(args_.offset) < answer_.readable_end;
+    lists_aborted_ = args_.read_committed && producers_.has_aborted();
+  }
+
+  // ---- The read, below `answer_.readable_end` ----
+
+  bool has_room() const {
+    return args_.offset < answer_.readable_end && (args_.max_bytes > 0 || args_.at_least_one);
+  }
+
+  storage::ReadRequest request() const {
+    // Only committed records are pinned, because they are almost never truncated.
+    const Offset pin_below =
+        args_.zero_copy && !lists_aborted_ ? core_.high_watermark() : Offset{0};
+    return {args_.offset, args_.max_bytes, answer_.readable_end, args_.at_least_one, pin_below};
+  }
+
+  absl::Status keep(absl::StatusOr<Buffer>&& records) {
+    if (!records.ok()) return records.status();
+    answer_.records = *std::move(records);
+    if (answer_.records.piped())
+      answer_.piped_end = unlocked_.result->next.base.value_or(kNoOffset);
+    return absl::OkStatus();
+  }
+
+  absl::Status read_all_batches() {
+    return has_room() ? keep(log().read(request(), cold_, &unlocked_)) : absl::OkStatus();
+  }
+
+  absl::Status count_bytes() {
+    ASSIGN_OR_RETURN(answer_.counted_bytes,
+                     log().bytes_between(args_.count_from, answer_.readable_end, cold_));
+    return absl::OkStatus();
+  }
+
+  // ---- After the read ----
+
+  // False: the caller reads the file without the lock, and retries.
+  bool end_read() {
+    has_outcome_ = !unlocked_.is_due() && (cold_ == nullptr || !cold_->missed());
+    // Records must not leave without their aborted transactions.
+    if (!has_outcome_) answer_.records = Buffer();
+    return has_outcome_;
+  }
+
+  void end_committed_read(absl::Status status) {
+    if (status.ok() && lists_aborted_)
+      status = list_aborted_transactions(producers_, answer_, cold_);
+    if (end_read() && !status.ok()) read_failed(status);
+  }
+
+  void read_failed(const absl::Status& status) {
+    reject(replica_.read_failed(status, "reading", outcome_));
+  }
+
+  // A member of the ISR or ELR lacks these records, so they are not committed and a new leader may
+  // drop them.
+  bool is_uncommitted_gap(const absl::Status& status, BrokerId follower) const {
+    return absl::IsDataLoss(status) && args_.offset >= core_.high_watermark() &&
+           may_be_elected(core_, follower) && starts_in_gap(log(), args_.offset);
+  }
+
+  void note_progress(BrokerId follower) {
+    const bool proved = args_.last_fetched_epoch != kNoLeaderEpoch ||
+                        args_.offset <= log().local_start() ||
+                        is_emptied(replica_, follower, args_.offset, args_.local_start);
+    core_.follower_fetched(follower, args_.offset, proved, replica_.log_view(),
+                           replica_.clock().now(), outcome_.effects, args_.asked);
+    if (args_.on_disk) {
+      const DurableReport report{core_.leader_epoch(), args_.offset, args_.last_fetched_epoch,
+                                 args_.local_start};
+      core_.follower_reported(follower, report, proved, replica_.log_view(), replica_.clock().now(),
+                              outcome_.effects, args_.asked);
+    }
+    answer_.high_watermark = core_.high_watermark();
+    answer_.last_stable_offset = producers_.last_stable();
+    answer_.out_of_sync = !core_.in_sync().is_committed(follower);
+  }
+
+  Replica& replica_;
+  PartitionCore& core_;
+  ProducerTracker& producers_;
+  const FetchArgs& args_;
+  storage::ColdBytes* const cold_;
+  storage::FileRead& unlocked_;
+  FetchResult& answer_;
+  Outcome& outcome_;
+  bool lists_aborted_ = false;
+  bool has_outcome_ = false;
+};
 
 }  // namespace
 
 bool serve_fetch(Replica& replica, ProducerTracker& producers, const FetchArgs& args,
                  storage::ColdBytes* cold, storage::FileRead& unlocked, FetchResult& answer,
                  Outcome& outcome) {
-  const auto reject = [&](ErrorCode error) {
-    answer = failed_fetch(replica, args, error);
-    return false;
-  };
-  PartitionCore& core = replica.core();
-  ErrorCode error = replica.check_epoch(args.leader_epoch, args.any_replica);
-  if (error == ErrorCode::kNone && args.replica.has_value()) {
-    error = core.check_replica(*args.replica, args.leader_epoch);
+  FetchPaths fetch(replica, producers, args, cold, unlocked, answer, outcome);
+  if (args.replica.has_value()) {
+    fetch.serve_follower(*args.replica);
+  } else if (args.count_from != kNoOffset) {
+    fetch.serve_count();
+  } else if (args.with_emptied) {
+    fetch.serve_repair();
+  } else {
+    fetch.serve_consumer();
   }
-  if (error != ErrorCode::kNone) return reject(error);
-
-  const storage::Log& log = replica.log();
-  const bool follower = args.replica.has_value();
-  answer.high_watermark = core.high_watermark();
-  answer.last_stable_offset = producers.last_stable();
-  if (!replica.require(answer.last_stable_offset <= answer.high_watermark,
-                       "the last stable offset is above the high watermark")) {
-    answer = failed_fetch(replica, args, ErrorCode::kKafkaStorageError);
-    return true;
-  }
-  answer.log_start = start_for(replica, args);
-  // A follower that ends in the deleted range has nothing to truncate that matters.
-  const bool in_deleted =
-      (follower ? replica.verified_data() : answer.log_start < log.local_start()) &&
-      args.offset <= log.local_start();
-  if (const auto diverging = in_deleted ? std::nullopt : divergence(log, args)) {
-    if (diverging->end == kNoOffset) return reject(ErrorCode::kOffsetOutOfRange);
-    answer.diverging = diverging;
-    return false;
-  }
-  if (args.offset < answer.log_start || args.offset > log.end()) {
-    return reject(ErrorCode::kOffsetOutOfRange);
-  }
-  if (args.offset < log.local_start()) {
-    // A follower's metadata may not show the remote records yet.
-    if (!core.leading()) return reject(ErrorCode::kNotLeaderOrFollower);
-    answer.readable_end = args.read_committed ? answer.last_stable_offset : answer.high_watermark;
-    answer.remote = replica.remote_reader();
-    return false;
-  }
-  if (follower) {
-    if (must_start_again(replica, args)) {
-      core.forget_progress(args.replica->broker, replica.clock().now());
-      return reject(ErrorCode::kOffsetOutOfRange);
-    }
-    note_follower_start(core, args.replica->broker, args.offset, args.local_start);
-  }
-  if (core.leading() && !args.nearby.empty()) {
-    answer.preferred = core.best_follower(args.nearby, args.offset);
-    if (answer.preferred != kNoBroker) return false;
-  }
-  const bool all = may_read_above_high_watermark(args);
-  const bool read_committed = args.read_committed && !all;
-  answer.readable_end = all ? log.end() : core.high_watermark();
-  if (read_committed) answer.readable_end = answer.last_stable_offset;
-  answer.in_older_segment = !follower && log.segment_end(args.offset) < answer.readable_end;
-  const bool lists_aborted = read_committed && producers.has_aborted();
-  // Only committed records are pinned, because they are almost never truncated.
-  const Offset pin_below = args.zero_copy && !lists_aborted ? core.high_watermark() : Offset{0};
-  absl::Status status =
-      read_or_count_records(log, args, answer.readable_end, pin_below, answer, cold, unlocked);
-  if (status.ok() && lists_aborted) status = list_aborted_transactions(producers, answer, cold);
-  if (unlocked.is_due() || (cold != nullptr && cold->missed())) {
-    // The caller retries. Records must not leave without their aborted transactions.
-    answer.records = Buffer();
-    return false;
-  }
-  if (!status.ok()) {
-    // A member of the ISR or ELR lacks these records, so they are not committed and a new leader
-    // may drop them.
-    if (follower && absl::IsDataLoss(status) && args.offset >= core.high_watermark() &&
-        may_be_elected(core, args.replica->broker) && starts_in_gap(log, args.offset)) {
-      replica.log_failed(status, "reading", outcome);
-      answer = failed_fetch(replica, args, ErrorCode::kKafkaStorageError);
-    } else {
-      answer = failed_fetch(replica, args, replica.read_failed(status, "reading", outcome));
-    }
-  }
-  if (follower && answer.error == ErrorCode::kNone) {
-    const bool proved = args.last_fetched_epoch != kNoLeaderEpoch ||
-                        args.offset <= log.local_start() ||
-                        is_emptied(replica, args.replica->broker, args.offset, args.local_start);
-    core.follower_fetched(args.replica->broker, args.offset, proved, replica.log_view(),
-                          replica.clock().now(), outcome.effects, args.asked);
-    if (args.on_disk) {
-      const DurableReport report{core.leader_epoch(), args.offset, args.last_fetched_epoch,
-                                 args.local_start};
-      core.follower_reported(args.replica->broker, report, proved, replica.log_view(),
-                             replica.clock().now(), outcome.effects, args.asked);
-    }
-    answer.high_watermark = core.high_watermark();
-    answer.last_stable_offset = producers.last_stable();
-    answer.out_of_sync = !core.in_sync().is_committed(args.replica->broker);
-  }
-  return true;
+  return fetch.has_outcome();
 }
 
 bool fetch_is_ready(const Replica& replica, const ProducerTracker& producers,
