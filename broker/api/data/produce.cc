@@ -18,9 +18,9 @@
 
 #include "broker/api/access_of.h"
 #include "broker/api/addresses.h"
-#include "broker/api/brokers_only.h"
 #include "broker/api/config_views.h"
 #include "broker/api/data/held_batches.h"
+#include "broker/api/data/produce_rules.h"
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "broker/clients/account.h"
@@ -29,8 +29,6 @@
 #include "common/topic_names.h"
 #include "kafka/records/batch.h"
 #include "metadata/feature_levels.h"
-#include "metadata/group_settings.h"
-#include "security/acl/acl_set.h"
 
 namespace barnabas::api {
 namespace {
@@ -70,28 +68,6 @@ ErrorCode authorize_produce(const acl::Access& access, const ProduceRequest& mes
   const bool allowed =
       is_exempt || access.check(acl::Operation::kWrite, acl::Resource::kTopic, topic);
   return allowed ? ErrorCode::kNone : ErrorCode::kTopicAuthorizationFailed;
-}
-
-// Without a node certificate a broker is a client with ClusterAction. The Write on the dead
-// letter topic was checked when a group's settings named it, but a Deny still wins.
-bool is_dead_letter(const Services& services, const Request& request, const acl::Access& access,
-                    std::string_view topic) {
-  if (access.unrestricted() || request.client_id != kPeerClientId) return false;
-  const ConnectionFacts& from = *request.connection;
-  const bool may_be_broker =
-      is_broker_login(services.options, from) ||
-      (from.protocol == SecurityProtocol::kPlaintext && services.options.brokers_use_plaintext);
-  if (!may_be_broker || !access.allows(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
-    return false;
-  }
-  const acl::Action write{from.principal.name, from.peer.host, acl::Operation::kWrite,
-                          acl::Resource::kTopic, topic};
-  if (services.authorizer->acls()->match(write).deny != nullptr) return false;
-  bool takes_letters = false;
-  services.session.with_image([&](const metadata::Image& image) {
-    takes_letters = metadata::check_dead_letter_topic(image, topic).ok();
-  });
-  return takes_letters;
 }
 
 void count_batch(const Request& request, const Uuid& topic, std::string_view records) {
@@ -182,18 +158,15 @@ ProduceResult ProduceCall::check(const Request& request, const ProduceRequest& m
     return refuse(ErrorCode::kTopicAuthorizationFailed,
                   "with security.strict=true, only super.users may write to an internal topic");
   }
+  std::string closed = why_topic_is_closed(services_, topic.name);
   // The partition applies its write policy itself. Ask first if the batch may not get that far.
   const DiskState* const disk = services_.log_dirs.full_disk_of(at.id);
-  if (at.replica != nullptr &&
-      (message.transactional_id.has_value() || disk != nullptr || at.error != ErrorCode::kNone ||
-       topic.name == metadata::kSchemasTopic)) {
+  if (at.replica != nullptr && (message.transactional_id.has_value() || disk != nullptr ||
+                                at.error != ErrorCode::kNone || !closed.empty())) {
     std::string why = at.replica->why_read_only();
     if (!why.empty()) return refuse(ErrorCode::kPolicyViolation, std::move(why));
   }
-  if (topic.name == metadata::kSchemasTopic) {
-    std::string why = services_.registry.why_schemas_topic_is_closed();
-    if (!why.empty()) return refuse(ErrorCode::kInvalidTopicException, std::move(why));
-  }
+  if (!closed.empty()) return refuse(ErrorCode::kInvalidTopicException, std::move(closed));
   if (!data.records.has_value() || data.records->empty()) {
     return refuse(ErrorCode::kInvalidRecord, "the request carries no record batch for a partition");
   }
@@ -315,7 +288,7 @@ void ProduceCall::run(const Request& request, ProduceRequest& message, ReplicaWa
   for (size_t t = 0; t < message.topic_data.size(); ++t) {
     const std::string_view name = message.topic_data[t].name;
     const bool is_exempt =
-        (by_id() && name.empty()) || is_dead_letter(services_, request, access, name);
+        (by_id() && name.empty()) || is_write_granted(services_, request, access, name);
     const ErrorCode denied = authorize_produce(access, message, name, is_exempt);
     for (size_t p = 0; p < message.topic_data[t].partition_data.size(); ++p) {
       const ProduceRequest::PartitionProduceData& data = message.topic_data[t].partition_data[p];
