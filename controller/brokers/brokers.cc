@@ -143,6 +143,12 @@ void Brokers::commit_registration(BrokerId broker, const Registration& decided) 
     if (commit_result != CommitResult::kCommitted) return done(std::nullopt);
     // Track the broker even if its link has closed meanwhile, because it is still in ISRs.
     if (!alive.expired()) {
+      // A later entry of the same batch may have replaced or removed the registration.
+      const BrokerImage* registered = ledger_.committed().broker(broker);
+      if (!invariants_.require(registered == nullptr || registered->epoch >= outcome.epoch,
+                               "a broker is given an epoch that is not committed (S9)")) {
+        return done(std::nullopt);
+      }
       liveness_.registered({broker, outcome.epoch}, now());
       arm();
     }
@@ -201,6 +207,9 @@ void Brokers::closed(Incarnation who) {
 }
 
 proto::HeartbeatAnswer Brokers::heartbeat(Incarnation who, const proto::Heartbeat& heartbeat) {
+  // If this fails, the arm() below sets the timer.
+  invariants_.require(timer_.pending() || (waiting_.empty() && !liveness_.next().has_value()),
+                      "no timer watches a session deadline or a waiting registration");
   proto::HeartbeatAnswer answer;
   answer.set_sequence(heartbeat.sequence());
   answer.set_commit(ledger_.committed().index().value());
@@ -295,6 +304,10 @@ void Brokers::change(Incarnation who, const proto::Heartbeat& heartbeat) {
       heartbeat.applied() >= who.epoch.value()) {
     const proto::Decision decision = decide_unfence(ledger_.working(), who, limits_);
     if (decision.records().empty()) return;
+    if (!invariants_.require(liveness_.has_deadline(who),
+                             "a broker is unfenced without a session deadline")) {
+      return;
+    }
     LOG(INFO) << "broker " << who.broker << " is unfenced";
     ledger_.commit(decision, [](CommitResult) {});
   }

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "common/executor.h"
+#include "common/invariant.h"
 #include "common/task_scope.h"
 #include "common/timer.h"
 #include "common/transport.h"
@@ -143,6 +144,7 @@ class Brokers {
   std::map<Incarnation, Instant> returning_since_;
   Timer timer_{loop_};
   Instant timer_when_;
+  Invariants invariants_;
   TaskScope tasks_{loop_};
 };
 

@@ -158,7 +158,21 @@ Liveness::Due Liveness::due(Instant now) {
       out.probe.push_back({broker, entry.epoch});
     }
   }
+  check_invariants(out, now);
   return out;
+}
+
+void Liveness::check_invariants(const Due& due, Instant now) {
+  for (const Incarnation& who : due.fence) {
+    invariants_.require(!is_attached(who) || last_heard(who) <= now - options_.session_timeout,
+                        "a broker with an open link is fenced before its session timeout (S12)");
+  }
+  for (const auto& [broker, entry] : entries_) {
+    invariants_.require(now - entry.deadline.value_or(now) < options_.session_timeout,
+                        "a fence is postponed for more than one session timeout");
+  }
+  invariants_.require(next().value_or(Instant::max()) > now,
+                      "a probe or a fence stays due after it was handled");
 }
 
 std::optional<Instant> Liveness::next() const {
@@ -181,6 +195,11 @@ std::optional<Instant> Liveness::last_heard(Incarnation who) const {
 bool Liveness::is_attached(Incarnation who) const {
   const Entry* entry = find(who);
   return entry != nullptr && entry->attached;
+}
+
+bool Liveness::has_deadline(Incarnation who) const {
+  const Entry* entry = find(who);
+  return entry != nullptr && entry->deadline.has_value();
 }
 
 }  // namespace barnabas::controller

@@ -27,6 +27,7 @@
 
 #include "common/clock.h"
 #include "common/ids.h"
+#include "common/invariant.h"
 #include "common/transport.h"
 #include "controller/decide/rules/incarnation.h"
 #include "metadata/controller_settings.h"
@@ -77,6 +78,8 @@ class Liveness {
   // nullopt if this incarnation has not been heard from since this controller became active.
   std::optional<Instant> last_heard(Incarnation who) const;
   bool is_attached(Incarnation who) const;
+  // Whether silence would get this incarnation fenced.
+  bool has_deadline(Incarnation who) const;
 
  private:
   struct Entry {
@@ -93,6 +96,8 @@ class Liveness {
   bool is_about_to_be_fenced(BrokerId broker, const Entry& entry, Instant now) const;
   // The earliest deadline among the brokers that are overdue and not about to be fenced.
   std::optional<Instant> earliest_overdue_deadline(Instant now) const;
+  // A failure is only reported: a needless fence is safe, and the next due() makes up a late one.
+  void check_invariants(const Due& due, Instant now);
   Entry* find(Incarnation who);
   const Entry* find(Incarnation who) const;
 
@@ -100,6 +105,7 @@ class Liveness {
   std::map<BrokerId, Entry> entries_;
   std::map<BrokerId, Instant> refused_;
   std::optional<Instant> postponed_;  // fences wait until then, or until any broker is heard from
+  Invariants invariants_;
 };
 
 }  // namespace barnabas::controller

@@ -7,6 +7,7 @@
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"
 #include "controller/moves/internal_growth.h"
+#include "controller/moves/move_invariants.h"
 #include "controller/moves/move_queue.h"
 #include "controller/moves/progress.h"
 #include "metadata/recovery.h"
@@ -107,12 +108,28 @@ void Mover::step_at(Instant when) {
 }
 
 bool Mover::commit(const proto::Decision& decision) {
-  if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
+  if (decision.records().empty()) return ledger_.is_active();
+  const char* const violation =
+      move_violation(ledger_.working(), decision, moves_, settings_.max_moves_per_broker);
+  if (invariants_.require(violation == nullptr, violation)) {
+    ledger_.commit(decision, [](CommitResult) {});
+  }
   return ledger_.is_active();
+}
+
+bool Mover::tracks_only_moves() const {
+  return absl::c_all_of(moves_, [this](const TopicPartition& id) {
+    const PartitionImage* partition = ledger_.committed().partition(id);
+    return partition != nullptr && partition->has_move();
+  });
 }
 
 void Mover::step() {
   if (!ledger_.is_active()) return;
+  // Such a move would hold back continuous balancing for ever. active() reads the moves again.
+  if (!invariants_.require(tracks_only_moves(), "the controller waits for a move that has ended")) {
+    return active();
+  }
   usage_.release_sizes(loop_.now());
   if (!commit(decide_move_starts(ledger_.working(), usage_, moves_, settings_.max_moves_per_broker,
                                  limits_))) {

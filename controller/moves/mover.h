@@ -8,6 +8,7 @@
 #include <absl/container/btree_set.h>
 
 #include "common/executor.h"
+#include "common/invariant.h"
 #include "common/timer.h"
 #include "controller/brokers/storage_usage.h"
 #include "controller/decide/rules/decided.h"
@@ -33,10 +34,11 @@ class Mover {
   bool has_work() const;
   void step_at(Instant when);
   void step();
+  bool tracks_only_moves() const;
   void grow();
   void decommission();
   void balance();
-  // False if this controller is no longer active.
+  // Refuses a decision that breaks an invariant. False if this controller is no longer active.
   bool commit(const proto::Decision& decision);
 
   Ledger& ledger_;
@@ -50,6 +52,7 @@ class Mover {
   Instant balanced_at_;
   Timer timer_{loop_};
   Instant timer_when_;
+  Invariants invariants_;
 };
 
 }  // namespace barnabas::controller

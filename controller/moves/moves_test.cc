@@ -9,6 +9,7 @@
 #include "controller/moves/cluster_layout.h"
 #include "controller/moves/decommission.h"
 #include "controller/moves/internal_growth.h"
+#include "controller/moves/move_invariants.h"
 #include "controller/moves/move_queue.h"
 #include "controller/moves/progress.h"
 #include "controller/moves/reassign.h"
@@ -87,7 +88,10 @@ class MovingCluster : public Cluster {
     for (int32_t i = 0; i < std::ssize(image().topic_by_name("t")->partitions); ++i) {
       all.insert(id("t", i));
     }
-    commit(decide_move_starts(image(), usage, all, max_per_broker, limits));
+    const proto::Decision decision =
+        decide_move_starts(image(), usage, all, max_per_broker, limits);
+    EXPECT_STREQ(move_violation(image(), decision, all, max_per_broker), nullptr);
+    commit(decision);
   }
 
   void finish_moves() {
@@ -107,7 +111,11 @@ class MovingCluster : public Cluster {
     commit(decided.decision);
     return decided.failure;
   }
-  void evacuate() { commit(decide_evacuation(image(), usage, 1000)); }
+  void evacuate() {
+    const proto::Decision decision = decide_evacuation(image(), usage, 1000);
+    EXPECT_STREQ(move_violation(image(), decision, {}, /*max_per_broker=*/0), nullptr);
+    commit(decision);
+  }
   proto::ListReassignmentsAnswer list() const { return list_reassignments(image(), usage, {}); }
 
   StorageUsage usage;
@@ -217,6 +225,58 @@ TEST_F(MovesTest, QueuedMovesStartAsSlotsAndDiskSpaceAllow) {
   ASSERT_EQ(list.moves_size(), 1);
   EXPECT_EQ(list.moves(0).blocked(), "broker 2 has too little free disk space");
   EXPECT_EQ(list.bytes_left(), 900);
+}
+
+class MoveInvariantsTest : public MovesTest {
+ protected:
+  MoveInvariantsTest() { cluster_.create("t", {{1, 2}, {1, 2}}); }
+
+  // The verdict on a decision that gives the partition this target, with one copy per broker.
+  std::string verdict(const std::vector<BrokerId>& target, bool queue, int32_t index = 0) {
+    const metadata::Image& image = cluster_.image();
+    proto::Decision decision;
+    const auto eligibility = eligibility_in(image);
+    PartitionSweep sweep(image, eligibility, cluster_.limits.max_changes, decision);
+    sweep.add(cluster_.id("t", index), move_intent(image, target, /*throttle=*/0, queue));
+    const char* const violation = move_violation(
+        image, decision, {cluster_.id("t", 0), cluster_.id("t", 1)}, /*max_per_broker=*/1);
+    return violation == nullptr ? "" : violation;
+  }
+};
+
+TEST_F(MoveInvariantsTest, OnlyACancellationShrinksTheTarget) {
+  EXPECT_EQ(verdict(brokers({3}), true), "the controller lowers a replication factor by itself");
+  cluster_.move({1, 2, 3}, 0, queued_request());
+  EXPECT_EQ(verdict(brokers({1, 2}), false), "");
+}
+
+TEST_F(MoveInvariantsTest, NewReplicasNeedABrokerThatStaysAndALeaderToCopyFrom) {
+  ASSERT_FALSE(cluster_.decommission({3}).failed());
+  EXPECT_EQ(verdict(brokers({1, 3}), true),
+            "a move is planned to a broker that takes no new replicas");
+  EXPECT_EQ(verdict(brokers({1, 3}), false),
+            "a move adds a replica on a broker that is leaving or has left");
+  cluster_.fence(4);
+  EXPECT_EQ(verdict(brokers({1, 4}), false),
+            "a move adds a replica on a broker that is not running");
+  cluster_.fence(1);
+  cluster_.fence(2);
+  EXPECT_EQ(verdict(brokers({1, 5}), false),
+            "a move starts to copy a partition that has no leader");
+}
+
+TEST_F(MoveInvariantsTest, RunningCopiesCountAgainstTheLimit) {
+  cluster_.move({1, 3});
+  EXPECT_EQ(verdict(brokers({1, 4}), false, 1), "");
+  EXPECT_EQ(verdict(brokers({1, 3}), false, 1),
+            "a queued move starts although its broker copies as many replicas as it may");
+}
+
+TEST_F(MoveInvariantsTest, ABrokerWithReplicasIsNotRemoved) {
+  proto::Decision decision;
+  decision.add_records()->mutable_unregister_broker()->set_id(2);
+  EXPECT_STREQ(move_violation(cluster_.image(), decision, {}, 1),
+               "a decommissioned broker is removed while it has replicas");
 }
 
 // A broker with three directories, each with room for 450 bytes above its reserve.
