@@ -31,15 +31,15 @@ Parsed parsed(const std::vector<std::string>& words,
 CommandLine understood(const std::vector<std::string>& words) {
   Parsed result = parsed(words);
   EXPECT_TRUE(result.line.has_value())
-      << (result.problem.has_value() ? to_text(*result.problem) : result.help);
+      << (result.result.has_value() ? result.help : to_text(result.result.error()));
   return result.line.value_or(CommandLine{});
 }
 
 Problem refused(const std::vector<std::string>& words) {
   Parsed result = parsed(words);
   EXPECT_FALSE(result.line.has_value());
-  EXPECT_TRUE(result.problem.has_value()) << result.help;
-  return result.problem.value_or(Problem{});
+  EXPECT_FALSE(result.result.has_value()) << result.help;
+  return result.result.error_or(Problem{});
 }
 
 TEST(CommandLine, TakesTopicCreateWithAllThatBelongsToIt) {
@@ -356,12 +356,12 @@ TEST(CommandLine, RefusesWhatMakesNoSense) {
     std::string text;
     for (const std::string& word : words) text += word + " ";
     const Parsed result = parsed(words);
-    ASSERT_TRUE(result.problem.has_value()) << text;
-    EXPECT_EQ(result.problem->exit, ExitCode::kUsage) << text;
+    ASSERT_FALSE(result.result.has_value()) << text;
+    EXPECT_EQ(result.result.error().exit, ExitCode::kUsage) << text;
     EXPECT_EQ(result.usage_exit, 2) << text;
-    EXPECT_FALSE(result.problem->came_back.empty()) << text;
-    EXPECT_FALSE(result.problem->cause.empty()) << text;
-    EXPECT_FALSE(result.problem->next.empty()) << text;
+    EXPECT_FALSE(result.result.error().came_back.empty()) << text;
+    EXPECT_FALSE(result.result.error().cause.empty()) << text;
+    EXPECT_FALSE(result.result.error().next.empty()) << text;
   }
 }
 

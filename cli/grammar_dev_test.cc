@@ -47,9 +47,9 @@ TEST(DevWords, EverythingCanBeSaid) {
 }
 
 TEST(DevWords, APortIsAPort) {
-  EXPECT_TRUE(parse_local({"dev", "--kafka-port", "0"}).problem.has_value());
-  EXPECT_TRUE(parse_local({"dev", "--kafka-port", "70000"}).problem.has_value());
-  EXPECT_TRUE(parse_local({"dev", "--nodes", "many"}).problem.has_value());
+  EXPECT_FALSE(parse_local({"dev", "--kafka-port", "0"}).result.has_value());
+  EXPECT_FALSE(parse_local({"dev", "--kafka-port", "70000"}).result.has_value());
+  EXPECT_FALSE(parse_local({"dev", "--nodes", "many"}).result.has_value());
 }
 
 TEST(DoctorWords, AnAddressIsTypedOrInTheEnvironmentOrTheUsualOne) {
@@ -78,8 +78,8 @@ TEST(ConfigCheckWords, AFileIsNeededAndARoleIsOneOfTwo) {
                 .line->command->stored<ConfigCheckOptions>()
                 .role,
             "controller");
-  EXPECT_FALSE(parse_local({"config", "check"}).problem.has_value());
-  EXPECT_TRUE(parse_local({"config", "check", "f", "--role", "king"}).problem.has_value());
+  EXPECT_TRUE(parse_local({"config", "check"}).result.has_value());
+  EXPECT_FALSE(parse_local({"config", "check", "f", "--role", "king"}).result.has_value());
 }
 
 }  // namespace

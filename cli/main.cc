@@ -60,11 +60,11 @@ int start(int argc, char** argv) {
   const int64_t now_ms = wall_ms();
   Parsed parsed = parse(kCommands, {argv + 1, argv + argc}, environment_variable, now_ms);
   if (parsed.line.has_value()) return run_verb(*parsed.line, now_ms);
-  if (!parsed.problem.has_value()) {
+  if (parsed.result) {
     std::cout << parsed.help;
     return 0;
   }
-  terminal_output(format_wanted(argc, argv), false).fail(*parsed.problem);
+  terminal_output(format_wanted(argc, argv), false).fail(parsed.result.error());
   return parsed.usage_exit;
 }
 

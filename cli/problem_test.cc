@@ -7,7 +7,8 @@ namespace barnabas::cli {
 namespace {
 
 TEST(Problem, HasFourPartsWithCodeAndNumber) {
-  const Problem problem = problem_of(36, "topic board exists", "create topic board", "board");
+  const Problem problem = problem_of(ErrorCode::kTopicAlreadyExists, "topic board exists",
+                                     "create topic board", "board");
   EXPECT_EQ(
       to_text(problem),
       "barnabas: could not create topic board\n"
@@ -23,26 +24,27 @@ TEST(Problem, IsOneLineOfJsonWhereJsonWasAskedFor) {
 }
 
 TEST(Problem, ARefusedRuntimeChangeIsNotCalledMalformed) {
-  const Problem problem = problem_of(42, "Cannot update it dynamically", "change the cluster", "");
+  const Problem problem = problem_of(ErrorCode::kInvalidRequest, "Cannot update it dynamically",
+                                     "change the cluster", "");
   EXPECT_EQ(problem.cause.find("malformed"), std::string::npos) << problem.cause;
   EXPECT_NE(problem.next.find("barnabas config explain"), std::string::npos) << problem.next;
 }
 
 TEST(Problem, ExitCodesAreThoseOfTheCode) {
-  EXPECT_EQ(exit_of(0), ExitCode::kOk);
-  EXPECT_EQ(exit_of(3), ExitCode::kNotFound);
-  EXPECT_EQ(exit_of(36), ExitCode::kExists);
-  EXPECT_EQ(exit_of(29), ExitCode::kUnauthorised);
-  EXPECT_EQ(exit_of(31), ExitCode::kUnauthorised);
-  EXPECT_EQ(exit_of(38), ExitCode::kPrecondition);
-  EXPECT_EQ(exit_of(19), ExitCode::kPrecondition);
-  EXPECT_EQ(exit_of(7), ExitCode::kTimedOut);
-  EXPECT_EQ(exit_of(17), ExitCode::kFailed);
-  EXPECT_EQ(exit_of(-1), ExitCode::kFailed);
+  EXPECT_EQ(exit_of(ErrorCode::kNone), ExitCode::kOk);
+  EXPECT_EQ(exit_of(ErrorCode::kUnknownTopicOrPartition), ExitCode::kNotFound);
+  EXPECT_EQ(exit_of(ErrorCode::kTopicAlreadyExists), ExitCode::kExists);
+  EXPECT_EQ(exit_of(ErrorCode::kTopicAuthorizationFailed), ExitCode::kUnauthorised);
+  EXPECT_EQ(exit_of(ErrorCode::kClusterAuthorizationFailed), ExitCode::kUnauthorised);
+  EXPECT_EQ(exit_of(ErrorCode::kInvalidReplicationFactor), ExitCode::kPrecondition);
+  EXPECT_EQ(exit_of(ErrorCode::kNotEnoughReplicas), ExitCode::kPrecondition);
+  EXPECT_EQ(exit_of(ErrorCode::kRequestTimedOut), ExitCode::kTimedOut);
+  EXPECT_EQ(exit_of(ErrorCode::kInvalidTopicException), ExitCode::kFailed);
+  EXPECT_EQ(exit_of(ErrorCode::kUnknownServerError), ExitCode::kFailed);
 }
 
 TEST(Problem, ACodeOfLaterTimesHasAllFourPartsToo) {
-  const Problem problem = problem_of(9999, "oops", "do it", "");
+  const Problem problem = problem_of(ErrorCode{9999}, "oops", "do it", "");
   EXPECT_EQ(problem.came_back, "UNKNOWN_SERVER_ERROR 9999: oops");
   EXPECT_FALSE(problem.cause.empty());
   EXPECT_FALSE(problem.next.empty());

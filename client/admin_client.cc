@@ -14,8 +14,6 @@
 namespace barnabas::client {
 namespace {
 
-constexpr int kNotControllerCode = static_cast<int>(kafka::ErrorCode::kNotController);
-constexpr int kTimedOut = static_cast<int>(kafka::ErrorCode::kRequestTimedOut);
 constexpr Milliseconds kRoundPause{20};  // after a round in which nobody was active
 constexpr Milliseconds kAttempt{1500};   // for one controller, while there are others to ask
 constexpr Milliseconds kQuickLook{700};  // for call_any
@@ -43,7 +41,7 @@ Problem active_is_revoked(const std::string& endpoint, const std::string& tried)
 // The next active controller recognizes a request by its client and sequence (S3). For a change of
 // the quorum, a timeout is final.
 bool is_outcome_unknown(const proto::AdminRequest& request, const proto::AdminAnswer& answer) {
-  return answer.error().code() == kTimedOut && !request.has_add_voter() &&
+  return error_of(answer) == ErrorCode::kRequestTimedOut && !request.has_add_voter() &&
          !request.has_remove_voter() && !request.has_transfer_leadership();
 }
 
@@ -68,7 +66,7 @@ Controller& AdminClient::at(const std::string& endpoint) {
 
 Problem AdminClient::unreachable(const std::string& tried) const {
   for (const std::string& endpoint : endpoints_) {
-    if (auto problem = diagnose_ ? diagnose_(endpoint, tried) : std::nullopt) return *problem;
+    TRY(diagnose_ ? diagnose_(endpoint, tried) : Result<void>());
   }
   return {
       ExitCode::kUnreachable, tried,
@@ -128,15 +126,15 @@ Result<proto::AdminAnswer> AdminClient::call(proto::AdminRequest request, const 
     const Controller::Reply reply = at(endpoint).call(request, patience);
     if (reply.outcome == Controller::Outcome::kAnswered) {
       refused.clear();
-      const int code = reply.answer.error().code();
+      const ErrorCode code = error_of(reply.answer);
       const bool unknown = is_outcome_unknown(request, reply.answer);
       reached |= unknown;
-      if (code != kNotControllerCode && !unknown) {
+      if (code != ErrorCode::kNotController && !unknown) {
         active_ = endpoint;
         if (std::find(endpoints_.begin(), endpoints_.end(), endpoint) == endpoints_.end()) {
           endpoints_.push_back(endpoint);
         }
-        if (code == 0) return reply.answer;
+        if (code == ErrorCode::kNone) return reply.answer;
         return problem_of(code, reply.answer.error().message(), tried, "");
       }
       last = absl::StrCat(endpoint, ": ", code_text(code), ": ", reply.answer.error().message());
@@ -193,7 +191,8 @@ Result<proto::AdminAnswer> AdminClient::describe_quorum_at(const proto::VoterVie
   });
   for (const std::string& endpoint : order) {
     auto response = call_any(request, tried, endpoint);
-    const int32_t responder = response.ok() ? response.value().describe_quorum().answered_by() : -1;
+    const int32_t responder =
+        response.has_value() ? response.value().describe_quorum().answered_by() : -1;
     voter_at_[endpoint] = responder;
     if (responder == voter.id()) return response;
   }
@@ -206,9 +205,8 @@ Result<proto::AdminAnswer> AdminClient::describe_quorum_at(const proto::VoterVie
 Result<proto::DescribeClusterAnswer> AdminClient::describe_cluster(const std::string& tried) {
   proto::AdminRequest request;
   request.mutable_describe_cluster();
-  auto answer = call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  return std::move(*answer.value().mutable_describe_cluster());
+  TRY_ASSIGN(auto answer, call(std::move(request), tried));
+  return std::move(*answer.mutable_describe_cluster());
 }
 
 Result<proto::DescribeTopicsAnswer> AdminClient::describe_topics(
@@ -216,9 +214,8 @@ Result<proto::DescribeTopicsAnswer> AdminClient::describe_topics(
   proto::AdminRequest request;
   request.mutable_describe_topics()->set_partitions(partitions);
   for (const std::string& name : names) request.mutable_describe_topics()->add_names(name);
-  auto answer = call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  return std::move(*answer.value().mutable_describe_topics());
+  TRY_ASSIGN(auto answer, call(std::move(request), tried));
+  return std::move(*answer.mutable_describe_topics());
 }
 
 Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
@@ -230,7 +227,7 @@ Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
       endpoint.empty() ? endpoints_ : std::vector<std::string>{endpoint};
   std::string last;
   bool all_refuse = true;
-  std::optional<Problem> denial;
+  Result<void> access;
   for (const std::string& one : asked) {
     const Controller::Reply reply = at(one).call(request, std::min(timeout_, kQuickLook));
     if (reply.outcome == Controller::Outcome::kAnswered) {
@@ -240,17 +237,17 @@ Result<proto::AdminAnswer> AdminClient::call_any(proto::AdminRequest request,
           reply.answer.describe_quorum().cluster_id() != brokers->cluster_id()) {
         continue;
       }
-      if (error.code() == 0) return reply.answer;
-      if (exit_of(error.code()) == ExitCode::kUnauthorised) {
-        denial = problem_of(error.code(), error.message(), tried, "");
+      if (error_of(error) == ErrorCode::kNone) return reply.answer;
+      if (exit_of(error_of(error)) == ExitCode::kUnauthorised) {
+        access = problem_of(error_of(error), error.message(), tried, "");
       }
-      last = absl::StrCat(one, ": ", code_text(error.code()), ": ", error.message());
+      last = absl::StrCat(one, ": ", code_text(error_of(error)), ": ", error.message());
     } else {
       last = absl::StrCat(one, ": ", text_of(reply));
     }
     if (reply.outcome != Controller::Outcome::kRefused) all_refuse = false;
   }
-  if (denial.has_value()) return *std::move(denial);
+  if (!access) return std::move(access).error();
   return all_refuse ? unreachable(tried) : timed_out(tried, last, false, timeout_);
 }
 

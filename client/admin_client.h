@@ -99,7 +99,7 @@ class AdminClient {
 
   // When no connection succeeds, `diagnose` may find a better reason than "refused".
   using Diagnose =
-      std::function<std::optional<Problem>(const std::string& endpoint, const std::string& tried)>;
+      std::function<Result<void>(const std::string& endpoint, const std::string& tried)>;
   void diagnose_with(Diagnose diagnose) { diagnose_ = std::move(diagnose); }
 
   // For endpoints that are only a guess. `choose` runs before the first request, and may use this

@@ -43,14 +43,14 @@ class AdminClientTest : public testing::Test {
   };
 
   static Controller::Reply answer() { return {Outcome::kAnswered, {}, ""}; }
-  static Controller::Reply error(int code, const std::string& message) {
+  static Controller::Reply error(ErrorCode code, const std::string& message) {
     Controller::Reply reply = answer();
-    reply.answer.mutable_error()->set_code(code);
+    reply.answer.mutable_error()->set_code(static_cast<int32_t>(code));
     reply.answer.mutable_error()->set_message(message);
     return reply;
   }
   static Controller::Reply not_controller(const std::string& leader) {
-    Controller::Reply reply = error(41, "not active");
+    Controller::Reply reply = error(ErrorCode::kNotController, "not active");
     reply.answer.mutable_leader()->set_endpoint(leader);
     return reply;
   }
@@ -74,9 +74,9 @@ class AdminClientTest : public testing::Test {
 
 TEST_F(AdminClientTest, AControllerThatOnlyAHintNamedIsRemembered) {
   replies = {{"a:1", {not_controller("d:4"), failed(Outcome::kBroken)}}, {"d:4", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_EQ(client.endpoints().back(), "d:4");
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_EQ(asked.back().endpoint, "d:4");
 }
 
@@ -84,13 +84,13 @@ TEST_F(AdminClientTest, AsksEveryGivenAddressBeforeANameFromAHint) {
   replies = {{"a:1", {not_controller("inside:4")}},
              {"b:2", {not_controller("inside:4")}},
              {"c:3", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_FALSE(dials.contains("inside:4"));
 }
 
 TEST_F(AdminClientTest, FollowsANumericHintAtOnce) {
   replies = {{"a:1", {not_controller("127.0.0.1:4")}}, {"127.0.0.1:4", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_EQ(asked.size(), 2U);
 }
 
@@ -98,17 +98,17 @@ TEST_F(AdminClientTest, ARevokedControllerEndsACallOnlyIfItIsActiveAndNothingWas
   const Controller::Reply revoked{Outcome::kRefused, {}, "", true};
   replies = {{"a:1", {revoked}}, {"b:2", {not_controller("a:1")}}, {"c:3", {answer()}}};
   const auto refused = call();
-  ASSERT_FALSE(refused.ok());
-  EXPECT_EQ(refused.problem().exit, ExitCode::kUnauthorised);
+  ASSERT_FALSE(refused.has_value());
+  EXPECT_EQ(refused.error().exit, ExitCode::kUnauthorised);
 
   replies["b:2"] = {failed(Outcome::kBroken), not_controller("a:1")};
   replies["c:3"] = {not_controller("a:1")};
   const auto unknown = call();
-  ASSERT_FALSE(unknown.ok());
-  EXPECT_EQ(unknown.problem().exit, ExitCode::kTimedOut);
+  ASSERT_FALSE(unknown.has_value());
+  EXPECT_EQ(unknown.error().exit, ExitCode::kTimedOut);
 
   replies["b:2"] = {answer()};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
 }
 
 TEST_F(AdminClientTest, FindsAVoterBehindAGivenAddressBeforeItTriesItsName) {
@@ -121,7 +121,7 @@ TEST_F(AdminClientTest, FindsAVoterBehindAGivenAddressBeforeItTriesItsName) {
     proto::VoterView voter;
     voter.set_id(id);
     voter.set_endpoint("inside:" + std::to_string(id));
-    return client.describe_quorum_at(voter, "look").ok();
+    return client.describe_quorum_at(voter, "look").has_value();
   };
   replies = {{"a:1", {failed(Outcome::kSilent)}},
              {"b:2", {of_voter(3)}},
@@ -140,25 +140,25 @@ TEST_F(AdminClientTest, ALimitOfItsOwnEndsACallBeforeTheTimeout) {
   replies = {
       {"a:1", {not_controller("")}}, {"b:2", {not_controller("")}}, {"c:3", {not_controller("")}}};
   const auto ended = client.call(proto::AdminRequest(), "try it", Milliseconds(3'000));
-  ASSERT_FALSE(ended.ok());
-  EXPECT_EQ(ended.problem().exit, ExitCode::kTimedOut);
+  ASSERT_FALSE(ended.has_value());
+  EXPECT_EQ(ended.error().exit, ExitCode::kTimedOut);
   EXPECT_GE(now, Milliseconds(3'000));
   EXPECT_LT(now, Milliseconds(3'500));
-  EXPECT_NE(ended.problem().came_back.find("no response within 3000 ms"), std::string::npos);
+  EXPECT_NE(ended.error().came_back.find("no response within 3000 ms"), std::string::npos);
 }
 
 TEST_F(AdminClientTest, FollowsTheHintToTheActiveController) {
   replies = {{"a:1", {not_controller("c:3")}}, {"b:2", {answer()}}, {"c:3", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   ASSERT_EQ(asked.size(), 2U);
   EXPECT_EQ(asked[1].endpoint, "c:3");
 }
 
 TEST_F(AdminClientTest, AsksTheOneThatAnsweredFirstTheNextTime) {
   replies = {{"a:1", {not_controller("c:3")}}, {"c:3", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   asked.clear();
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   ASSERT_EQ(asked.size(), 1U);
   EXPECT_EQ(asked[0].endpoint, "c:3");
 }
@@ -167,21 +167,21 @@ TEST_F(AdminClientTest, S3_ARetryCarriesTheSameRequestIdAndTheNextRequestAnother
   replies = {{"a:1", {failed(Outcome::kBroken)}},
              {"b:2", {failed(Outcome::kSilent)}},
              {"c:3", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   ASSERT_EQ(asked.size(), 3U);
   for (const Asked& one : asked) {
     EXPECT_EQ(one.client, "0123456789abcdef");
     EXPECT_EQ(one.sequence, asked[0].sequence);
   }
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_NE(asked.back().sequence, asked[0].sequence);
 }
 
 TEST_F(AdminClientTest, DialsAnewAfterAFailure) {
   replies = {{"a:1", {failed(Outcome::kRefused), failed(Outcome::kRefused), answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_EQ(dials["a:1"], 3);
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_EQ(dials["a:1"], 3);
 }
 
@@ -189,29 +189,30 @@ TEST_F(AdminClientTest, WaitsOutAnElection) {
   for (const char* endpoint : {"a:1", "b:2", "c:3"}) {
     replies[endpoint] = {not_controller(""), not_controller(""), not_controller(""), answer()};
   }
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_LT(now, Milliseconds(200));
 }
 
 TEST_F(AdminClientTest, StopsLookingForTheActiveControllerOnceTheCallerHasEnough) {
   replies = {{"b:2", {not_controller("")}}};
   const auto has_heard = [&] { return asked.size() == 2; };
-  EXPECT_FALSE(client.call(proto::AdminRequest(), "try it", Milliseconds(5000), has_heard).ok());
+  EXPECT_FALSE(
+      client.call(proto::AdminRequest(), "try it", Milliseconds(5000), has_heard).has_value());
   EXPECT_EQ(asked.size(), 2U);
 }
 
 TEST_F(AdminClientTest, TwoThatPointAtEachOtherDoNotKeepTheThirdFromBeingAsked) {
   replies = {
       {"a:1", {not_controller("b:2")}}, {"b:2", {not_controller("a:1")}}, {"c:3", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  EXPECT_TRUE(call().has_value());
   EXPECT_LE(asked.size(), 6U);
 }
 
 TEST_F(AdminClientTest, GivesUpEarlyWhereEverybodyRefusesTheConnection) {
   const auto result = call();
-  ASSERT_FALSE(result.ok());
-  EXPECT_EQ(result.problem().exit, ExitCode::kUnreachable);
-  EXPECT_NE(result.problem().came_back.find("a:1, b:2, c:3"), std::string::npos);
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().exit, ExitCode::kUnreachable);
+  EXPECT_NE(result.error().came_back.find("a:1, b:2, c:3"), std::string::npos);
   EXPECT_GE(now, kRefusedPatience);
   EXPECT_LT(now, kRefusedPatience + Milliseconds(100));
 }
@@ -219,9 +220,9 @@ TEST_F(AdminClientTest, GivesUpEarlyWhereEverybodyRefusesTheConnection) {
 TEST_F(AdminClientTest, TriesUntilTheTimeIsUpWhereNobodyIsActive) {
   for (const char* endpoint : {"a:1", "b:2", "c:3"}) replies[endpoint] = {not_controller("")};
   const auto result = call();
-  ASSERT_FALSE(result.ok());
-  EXPECT_EQ(result.problem().exit, ExitCode::kTimedOut);
-  EXPECT_NE(result.problem().came_back.find("NOT_CONTROLLER 41"), std::string::npos);
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().exit, ExitCode::kTimedOut);
+  EXPECT_NE(result.error().came_back.find("NOT_CONTROLLER 41"), std::string::npos);
   EXPECT_GE(now, Milliseconds(10'000));
   EXPECT_LT(now, Milliseconds(10'100));
 }
@@ -230,39 +231,40 @@ TEST_F(AdminClientTest, TriesUntilTheTimeIsUpWhereNobodyIsActive) {
 TEST_F(AdminClientTest, SaysThatItMayHaveBeenDoneWhereSomebodyTookItAndDidNotAnswer) {
   for (const char* endpoint : {"a:1", "b:2", "c:3"}) replies[endpoint] = {failed(Outcome::kSilent)};
   const auto result = call();
-  ASSERT_FALSE(result.ok());
-  EXPECT_EQ(result.problem().exit, ExitCode::kTimedOut);
-  EXPECT_NE(result.problem().cause.find("may have taken effect"), std::string::npos);
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().exit, ExitCode::kTimedOut);
+  EXPECT_NE(result.error().cause.find("may have taken effect"), std::string::npos);
 }
 
 TEST_F(AdminClientTest, S3_AnOutcomeThatIsNotKnownIsAskedForAtTheNextActiveController) {
-  replies = {{"a:1", {error(7, "changed meanwhile")}}, {"b:2", {answer()}}};
-  EXPECT_TRUE(call().ok());
+  replies = {{"a:1", {error(ErrorCode::kRequestTimedOut, "changed meanwhile")}},
+             {"b:2", {answer()}}};
+  EXPECT_TRUE(call().has_value());
   ASSERT_EQ(asked.size(), 2U);
   EXPECT_EQ(asked[0].sequence, asked[1].sequence);
   // Of the voters' changes that is the last word.
   asked.clear();
-  replies = {{"b:2", {error(7, "not caught up in time")}}};
+  replies = {{"b:2", {error(ErrorCode::kRequestTimedOut, "not caught up in time")}}};
   proto::AdminRequest change;
   change.mutable_add_voter();
-  EXPECT_FALSE(client.call(change, "try it").ok());
+  EXPECT_FALSE(client.call(change, "try it").has_value());
   EXPECT_EQ(asked.size(), 1U);
 }
 
 TEST_F(AdminClientTest, AnErrorOfTheClusterEndsIt) {
-  replies = {{"a:1", {error(44, "too many topics")}}};
+  replies = {{"a:1", {error(ErrorCode::kPolicyViolation, "too many topics")}}};
   const auto result = call();
-  ASSERT_FALSE(result.ok());
+  ASSERT_FALSE(result.has_value());
   EXPECT_EQ(asked.size(), 1U);
-  EXPECT_EQ(result.problem().came_back, "POLICY_VIOLATION 44: too many topics");
+  EXPECT_EQ(result.error().came_back, "POLICY_VIOLATION 44: too many topics");
 }
 
 TEST_F(AdminClientTest, WhatAnyoneMayAnswerIsAskedOnceAround) {
-  EXPECT_EQ(client.call_any(proto::AdminRequest(), "look").problem().exit, ExitCode::kUnreachable);
+  EXPECT_EQ(client.call_any(proto::AdminRequest(), "look").error().exit, ExitCode::kUnreachable);
   EXPECT_EQ(asked.size(), 3U);
   EXPECT_LT(now, Milliseconds(10));
   replies = {{"b:2", {answer()}}};
-  EXPECT_TRUE(client.call_any(proto::AdminRequest(), "look").ok());
+  EXPECT_TRUE(client.call_any(proto::AdminRequest(), "look").has_value());
   EXPECT_EQ(asked.back().endpoint, "b:2");
 }
 

@@ -42,10 +42,10 @@ void start_lookups(const std::vector<std::string>& endpoints) {
   }
 }
 
-std::optional<Problem> unresolved_problem(const std::string& endpoint, const std::string& tried,
-                                          Milliseconds limit) {
+Result<void> rule_out_unknown_host(const std::string& endpoint, const std::string& tried,
+                                   Milliseconds limit) {
   const absl::Status status = resolved_target(endpoint, limit).status();
-  if (status.ok()) return std::nullopt;
+  if (status.ok()) return {};
   return Problem{
       ExitCode::kUnreachable, tried,
       absl::StrCat("no controller accepts a connection; ", endpoint, ": ", status.message()),
@@ -126,14 +126,14 @@ class GrpcController final : public Controller {
     grpc::ClientContext context;
     Reply reply;
     if (!sasl::has_header(login_)) {
-      return refusal(kafka::ErrorCode::kUnsupportedSaslMechanism,
+      return refusal(ErrorCode::kUnsupportedSaslMechanism,
                      "controllers accept neither Kerberos nor delegation tokens. Give the address "
                      "of a broker instead of the controllers', and it relays the request");
     }
     if (login_.mechanism.has_value()) {
       const absl::StatusOr<std::string> header = sasl::authorization_header(login_);
       if (!header.ok()) {
-        return refusal(kafka::ErrorCode::kSaslAuthenticationFailed,
+        return refusal(ErrorCode::kSaslAuthenticationFailed,
                        std::string(header.status().message()));
       }
       context.AddMetadata("authorization", *header);
@@ -149,7 +149,7 @@ class GrpcController final : public Controller {
       if (!same.ok()) return {Outcome::kRefused, {}, std::string(same.message())};
     }
     if (status.error_code() == grpc::StatusCode::PERMISSION_DENIED) {
-      return refusal(kafka::ErrorCode::kClusterAuthorizationFailed, status.error_message());
+      return refusal(ErrorCode::kClusterAuthorizationFailed, status.error_message());
     }
     reply.detail = status.error_message();
     reply.is_revoked = absl::StrContains(reply.detail, RevocationCheck::kRevoked);
@@ -168,7 +168,7 @@ class GrpcController final : public Controller {
 
  private:
   // An answer, because another attempt would end the same way.
-  static Reply refusal(kafka::ErrorCode code, const std::string& message) {
+  static Reply refusal(ErrorCode code, const std::string& message) {
     Reply reply;
     reply.outcome = Outcome::kAnswered;
     reply.answer.mutable_error()->set_code(static_cast<int32_t>(code));
@@ -206,11 +206,12 @@ AdminClient connect_controllers(const ConnectionSettings& settings, Milliseconds
   };
   AdminClient client(settings.controllers, dial, real_patience(),
                      Uuid::make(*system_random()).bytes(), timeout);
-  client.diagnose_with([settings, timeout](const std::string& endpoint, const std::string& tried) {
-    auto problem = other_cluster_problem(settings.cluster->last_refusal(), tried);
-    if (!problem.has_value()) problem = unresolved_problem(endpoint, tried, timeout);
-    return problem.has_value() ? problem : diagnose_controller_tls(settings, endpoint, tried);
-  });
+  client.diagnose_with(
+      [settings, timeout](const std::string& endpoint, const std::string& tried) -> Result<void> {
+        TRY(rule_out_other_cluster(settings.cluster->last_refusal(), tried));
+        TRY(rule_out_unknown_host(endpoint, tried, timeout));
+        return diagnose_controller_tls(settings, endpoint, tried);
+      });
   if (settings.controllers_are_guessed) {
     client.choose_relay_with([settings, timeout](AdminClient& direct) {
       return choose_relay(settings, direct, timeout);

@@ -50,11 +50,11 @@ class BrokerRelay final : public Relay {
       // This one needs no ACL and changes nothing.
       proto::AdminRequest probe;
       probe.mutable_describe_configs();
-      if (auto reached = repeat(probe, tried, deadline); !reached.ok()) return reached;
+      if (auto reached = repeat(probe, tried, deadline); !reached) return reached;
       has_controller_ = true;
     }
     auto answer = repeat(request, tried, deadline);
-    if (!answer.ok()) return answer;
+    if (!answer) return answer;
     // Brokers do not wait for events.
     const proto::ListEventsAnswer& page = answer.value().list_events();
     if (page.events().empty() && !page.more()) {
@@ -80,7 +80,7 @@ class BrokerRelay final : public Relay {
  private:
   static bool is_transient(const absl::Status& status) {
     return (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) &&
-           !tls_problem(status, "").has_value();
+           rule_out_tls_error(status, "").has_value();
   }
 
   Deadline attempt_deadline(Deadline deadline) const {
@@ -138,8 +138,8 @@ class BrokerRelay final : public Relay {
       if (const absl::Status status = connect(deadline); status.ok()) {
         was_sent = true;
         if (auto answer = send(request, deadline)) {
-          if (answer->error().code() == 0) return *std::move(answer);
-          return problem_of(answer->error().code(), answer->error().message(), tried, "");
+          if (error_of(*answer) == ErrorCode::kNone) return *std::move(answer);
+          return problem_of(error_of(*answer), answer->error().message(), tried, "");
         }
       } else if (!was_sent &&
                  (!is_transient(status) || steady_clock::now() + kRelayPause >= refused_until)) {
@@ -150,14 +150,14 @@ class BrokerRelay final : public Relay {
     Problem problem = no_controller(tried);
     // cluster_status() tells by this code that a broker runs.
     if (request.has_describe_quorum() || !has_controller_) {
-      problem.error_code = static_cast<int>(kafka::ErrorCode::kNotController);
+      problem.error_code = ErrorCode::kNotController;
     }
     return problem;
   }
 
   static Problem no_broker(const absl::Status& status, const std::string& tried) {
-    if (auto problem = tls_problem(status, tried)) return *std::move(problem);
-    if (auto problem = other_cluster_problem(status, tried)) return *std::move(problem);
+    TRY(rule_out_tls_error(status, tried));
+    TRY(rule_out_other_cluster(status, tried));
     if (absl::IsUnimplemented(status)) {
       return {ExitCode::kUnreachable, tried, std::string(status.message()),
               "it is an older release of Barnabas, or another implementation of Kafka",
@@ -202,7 +202,7 @@ bool is_in_bootstrap(const std::string& listener, const std::string& bootstrap) 
 // For a bootstrap list that does not respond: whether it can belong to the cluster of `direct`.
 bool may_have_brokers(AdminClient& direct, const std::string& bootstrap) {
   const auto cluster = direct.describe_cluster("list the brokers");
-  if (!cluster.ok()) {
+  if (!cluster) {
     // Without a quorum, only these controllers can tell what is wrong with a local cluster.
     const auto first = parse_endpoint(split_addresses(bootstrap).front());
     return first.ok() && is_loopback_address(first->host);
@@ -238,16 +238,12 @@ std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminCli
   proto::AdminRequest request;
   request.mutable_describe_quorum();
   const auto local = direct.call_any(request, "identify the cluster");
-  const bool relays = relay->connect(steady_clock::now() + std::min(timeout, kBrokerAttempt)).ok();
-  bool is_direct = false;
-  if (!local.ok()) {
-    // An older broker leaves no other way.
-    is_direct = !relays && !relay->cluster_id().empty();
-  } else if (!relay->cluster_id().empty()) {
-    is_direct = relay->cluster_id() == local.value().describe_quorum().cluster_id();
-  } else {
-    is_direct = may_have_brokers(direct, settings.bootstrap);
-  }
+  if (!local) return relay;
+  // After a failure, the relay's cluster id may stay empty.
+  relay->connect(steady_clock::now() + std::min(timeout, kBrokerAttempt)).IgnoreError();
+  const bool is_direct = relay->cluster_id().empty()
+                             ? may_have_brokers(direct, settings.bootstrap)
+                             : relay->cluster_id() == local->describe_quorum().cluster_id();
   return is_direct ? nullptr : std::move(relay);
 }
 

@@ -16,22 +16,15 @@ std::string address_of(const proto::BrokerView& broker) {
   return broker.listeners().empty() ? "-" : without_name(broker.listeners(0));
 }
 
-std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& client,
-                                        Milliseconds limit, bool checks_registry) {
-  if (!pin.id().empty()) return std::nullopt;
+Result<void> identify_cluster(const ClusterPin& pin, AdminClient& client, Milliseconds limit,
+                              bool checks_registry) {
+  if (!pin.id().empty()) return {};
   proto::AdminRequest request;
   request.mutable_describe_configs();  // needs no ACL, and any response names the cluster
   const auto answer = client.call(std::move(request), "identify the cluster", limit,
                                   [&] { return !pin.id().empty(); });
-  if (answer.ok() && pin.id().empty()) {
-    // A controller of an earlier release names it only here, to a user with Describe on the
-    // cluster.
-    proto::AdminRequest quorum;
-    quorum.mutable_describe_quorum();
-    static_cast<void>(client.call(std::move(quorum), "identify the cluster", limit));
-  }
-  if (answer.ok() || !pin.id().empty()) return std::nullopt;
-  Problem problem = answer.problem();
+  if (answer || !pin.id().empty()) return {};
+  Problem problem = answer.error();
   if (problem.exit == ExitCode::kTimedOut) {
     problem.exit = ExitCode::kUnreachable;
     problem.cause = "no controller responds; nothing was sent to a broker";
@@ -47,9 +40,9 @@ Result<std::string> find_brokers(AdminClient& client) {
   const std::string tried = "ask the controllers where the brokers are";
   if (const Relay* relay = client.relay()) return relay->bootstrap();
   const auto answer = client.describe_cluster(tried);
-  if (!answer.ok()) {
-    Problem problem = answer.problem();
-    if (problem.error_code == static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed)) {
+  if (!answer) {
+    Problem problem = answer.error();
+    if (problem.error_code == ErrorCode::kClusterAuthorizationFailed) {
       if (client.has_guessed_endpoints()) return std::string(kDefaultBootstrap);
       problem.next = "--bootstrap BROKER:PORT, which needs no ACL on the cluster";
     }

@@ -12,8 +12,8 @@ namespace barnabas::client {
 
 // Gives `pin`, which `client` uses, the controllers' cluster, unless it has one already.
 // `checks_registry` changes only the advice.
-std::optional<Problem> identify_cluster(const ClusterPin& pin, AdminClient& client,
-                                        Milliseconds limit, bool checks_registry = false);
+Result<void> identify_cluster(const ClusterPin& pin, AdminClient& client, Milliseconds limit,
+                              bool checks_registry = false);
 
 // "HOST:PORT,..." of the running brokers.
 Result<std::string> find_brokers(AdminClient& client);

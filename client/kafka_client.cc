@@ -39,23 +39,22 @@ bool is_silent(const std::string& bootstrap) {
 }
 
 // librdkafka would retry a refused handshake or login until its timeout, and then report only that.
-std::optional<Problem> check_admission(const ConnectionSettings& settings,
-                                       std::chrono::milliseconds limit) {
+Result<void> check_admission(const ConnectionSettings& settings, std::chrono::milliseconds limit) {
   const std::vector<std::string> addresses =
       absl::StrSplit(settings.bootstrap, ',', absl::SkipWhitespace());
-  std::optional<Problem> problem;
+  Result<void> result;
   for (const std::string& address : addresses) {
     const auto endpoint = parse_endpoint(address);
     if (!endpoint.ok()) continue;
     const Deadline deadline = std::chrono::steady_clock::now() + limit;
     const absl::Status status =
         Connection::open(for_checks(settings), *endpoint, deadline).status();
-    if (status.ok()) return std::nullopt;
-    if (absl::IsUnauthenticated(status) && !problem.has_value()) {
-      problem = tls_problem(status, "connect to " + address);
+    if (status.ok()) return {};
+    if (absl::IsUnauthenticated(status) && result.has_value()) {
+      result = rule_out_tls_error(status, "connect to " + address);
     }
   }
-  return problem;
+  return result;
 }
 
 bool skips_certificate_checks(const Properties& typed) {
@@ -78,17 +77,17 @@ bool overrides_tls(const Properties& typed) {
 Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream,
                                const Properties& properties, void* opaque,
                                void (*delivered)(rd_kafka_t*, const rd_kafka_message_t*, void*)) {
-  if (auto problem = prepare_login(stream.connection)) return *std::move(problem);
+  TRY(prepare_login(stream.connection));
   RdkafkaTls encryption;
   if (uses_tls(stream.connection.protocol)) {
     auto made = rdkafka_tls(stream.connection.tls);
-    if (!made.ok()) return tls_problem(made.status(), "start the Kafka client").value_or(Problem{});
+    if (!made.ok())
+      return rule_out_tls_error(made.status(), "start the Kafka client").error_or(Problem{});
     encryption = *std::move(made);
   }
   if (stream.connection.protocol != SecurityProtocol::kPlaintext &&
       !overrides_tls(stream.properties)) {
-    if (auto problem = check_admission(stream.connection, std::chrono::seconds(1)))
-      return *std::move(problem);
+    TRY(check_admission(stream.connection, std::chrono::seconds(1)));
   }
   rd_kafka_conf_t* conf = rd_kafka_conf_new();
   Properties all = {{"bootstrap.servers", stream.connection.bootstrap},
@@ -125,9 +124,9 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
   if (uses_tls(stream.connection.protocol) && skips_certificate_checks(stream.properties)) {
     skip_certificate_checks(stream.connection.tls).IgnoreError();  // the context has loaded above
   }
-  if (auto problem = check_cluster_of_brokers(stream.connection, conf)) {
+  if (auto result = check_cluster_of_brokers(stream.connection, conf); !result) {
     rd_kafka_conf_destroy(conf);
-    return *std::move(problem);
+    return std::move(result).error();
   }
   rd_kafka_conf_set_log_cb(conf, no_log);
   rd_kafka_conf_set_opaque(conf, opaque);
@@ -140,7 +139,7 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
                    "repeat the command without -X"};
   }
   KafkaHandle owned(handle);
-  if (auto problem = check_kerberos_module(stream.connection)) return *std::move(problem);
+  TRY(check_kerberos_module(stream.connection));
   start_token_refresh(stream.connection, handle);
   return owned;
 }
@@ -148,9 +147,9 @@ Result<KafkaHandle> open_kafka(rd_kafka_type_t type, const StreamOptions& stream
 Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
                       const StreamOptions& stream) {
   // librdkafka's own errors say only that it could not use a broker.
-  if (auto problem = other_cluster_problem(stream.connection.cluster->last_refusal(), tried);
-      problem.has_value() && error < 0) {
-    return *std::move(problem);
+  if (auto result = rule_out_other_cluster(stream.connection.cluster->last_refusal(), tried);
+      !result && error < 0) {
+    return std::move(result).error();
   }
   const std::string code = absl::StrCat(rd_kafka_err2name(error), " ", static_cast<int>(error));
   switch (error) {
@@ -173,13 +172,13 @@ Problem kafka_problem(rd_kafka_resp_err_t error, const std::string& tried,
               absl::StrCat("barnabas status   and   barnabas topic describe ", stream.topic)};
     case RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC:
     case RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION:
-      return problem_of(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, rd_kafka_err2str(error), tried,
+      return problem_of(ErrorCode::kUnknownTopicOrPartition, rd_kafka_err2str(error), tried,
                         stream.topic);
     default:
       break;
   }
   if (error > 0) {
-    return problem_of(static_cast<int>(error), rd_kafka_err2str(error), tried, stream.topic);
+    return problem_of(static_cast<ErrorCode>(error), rd_kafka_err2str(error), tried, stream.topic);
   }
   return {
       ExitCode::kFailed, tried, absl::StrCat(code, ": ", rd_kafka_err2str(error)),
@@ -215,8 +214,7 @@ Result<std::vector<int32_t>> partitions_of(rd_kafka_t* handle, const StreamOptio
   }
   rd_kafka_topic_destroy(topic);
   if (error == RD_KAFKA_RESP_ERR__TIMED_OUT || error == RD_KAFKA_RESP_ERR__TRANSPORT) {
-    if (auto refusal = check_admission(stream.connection, std::chrono::milliseconds(200)))
-      return *std::move(refusal);
+    TRY(check_admission(stream.connection, std::chrono::milliseconds(200)));
     Problem problem = kafka_problem(error, tried, stream);
     if (problem.exit != ExitCode::kTimedOut) return problem;
     // No broker has responded yet, so this is a connection problem.
@@ -251,7 +249,7 @@ bool is_unknown_topic(const StreamOptions& stream) {
     if (!link.ok()) continue;
     const auto response = (*link)->call<kafka::MetadataResponse>(request, deadline);
     return response.ok() && !response->body.topics.empty() &&
-           response->body.topics[0].error_code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+           error_of(response->body.topics[0]) == ErrorCode::kUnknownTopicOrPartition;
   }
   return false;
 }

@@ -93,7 +93,7 @@ int connect_if_same_cluster(int socket, const sockaddr* to, int size, const char
   const std::shared_future<Probe> probe = Probes::of_process().of(address);
   if (probe.wait_for(kConnectWait) != std::future_status::ready) return ETIMEDOUT;
   const absl::Status& status = probe.get().status;
-  if (other_cluster_problem(status, "").has_value()) return EPERM;
+  if (!rule_out_other_cluster(status, "").has_value()) return EPERM;
   if (!status.ok()) Probes::of_process().forget(address);
   if (absl::IsDeadlineExceeded(status)) return ETIMEDOUT;
   return ::connect(socket, to, static_cast<socklen_t>(size)) == 0 || errno == EINPROGRESS ? 0
@@ -102,8 +102,7 @@ int connect_if_same_cluster(int socket, const sockaddr* to, int size, const char
 
 }  // namespace
 
-std::optional<Problem> check_cluster_of_brokers(const ConnectionSettings& settings,
-                                                rd_kafka_conf_t* conf) {
+Result<void> check_cluster_of_brokers(const ConnectionSettings& settings, rd_kafka_conf_t* conf) {
   Probes& probes = Probes::of_process();
   probes.reset(for_checks(settings));
   rd_kafka_conf_set_connect_cb(conf, connect_if_same_cluster);
@@ -116,13 +115,11 @@ std::optional<Problem> check_cluster_of_brokers(const ConnectionSettings& settin
     const Deadline until = steady_clock::now() + kFirstProbesWait;
     for (const std::shared_future<Probe>& probe : started) {
       if (probe.wait_until(until) != std::future_status::ready) continue;
-      if (auto problem = other_cluster_problem(probe.get().status, "connect to the brokers")) {
-        return problem;
-      }
+      TRY(rule_out_other_cluster(probe.get().status, "connect to the brokers"));
       if (addresses.empty()) addresses = probe.get().brokers;
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::client

@@ -19,7 +19,6 @@ inline ConnectionSettings for_checks(ConnectionSettings settings) {
 
 // Adds the check to `conf`, and runs it on the brokers that respond at once. Fails if one of them
 // belongs to another cluster. All handles of a process use the settings of the last call.
-std::optional<Problem> check_cluster_of_brokers(const ConnectionSettings& settings,
-                                                rd_kafka_conf_t* conf);
+Result<void> check_cluster_of_brokers(const ConnectionSettings& settings, rd_kafka_conf_t* conf);
 
 }  // namespace barnabas::client

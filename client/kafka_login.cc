@@ -61,14 +61,14 @@ void supply_token(rd_kafka_t* handle, const char* /*config*/, void* /*opaque*/) 
 
 }  // namespace
 
-std::optional<Problem> prepare_login(const ConnectionSettings& settings) {
+Result<void> prepare_login(const ConnectionSettings& settings) {
   if (uses_sasl(settings.protocol) && settings.sasl.is_delegation_token) {
     return Problem{ExitCode::kUsage, "log in with a delegation token",
                    "this command cannot use a delegation token",
                    "it moves records with librdkafka, which has no token login",
                    "log in as a user; admin commands and kafka-console-consumer accept tokens"};
   }
-  if (!logs_in_with_kerberos(settings)) return std::nullopt;
+  if (!logs_in_with_kerberos(settings)) return {};
   const auto variables = sasl::kerberos_environment(settings.sasl.kerberos);
   if (!variables.ok()) {
     return Problem{ExitCode::kUnauthorised, "get a Kerberos ticket",
@@ -82,7 +82,7 @@ std::optional<Problem> prepare_login(const ConnectionSettings& settings) {
     if (current == nullptr || value != current)
       setenv(name.c_str(), value.c_str(), /*overwrite=*/1);
   }
-  return std::nullopt;
+  return {};
 }
 
 Properties configure_login(const ConnectionSettings& settings, rd_kafka_conf_t* conf) {
@@ -105,14 +105,14 @@ Properties configure_login(const ConnectionSettings& settings, rd_kafka_conf_t* 
   return {{"sasl.mechanisms", mechanism}};
 }
 
-std::optional<Problem> check_kerberos_module(const ConnectionSettings& settings) {
-  if (!logs_in_with_kerberos(settings)) return std::nullopt;
+Result<void> check_kerberos_module(const ConnectionSettings& settings) {
+  if (!logs_in_with_kerberos(settings)) return {};
   // librdkafka has loaded and initialized Cyrus SASL.
   const auto list =
       reinterpret_cast<const char** (*)()>(dlsym(RTLD_DEFAULT, "sasl_global_listmech"));
-  if (list == nullptr) return std::nullopt;
+  if (list == nullptr) return {};
   for (const char** name = list(); name != nullptr && *name != nullptr; ++name) {
-    if (std::string_view(*name) == "GSSAPI") return std::nullopt;
+    if (std::string_view(*name) == "GSSAPI") return {};
   }
   return Problem{ExitCode::kPrecondition, "log in with Kerberos", "Cyrus SASL has no GSSAPI module",
                  "this command moves records with librdkafka, which needs that module",

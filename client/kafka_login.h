@@ -10,12 +10,12 @@ namespace barnabas::client {
 
 // Before anything else: refuses a delegation token, and makes the Kerberos ticket available to
 // librdkafka through this process's environment.
-std::optional<Problem> prepare_login(const ConnectionSettings& settings);
+Result<void> prepare_login(const ConnectionSettings& settings);
 // Returns the properties to set, and with OAUTHBEARER adds the callback that supplies tokens. All
 // handles of a process share one token source.
 Properties configure_login(const ConnectionSettings& settings, rd_kafka_conf_t* conf);
 // After rd_kafka_new(). Without Cyrus SASL's Kerberos module, librdkafka would only time out.
-std::optional<Problem> check_kerberos_module(const ConnectionSettings& settings);
+Result<void> check_kerberos_module(const ConnectionSettings& settings);
 // After rd_kafka_new(): lets the callback run while the caller does not poll.
 void start_token_refresh(const ConnectionSettings& settings, rd_kafka_t* handle);
 

@@ -16,9 +16,9 @@ ConnectionSettings with_delegation_token() {
 
 TEST(KafkaLogin, LibrdkafkaIsNotStartedWithADelegationToken) {
   ConnectionSettings settings = with_delegation_token();
-  EXPECT_EQ(prepare_login(settings).value_or(Problem{}).exit, ExitCode::kUsage);
+  EXPECT_EQ(prepare_login(settings).error_or(Problem{}).exit, ExitCode::kUsage);
   settings.sasl.is_delegation_token = false;
-  EXPECT_FALSE(prepare_login(settings).has_value());
+  EXPECT_TRUE(prepare_login(settings).has_value());
 }
 
 TEST(KafkaLogin, KerberosAndTokensUseTheRelayAlthoughAControllerListens) {

@@ -93,7 +93,8 @@ class RecordScanTest : public testing::Test {
 
   PartitionTimes times_at(int64_t offset) {
     auto found = cluster.record_times({{board, {offset}}});
-    return found.ok() ? found.value()[board] : PartitionTimes{.times = {{-1, -1}}, .hidden = {}};
+    return found.has_value() ? found.value()[board]
+                             : PartitionTimes{.times = {{-1, -1}}, .hidden = {}};
   }
 
   const TopicPartition board{"board", 0};
@@ -122,7 +123,7 @@ TEST_F(RecordScanTest, AFetchOfTieredRecordsIsRepeatedAndNeverPassesForTheEnd) {
   };
   EXPECT_EQ(fetch(0).batches, batches.begin()->second);
   EXPECT_EQ(fetch(0).code, kRecordsNotReady);
-  EXPECT_EQ(fetch(1).code, 0);
+  EXPECT_EQ(fetch(1).code, ErrorCode::kNone);
 }
 
 TEST_F(RecordScanTest, NothingIsUnreadBeforeAMarkerAndAbortedRecords) {
@@ -157,7 +158,7 @@ TEST_F(RecordScanTest, ALargeBatchIsTimedWithoutItsRecordsAndItsBytesAreCounted)
   serve();
   TimeReads reads;
   auto found = read_record_times(cluster.pool(), {{board, {1}}}, reads);
-  ASSERT_TRUE(found.ok());
+  ASSERT_TRUE(found.has_value());
   EXPECT_EQ(found.value()[board].times.at(1), 1000);
   EXPECT_EQ(reads.bytes, std::ssize(batches[end()]));
 }

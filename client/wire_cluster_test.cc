@@ -99,7 +99,7 @@ TEST_F(WireClusterTest, AGroupIsAskedOfItsCoordinatorAndAgainWhileThatMovesOrLoa
     ASSERT_TRUE(response.write(out, version).ok());
   });
   const auto groups = cluster().describe_groups({"readers"});
-  ASSERT_TRUE(groups.ok()) << groups.problem().came_back;
+  ASSERT_TRUE(groups.has_value()) << groups.error().came_back;
   EXPECT_EQ(groups.value()[0].state, "Stable");
   EXPECT_EQ(groups.value()[0].coordinator.endpoint, two.endpoint());
   EXPECT_EQ(groups.value()[0].members[0].assigned,
@@ -120,7 +120,7 @@ TEST_F(WireClusterTest, AnAssignmentThatCannotBeReadIsNone) {
     ASSERT_TRUE(response.write(out, version).ok());
   });
   const auto groups = cluster().describe_groups({"readers"});
-  ASSERT_TRUE(groups.ok()) << groups.problem().came_back;
+  ASSERT_TRUE(groups.has_value()) << groups.error().came_back;
   EXPECT_TRUE(groups.value()[0].members[0].assigned.empty());
 }
 
@@ -148,11 +148,11 @@ TEST_F(WireClusterTest, OffsetsAreAskedOfEachLeaderAndAgainWhenItHasMoved) {
   const auto offsets =
       cluster(milliseconds(60'000))
           .offsets({{{"board", 0}, kAtEnd}, {{"board", 1}, kAtEnd}, {{"board", 9}, kAtEnd}});
-  ASSERT_TRUE(offsets.ok()) << offsets.problem().came_back;
+  ASSERT_TRUE(offsets.has_value()) << offsets.error().came_back;
   EXPECT_EQ((offsets.value().at({"board", 0}).offset), 10);
-  EXPECT_EQ((offsets.value().at({"board", 0}).code), 0);
+  EXPECT_EQ((offsets.value().at({"board", 0}).code), ErrorCode::kNone);
   EXPECT_EQ((offsets.value().at({"board", 1}).offset), 20);
-  EXPECT_EQ((offsets.value().at({"board", 9}).code), 3);
+  EXPECT_EQ((offsets.value().at({"board", 9}).code), ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(asked, 3);
 }
 
@@ -174,8 +174,8 @@ TEST_F(WireClusterTest, WhatIsKnownIsNotAskedAgain) {
   looks = 1;  // the coordinator is known at once
   WireCluster brokers = cluster();
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(brokers.offsets({{{"board", 0}, kAtEnd}}).ok());
-    EXPECT_TRUE(brokers.describe_groups({"readers"}).ok());
+    EXPECT_TRUE(brokers.offsets({{{"board", 0}, kAtEnd}}).has_value());
+    EXPECT_TRUE(brokers.describe_groups({"readers"}).has_value());
   }
   EXPECT_EQ(one.asked(kafka::MetadataRequest::kApiKey), 2);  // one is for the cluster id
   EXPECT_EQ(one.asked(kafka::FindCoordinatorRequest::kApiKey), 1);
@@ -184,9 +184,9 @@ TEST_F(WireClusterTest, WhatIsKnownIsNotAskedAgain) {
 TEST_F(WireClusterTest, APartitionWithoutALeaderIsToldOnceTimeIsUp) {
   const auto offsets =
       cluster(milliseconds(50)).offsets({{{"board", 2}, kAtEnd}, {{"nowhere", 0}, kAtEnd}});
-  ASSERT_TRUE(offsets.ok()) << offsets.problem().came_back;
-  EXPECT_EQ((offsets.value().at({"board", 2}).code), 5);
-  EXPECT_EQ((offsets.value().at({"nowhere", 0}).code), 3);
+  ASSERT_TRUE(offsets.has_value()) << offsets.error().came_back;
+  EXPECT_EQ((offsets.value().at({"board", 2}).code), ErrorCode::kLeaderNotAvailable);
+  EXPECT_EQ((offsets.value().at({"nowhere", 0}).code), ErrorCode::kUnknownTopicOrPartition);
 }
 
 TEST_F(WireClusterTest, TheTimeOfARecordIsThatOfTheFirstOneAtAnOffsetOrBehindIt) {
@@ -209,7 +209,7 @@ TEST_F(WireClusterTest, TheTimeOfARecordIsThatOfTheFirstOneAtAnOffsetOrBehindIt)
         });
     const auto at = [&](int64_t offset) {
       auto times = cluster().record_times({{{"board", 0}, {offset, 8}}});
-      if (!times.ok()) return int64_t{-2};
+      if (!times) return int64_t{-2};
       const std::map<int64_t, int64_t>& found = times.value()[{"board", 0}].times;
       EXPECT_EQ(found.at(8), 1040);
       return found.contains(offset) ? found.at(offset) : -1;
@@ -236,22 +236,22 @@ TEST_F(WireClusterTest, GroupsAreListedFromAllBrokers) {
     });
   }
   const auto groups = cluster(milliseconds(60'000)).list_groups();
-  ASSERT_TRUE(groups.ok()) << groups.problem().came_back;
+  ASSERT_TRUE(groups.has_value()) << groups.error().came_back;
   ASSERT_EQ(groups.value().size(), 2U);
   EXPECT_EQ(groups.value()[0].coordinator + groups.value()[1].coordinator, 3);
 }
 
 TEST_F(WireClusterTest, ABrokerWithoutAnApiIsOfAnotherVersion) {
   const auto groups = cluster().list_groups();
-  ASSERT_FALSE(groups.ok());
-  EXPECT_EQ(groups.problem().exit, ExitCode::kPrecondition);
-  EXPECT_NE(groups.problem().came_back.find("ListGroups"), std::string::npos);
+  ASSERT_FALSE(groups.has_value());
+  EXPECT_EQ(groups.error().exit, ExitCode::kPrecondition);
+  EXPECT_NE(groups.error().came_back.find("ListGroups"), std::string::npos);
 }
 
 TEST_F(WireClusterTest, ABrokerThatRejectsTheNewerApiVersionsIsAskedWithVersionZero) {
   one.limit_api_versions(2);
   const auto found = cluster().partitions({"board"});
-  ASSERT_TRUE(found.ok()) << found.problem().came_back;
+  ASSERT_TRUE(found.has_value()) << found.error().came_back;
   EXPECT_EQ(found.value().at("board").size(), 3);
   EXPECT_EQ(one.asked(kafka::ApiVersionsRequest::kApiKey), 2);
 }
@@ -259,19 +259,19 @@ TEST_F(WireClusterTest, ABrokerThatRejectsTheNewerApiVersionsIsAskedWithVersionZ
 TEST_F(WireClusterTest, SomethingElseThanABrokerIsNamedAsSuch) {
   one.speak("HTTP/1.1 400 Bad Request\r\n\r\n");
   const auto groups = cluster().list_groups();
-  ASSERT_FALSE(groups.ok());
-  EXPECT_EQ(groups.problem().exit, ExitCode::kFailed);
-  EXPECT_NE(groups.problem().cause.find("a program other than a Kafka broker"), std::string::npos);
+  ASSERT_FALSE(groups.has_value());
+  EXPECT_EQ(groups.error().exit, ExitCode::kFailed);
+  EXPECT_NE(groups.error().cause.find("a program other than a Kafka broker"), std::string::npos);
 }
 
 TEST_F(WireClusterTest, WhereNobodyListensItIsUnreachable) {
   WireCluster nobody({.bootstrap = "127.0.0.1:1"}, {milliseconds(20'000)});
-  EXPECT_EQ(nobody.list_groups().problem().exit, ExitCode::kUnreachable);
-  EXPECT_EQ(nobody.describe_groups({"g"}).problem().exit, ExitCode::kUnreachable);
+  EXPECT_EQ(nobody.list_groups().error().exit, ExitCode::kUnreachable);
+  EXPECT_EQ(nobody.describe_groups({"g"}).error().exit, ExitCode::kUnreachable);
   WireCluster unknown({}, {milliseconds(20'000)}, []() -> Result<std::string> {
     return Problem{ExitCode::kPrecondition, "find brokers", "no broker is running", "", ""};
   });
-  EXPECT_EQ(unknown.list_groups().problem().exit, ExitCode::kPrecondition);
+  EXPECT_EQ(unknown.list_groups().error().exit, ExitCode::kPrecondition);
 }
 
 }  // namespace

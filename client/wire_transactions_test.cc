@@ -56,13 +56,13 @@ TEST_F(WireTransactionsTest, AListIsRefusedIfACoordinatorIsMissingOrMoves) {
         ASSERT_TRUE(response.write(out, version).ok());
       });
   const auto listed = cluster.transactions().list({});
-  ASSERT_TRUE(listed.ok()) << listed.problem().came_back;
+  ASSERT_TRUE(listed.has_value()) << listed.error().came_back;
   EXPECT_EQ(listed.value().at(0).id, "loader");
   for (const int32_t leader : {2, -1, -1}) {
     next_leader = leader;
     const auto partial = cluster.transactions().list({});
-    ASSERT_FALSE(partial.ok());
-    EXPECT_EQ(partial.problem().error_code, 15);
+    ASSERT_FALSE(partial.has_value());
+    EXPECT_EQ(partial.error().error_code, ErrorCode::kCoordinatorNotAvailable);
   }
 }
 
@@ -75,12 +75,12 @@ TEST_F(WireTransactionsTest, FencingWaitsUntilTheAbortIsComplete) {
         response.error_code = ++calls < 3 ? 51 : 0;
         ASSERT_TRUE(response.write(out, version).ok());
       });
-  EXPECT_FALSE(cluster.transactions().fence("loader", 7000).has_value());
+  EXPECT_TRUE(cluster.transactions().fence("loader", 7000).has_value());
   EXPECT_EQ(broker.asked(kafka::InitProducerIdRequest::kApiKey), 3);
   EXPECT_EQ(key_type, 1);
 
   // A group of the same name has a coordinator of its own.
-  EXPECT_FALSE(cluster.describe_groups({"loader"}).ok());
+  EXPECT_FALSE(cluster.describe_groups({"loader"}).has_value());
   EXPECT_EQ(key_type, 0);
 }
 

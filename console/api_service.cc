@@ -23,6 +23,7 @@ namespace {
 
 using client::ExitCode;
 using client::Problem;
+using client::Result;
 
 // A page polls, so it shows a partition without a leader and does not wait for one.
 constexpr client::Milliseconds kFailoverWait{500};
@@ -97,7 +98,7 @@ ApiService::ApiService(const Options& options, client::ConnectionSettings cluste
   // The quorum may be lost before the first page asks for the brokers.
   workers_.post([this] {
     client::AdminClient controllers = client::connect_controllers(cluster_, options_.timeout);
-    quorum_.find_brokers(controllers, std::nullopt);
+    static_cast<void>(quorum_.find_brokers(controllers, {}));
   });
 }
 
@@ -162,41 +163,40 @@ http::Response ApiService::describe_session(const Session* session) const {
   return json_response(200, client::json_text(object));
 }
 
-std::optional<Problem> ApiService::identify_cluster(client::ConnectionSettings login) const {
-  if (!login.controllers_name_the_cluster || !login.cluster->id().empty()) return std::nullopt;
+Result<void> ApiService::identify_cluster(client::ConnectionSettings login) const {
+  if (!login.controllers_name_the_cluster || !login.cluster->id().empty()) return {};
   // A session whose requests the brokers relay has no controllers.
   login.controllers = options_.addresses.controllers;
   login.controllers_are_guessed = false;
   client::AdminClient controllers = client::connect_controllers(login, options_.timeout);
-  auto problem = client::identify_cluster(*login.cluster, controllers, options_.timeout,
-                                          options_.registry.may_be_another_clusters);
-  if (login.brokers_need_no_controller) return std::nullopt;
-  return problem;
+  auto identified = client::identify_cluster(*login.cluster, controllers, options_.timeout,
+                                             options_.registry.may_be_another_clusters);
+  if (login.brokers_need_no_controller) return {};
+  return identified;
 }
 
-std::optional<Problem> ApiService::find_outage(const Session& session,
-                                               client::AdminClient& controllers) {
+Result<void> ApiService::check_quorum(const Session& session, client::AdminClient& controllers) {
   const client::Milliseconds limit = options_.timeout / 2;  // leaves time for the brokers
-  std::optional<Problem> outage = quorum_.recent_outage();
-  if (!outage.has_value()) return quorum_.probe(controllers, limit);
+  Result<void> recent = quorum_.recent_probe();
+  if (recent.has_value()) return quorum_.probe(controllers, limit);
   if (!probing_.exchange(true)) {
     workers_.post([this, limit, settings = quorum_.with_known_brokers(session.settings())] {
       client::AdminClient own = client::connect_controllers(settings, limit);
-      quorum_.probe(own, limit);
+      static_cast<void>(quorum_.probe(own, limit));  // the watch remembers the result
       probing_ = false;
     });
   }
-  return outage;
+  return recent;
 }
 
 client::WireCluster ApiService::connect_brokers(const Session& session,
                                                 client::AdminClient& controllers,
-                                                std::function<std::optional<Problem>()> outage) {
-  auto bootstrap = [this, &controllers, outage = std::move(outage)] {
-    auto found = quorum_.find_brokers(controllers, outage());
+                                                std::function<Result<void>()> check) {
+  auto bootstrap = [this, &controllers, check = std::move(check)] {
+    auto found = quorum_.find_brokers(controllers, check());
     // After pin_route(), the session's client no longer tries the default broker by itself.
-    if (!found.ok() && found.problem().exit == ExitCode::kUnauthorised &&
-        cluster_.controllers_are_guessed && !is_rejected_login(found.problem())) {
+    if (!found && found.error().exit == ExitCode::kUnauthorised &&
+        cluster_.controllers_are_guessed && !is_rejected_login(found.error())) {
       found = std::string(client::kDefaultBootstrap);
     }
     return found;
@@ -206,14 +206,13 @@ client::WireCluster ApiService::connect_brokers(const Session& session,
                              std::move(bootstrap));
 }
 
-std::optional<Problem> ApiService::authenticate(Session& session, client::AdminClient& controllers,
-                                                const std::optional<Problem>& outage) {
-  client::WireCluster brokers = connect_brokers(session, controllers, [&] { return outage; });
-  const bool by_brokers = outage.has_value() && uses_sasl(cluster_.protocol);
-  auto problem =
-      by_brokers ? brokers.pool().refresh({}, "log in") : check_login(controllers, brokers);
-  if (!problem.has_value()) session.provisional = by_brokers;
-  return problem;
+Result<void> ApiService::authenticate(Session& session, client::AdminClient& controllers,
+                                      const Result<void>& quorum) {
+  client::WireCluster brokers = connect_brokers(session, controllers, [&] { return quorum; });
+  const bool by_brokers = !quorum && uses_sasl(cluster_.protocol);
+  TRY(by_brokers ? brokers.pool().refresh({}, "log in") : check_login(controllers, brokers));
+  session.provisional = by_brokers;
+  return {};
 }
 
 void ApiService::set_cookie(const http::Request& request, const std::string& token,
@@ -226,32 +225,33 @@ void ApiService::set_cookie(const http::Request& request, const std::string& tok
 
 http::Response ApiService::log_in(const http::Request& request) {
   auto params = Params::parse(request.body);
-  if (!params.ok()) return error_response(400, params.problem());
+  if (!params) return error_response(400, params.error());
   client::ConnectionSettings settings = cluster_;
   settings.sasl.username = params.value().text("user", sasl::kMaxUserNameBytes);
   settings.sasl.password = params.value().text("password", sasl::kMaxPasswordBytes);
   if (!sasl::check_user_name(settings.sasl.username).ok() || settings.sasl.password.empty()) {
     params.value().reject("a login needs a user name and a password");
   }
-  if (params.value().problem()) return error_response(400, *params.value().problem());
+  if (!params->result().has_value()) return error_response(400, params->result().error());
 
   const std::string& address = request.caller.peer.host;
   const Instant now = system_clock().now();
   if (!throttle_.allows(settings.sasl.username, address, now)) {
     return refusal(429, "log in", "too many logins have failed", "try again in a minute");
   }
-  auto problem = identify_cluster(settings);
-  if (!problem.has_value()) pin_route(settings, options_.timeout);
+  auto login = identify_cluster(settings);
+  if (login) pin_route(settings, options_.timeout);
   const auto session = std::make_shared<Session>(std::move(settings));
   const Session::Lease lease = session->take_controllers(
       quorum_.with_known_brokers(session->settings()), options_.timeout, now);
-  if (!problem.has_value()) {
-    problem = authenticate(*session, *lease.client, find_outage(*session, *lease.client));
+  if (login) {
+    login = authenticate(*session, *lease.client, check_quorum(*session, *lease.client));
   }
   LOG(INFO) << "login of " << escape_text(session->user()) << " from " << address
-            << (problem ? " failed: " + escape_text(problem->came_back) : "");
-  if (problem.has_value()) {
-    if (!is_rejected_login(*problem)) return error_response(status_of(*problem), *problem);
+            << (login.has_value() ? "" : " failed: " + escape_text(login.error().came_back));
+  if (!login) {
+    const Problem& problem = login.error();
+    if (!is_rejected_login(problem)) return error_response(status_of(problem), problem);
     throttle_.add_failure(session->user(), address, now);
     return refusal(401, "log in", "the user name or the password is wrong");
   }
@@ -267,29 +267,29 @@ http::Response ApiService::log_in(const http::Request& request) {
 
 http::Response ApiService::call(Handler& handler, const http::Request& request, Session& session) {
   auto params = Params::parse(request.body);
-  if (!params.ok()) return error_response(400, params.problem());
+  if (!params) return error_response(400, params.error());
   const client::ConnectionSettings settings = quorum_.with_known_brokers(session.settings());
-  if (const auto problem = identify_cluster(settings)) {
-    return error_response(status_of(*problem), *problem);
+  if (const auto identified = identify_cluster(settings); !identified) {
+    return error_response(status_of(identified.error()), identified.error());
   }
   Session::Lease lease = session.take_controllers(settings, options_.timeout, system_clock().now());
-  const auto outage = [&] { return find_outage(session, *lease.client); };
+  const auto check = [&] { return check_quorum(session, *lease.client); };
   std::optional<client::AdminClient> disconnected;
   if (session.provisional) {
-    if (const auto why = outage()) {
-      disconnected.emplace(disconnected_controllers(*why));
-    } else if (const auto problem = authenticate(session, *lease.client, std::nullopt)) {
+    if (const auto quorum = check(); !quorum) {
+      disconnected.emplace(disconnected_controllers(quorum.error()));
+    } else if (const auto login = authenticate(session, *lease.client, quorum); !login) {
       sessions_.remove(session);
-      return error_response(401, *problem);
+      return error_response(401, login.error());
     }
   }
   client::AdminClient& controllers = disconnected ? *disconnected : *lease.client;
   // New connections for each call: the metadata is current, and so is the check of the password.
-  client::WireCluster brokers = connect_brokers(session, controllers, outage);
+  client::WireCluster brokers = connect_brokers(session, controllers, check);
   const int64_t now_ms = system_clock().wall().time_since_epoch().count();
   Call call{params.value(),   controllers, brokers,           settings,
             options_.timeout, now_ms,      options_.read_only};
-  call.outage = outage;
+  call.check_quorum = check;
   call.history = &history_;
   std::shared_ptr<RegistryLink> registry;
   call.registry = [&]() -> RegistryLink& {
@@ -297,7 +297,7 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
     registry = session.take_registry();
     if (registry == nullptr || registry->has_expired(system_clock().now())) {
       // Its own time limit: a broker that hangs must not use up that of the call.
-      client::WireCluster asked = connect_brokers(session, controllers, outage);
+      client::WireCluster asked = connect_brokers(session, controllers, check);
       registry = std::make_shared<RegistryLink>(
           client::connect_registry(options_.registry, settings, asked.pool(),
                                    {.timeout = options_.timeout, .retries = false}),
@@ -310,14 +310,14 @@ http::Response ApiService::call(Handler& handler, const http::Request& request, 
   quorum_.remember_brokers(brokers.pool().nodes());
   LOG_IF(INFO, !call.change.empty())
       << (session.user().empty() ? "a user" : escape_text(session.user())) << " from "
-      << request.caller.peer.host << (result.ok() ? " did: " : " failed to: ")
+      << request.caller.peer.host << (result.has_value() ? " did: " : " failed to: ")
       << escape_text(call.change);
-  if (!result.ok()) {
-    if (anonymous_ != nullptr || !is_rejected_login(result.problem())) {
-      return error_response(status_of(result.problem()), result.problem());
+  if (!result) {
+    if (anonymous_ != nullptr || !is_rejected_login(result.error())) {
+      return error_response(status_of(result.error()), result.error());
     }
     sessions_.remove(session);
-    return error_response(401, result.problem());
+    return error_response(401, result.error());
   }
   session.keep_controllers(std::move(lease));
   if (result.value().size() > kMaxResponseBytes) {

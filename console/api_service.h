@@ -46,14 +46,13 @@ class ApiService {
   http::Response call(Handler& handler, const http::Request& request, Session& session);
   void sample_for_each_user(absl::FunctionRef<bool()> stopping);
   // Fails while the given brokers may belong to another cluster than the given controllers.
-  std::optional<client::Problem> identify_cluster(client::ConnectionSettings login) const;
-  // Why no controller is active. Does not wait during a known outage: a worker checks for its end.
-  std::optional<client::Problem> find_outage(const Session& session,
-                                             client::AdminClient& controllers);
+  client::Result<void> identify_cluster(client::ConnectionSettings login) const;
+  // Fails if no controller is active. Does not wait in a known outage: a worker checks for its end.
+  client::Result<void> check_quorum(const Session& session, client::AdminClient& controllers);
   client::WireCluster connect_brokers(const Session& session, client::AdminClient& controllers,
-                                      std::function<std::optional<client::Problem>()> outage);
-  std::optional<client::Problem> authenticate(Session& session, client::AdminClient& controllers,
-                                              const std::optional<client::Problem>& outage);
+                                      std::function<client::Result<void>()> check);
+  client::Result<void> authenticate(Session& session, client::AdminClient& controllers,
+                                    const client::Result<void>& quorum);
   void set_cookie(const http::Request& request, const std::string& token,
                   http::Response& response) const;
 

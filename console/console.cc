@@ -22,15 +22,15 @@ client::Problem start_problem(client::ExitCode exit, std::string came_back, std:
   return {exit, "start the console", std::move(came_back), std::move(cause), std::move(next)};
 }
 
-std::optional<client::Problem> check_exposure(const Options& options, bool needs_login) {
-  if (is_loopback_name(options.listen.host) || options.allow_insecure) return std::nullopt;
+client::Result<void> check_exposure(const Options& options, bool needs_login) {
+  if (is_loopback_name(options.listen.host) || options.allow_insecure) return {};
   const std::string exposed = to_string(options.listen) + " is not a loopback address, and ";
   if (options.keystore.empty()) {
     return start_problem(client::ExitCode::kUsage, exposed + "the console has no certificate",
                          "passwords and records would cross the network unencrypted",
                          "--tls-cert FILE, or --allow-insecure on a network that you trust");
   }
-  if (needs_login) return std::nullopt;
+  if (needs_login) return {};
   return start_problem(client::ExitCode::kUsage, exposed + "the cluster has no login",
                        "everyone who reaches the console could use the cluster",
                        "connect with SASL_SSL, or --allow-insecure on a network that you trust");
@@ -76,7 +76,7 @@ class HttpConsole final : public Console {
     }
   }
 
-  std::optional<client::Problem> listen() {
+  client::Result<void> listen() {
     http::Options limits{.max_connections = kMaxConnections,
                          .max_header_bytes = kMaxHeaderBytes,
                          .answer_limit = options_.timeout * kTimeoutsPerCall,
@@ -105,7 +105,7 @@ class HttpConsole final : public Console {
                            "barnabas console --listen 127.0.0.1:PORT");
     }
     server_ = *std::move(server);
-    return std::nullopt;
+    return {};
   }
 
   std::string url() const override {
@@ -149,14 +149,13 @@ class HttpConsole final : public Console {
 }  // namespace
 
 client::Result<std::unique_ptr<Console>> Console::start(Options options) {
-  auto cluster = without_credentials(options.addresses, std::exchange(options.properties, {}));
-  if (!cluster.ok()) return cluster.problem();
-  if (auto problem = check_exposure(options, console::needs_login(cluster.value())))
-    return *problem;
-  options.registry.prefers_cluster_login = console::needs_login(cluster.value());
-  cluster.value().client_id = "barnabas-console";
-  auto started = std::make_unique<HttpConsole>(std::move(options), std::move(cluster.value()));
-  if (auto problem = started->listen()) return *problem;
+  TRY_ASSIGN(auto cluster,
+             without_credentials(options.addresses, std::exchange(options.properties, {})));
+  TRY(check_exposure(options, console::needs_login(cluster)));
+  options.registry.prefers_cluster_login = console::needs_login(cluster);
+  cluster.client_id = "barnabas-console";
+  auto started = std::make_unique<HttpConsole>(std::move(options), std::move(cluster));
+  TRY(started->listen());
   return std::unique_ptr<Console>(std::move(started));
 }
 

@@ -9,32 +9,33 @@
 
 namespace barnabas::console {
 
-std::optional<client::Problem> QuorumWatch::probe(client::AdminClient& controllers,
-                                                  client::Milliseconds limit) {
+client::Result<void> QuorumWatch::probe(client::AdminClient& controllers,
+                                        client::Milliseconds limit) {
   proto::AdminRequest request;
   request.mutable_describe_configs();  // of no resource, which needs no ACL
   const auto answer = controllers.call(std::move(request), "reach the active controller", limit);
   // A refusal concerns one user only.
-  if (!answer.ok() && answer.problem().exit == client::ExitCode::kUnauthorised) return std::nullopt;
+  if (!answer && answer.error().exit == client::ExitCode::kUnauthorised) return {};
   const MutexLock lock(mutex_);
-  outage_ = answer.ok() ? std::nullopt : std::optional(answer.problem());
+  last_probe_ = answer.transform([](const auto&) {});
   probed_ = system_clock().now();
-  return outage_;
+  return last_probe_;
 }
 
-std::optional<client::Problem> QuorumWatch::recent_outage() {
+client::Result<void> QuorumWatch::recent_probe() {
   const MutexLock lock(mutex_);
-  return outage_ && system_clock().now() - probed_ < kOutageMemory ? outage_ : std::nullopt;
+  if (system_clock().now() - probed_ >= kOutageMemory) return {};
+  return last_probe_;
 }
 
-client::Result<std::string> QuorumWatch::find_brokers(
-    client::AdminClient& controllers, const std::optional<client::Problem>& outage) {
-  auto found = outage ? *outage : client::find_brokers(controllers);
+client::Result<std::string> QuorumWatch::find_brokers(client::AdminClient& controllers,
+                                                      const client::Result<void>& quorum) {
+  auto found = quorum.and_then([&] { return client::find_brokers(controllers); });
   const MutexLock lock(mutex_);
-  if (found.ok()) brokers_ = found.value();
-  if (found.ok() || found.problem().exit == client::ExitCode::kPrecondition) return found;
+  if (found) brokers_ = found.value();
+  if (found || found.error().exit == client::ExitCode::kPrecondition) return found;
   if (!brokers_.empty()) return brokers_;
-  client::Problem problem = found.problem();
+  client::Problem problem = found.error();
   problem.next += "; with --bootstrap HOST:PORT, the console discovers the brokers";
   return problem;
 }

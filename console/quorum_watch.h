@@ -3,7 +3,6 @@
 
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,15 +19,14 @@ inline constexpr std::chrono::seconds kOutageMemory{10};
 
 class QuorumWatch {
  public:
-  // Returns and remembers why no controller is active, if so.
-  std::optional<client::Problem> probe(client::AdminClient& controllers, client::Milliseconds limit)
+  // Fails if no controller is active, and remembers the result.
+  client::Result<void> probe(client::AdminClient& controllers, client::Milliseconds limit)
       EXCLUDES(mutex_);
-  std::optional<client::Problem> recent_outage() EXCLUDES(mutex_);
+  client::Result<void> recent_probe() EXCLUDES(mutex_);
 
-  // Returns the last known addresses during an `outage`, or if the controllers refuse the user.
+  // Returns the last known addresses if `quorum` failed, or if the controllers refuse the user.
   client::Result<std::string> find_brokers(client::AdminClient& controllers,
-                                           const std::optional<client::Problem>& outage)
-      EXCLUDES(mutex_);
+                                           const client::Result<void>& quorum) EXCLUDES(mutex_);
 
   // Takes the brokers of a Metadata response. Ignores an empty list.
   void remember_brokers(std::vector<client::Node> nodes) EXCLUDES(mutex_);
@@ -38,7 +36,7 @@ class QuorumWatch {
 
  private:
   Mutex mutex_;
-  std::optional<client::Problem> outage_ GUARDED_BY(mutex_);
+  client::Result<void> last_probe_ GUARDED_BY(mutex_);
   Instant probed_ GUARDED_BY(mutex_);
   std::string brokers_ GUARDED_BY(mutex_);                   // from the controllers
   std::vector<client::Node> advertised_ GUARDED_BY(mutex_);  // from the brokers

@@ -61,7 +61,7 @@ std::vector<std::string> names_of(absl::Span<const ConfigKey> keys) {
 std::vector<std::string> topics(AdminClient& client) {
   std::vector<std::string> out;
   const auto answer = client.describe_topics({}, /*partitions=*/false, "complete");
-  if (!answer.ok()) return out;
+  if (!answer) return out;
   for (const proto::TopicView& topic : answer.value().topics()) {
     if (!topic.internal()) out.push_back(topic.name());
   }
@@ -71,7 +71,7 @@ std::vector<std::string> topics(AdminClient& client) {
 std::vector<std::string> nodes(AdminClient& client) {
   std::vector<std::string> out;
   const auto answer = client.describe_cluster("complete");
-  if (!answer.ok()) return out;
+  if (!answer) return out;
   for (const proto::BrokerView& broker : answer.value().brokers()) {
     out.push_back(std::to_string(broker.id()));
   }
@@ -81,7 +81,7 @@ std::vector<std::string> nodes(AdminClient& client) {
 std::vector<std::string> controllers(AdminClient& client) {
   std::vector<std::string> out;
   const auto quorum = client::describe_quorum(client);
-  if (!quorum.ok()) return out;
+  if (!quorum) return out;
   for (const auto* members :
        {&quorum.value().voters(), &quorum.value().learners(), &quorum.value().observers()}) {
     for (const proto::VoterView& member : *members) out.push_back(std::to_string(member.id()));
@@ -94,7 +94,7 @@ std::vector<std::string> controllers(AdminClient& client) {
 std::vector<std::string> mirror_names(AdminClient& client) {
   std::vector<std::string> out;
   const auto mirrors = client::describe_mirrors(client, "", client::MirrorDetail::kSummary);
-  if (!mirrors.ok()) return out;
+  if (!mirrors) return out;
   for (const proto::MirrorView& mirror : mirrors.value()) out.push_back(mirror.name());
   return out;
 }
@@ -102,16 +102,16 @@ std::vector<std::string> mirror_names(AdminClient& client) {
 std::vector<std::string> groups(ClusterPort& brokers) {
   std::vector<std::string> out;
   const auto listed = brokers.list_groups();
-  if (!listed.ok()) return out;
+  if (!listed) return out;
   for (const GroupListing& group : listed.value()) out.push_back(group.id);
   return out;
 }
 
 std::vector<std::string> subjects(const Context& context, const std::string& begun) {
   auto registry = open_registry(context, "");
-  if (!registry.ok()) return {};
+  if (!registry) return {};
   auto listed = client::list_subjects(registry.value(), client::Deleted::kHide);
-  if (!listed.ok()) return {};
+  if (!listed) return {};
   std::erase_if(listed.value(), [&](const std::string& name) {
     return !name.starts_with(begun) || name.starts_with('-');
   });
@@ -212,9 +212,9 @@ void define_complete(Command& command) {
   command.default_timeout = kCompletionTime;
   command.broker_timeout = kCompletionTime;
   command.reports_progress = true;  // stderr must stay silent
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     request = parse_request(input.words);
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
     if (request.wanted.names == Completion::Names::kSubjects) {

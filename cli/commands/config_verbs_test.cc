@@ -129,7 +129,7 @@ TEST_F(ConfigVerbs, ANodeShowsTheValuesThatDescribeConfigsLeavesOut) {
 }
 
 TEST_F(ConfigVerbs, ANodeThatDoesNotAnswerIsShownAsTheControllersKnowIt) {
-  brokers.problem = Problem{ExitCode::kUnreachable, "ask", "connection refused", "", ""};
+  brokers.result = Problem{ExitCode::kUnreachable, "ask", "connection refused", "", ""};
   set[{4, "1"}] = {{"log.retention.ms", "77"}};
   EXPECT_EQ(config_get(client, brokers, output(),
                        of({node("1")}, {"log.retention.ms", "log.segment.bytes"})),
@@ -291,7 +291,7 @@ TEST_F(ConfigVerbs, EveryErrorHasACauseAndSomethingToDo) {
   std::set<int> seen;
   for (int number = -1; number <= 136; ++number) {
     if (number == 0) continue;
-    const client::ErrorAdvice* advice = client::error_advice(number);
+    const client::ErrorAdvice* advice = client::error_advice(static_cast<ErrorCode>(number));
     ASSERT_NE(advice, nullptr) << number;
     EXPECT_EQ(static_cast<int>(advice->code), number);
     EXPECT_GT(std::string(advice->cause).size(), 10U) << number;
@@ -300,8 +300,8 @@ TEST_F(ConfigVerbs, EveryErrorHasACauseAndSomethingToDo) {
     seen.insert(number);
   }
   EXPECT_EQ(seen.size(), client::all_error_advice().size());
-  EXPECT_EQ(client::error_advice(0), nullptr);
-  EXPECT_EQ(client::error_advice(137), nullptr);
+  EXPECT_EQ(client::error_advice(static_cast<ErrorCode>(0)), nullptr);
+  EXPECT_EQ(client::error_advice(static_cast<ErrorCode>(137)), nullptr);
 }
 
 }  // namespace

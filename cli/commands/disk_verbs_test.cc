@@ -82,12 +82,13 @@ TEST_F(DiskVerbsTest, ADrainFailsIfAMoveOrTheDiskFails) {
 }
 
 TEST_F(DiskVerbsTest, AMoveOutlastsAnUnavailableReplicaAndARestart) {
-  constexpr int kReplicaNotAvailable = 9;
-  fake.move_code = [&] { return now < Milliseconds(500) ? kReplicaNotAvailable : 0; };
+  fake.move_code = [&] {
+    return now < Milliseconds(500) ? ErrorCode::kReplicaNotAvailable : ErrorCode::kNone;
+  };
   fake.before_describe = [&] {
-    if (!at(1).futures.empty()) fake.problem = Problem{ExitCode::kNotFound, "", "", "", ""};
+    if (!at(1).futures.empty()) fake.result = Problem{ExitCode::kNotFound, "", "", "", ""};
     if (now < Milliseconds(20'000)) return;
-    fake.problem.reset();
+    fake.result = {};
     fake.finish_moves();
   };
   EXPECT_EQ(run({"disk", "move", "1", "t:0", "/b"}), 0);

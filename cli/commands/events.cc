@@ -62,9 +62,8 @@ int list_events(const Context& context, const EventsOptions& options) {
   const bool one_document = output.data() && !options.follow;
   proto::ListEventsAnswer all;
   for (bool more = true; (more || options.follow) && output.out.flush();) {
-    const auto answer = context.client.call(request, "list events");
-    if (!answer.ok()) return output.fail(answer.problem());
-    const proto::ListEventsAnswer& page = answer.value().list_events();
+    ASSIGN_OR_FAIL(output, const auto answer, context.client.call(request, "list events"));
+    const proto::ListEventsAnswer& page = answer.list_events();
     if (page.gap()) {
       all.set_gap(true);
       output.err << "warning: some events are missing; the active controller no longer has them\n";
@@ -95,16 +94,16 @@ void define_events(Command& command) {
   command.option("--since", since, "Skip events before this time: -5m, or 2026-11-20T14:00 (UTC)");
   command.option("--topic", options.topic, "Only events of this topic");
   command.option("--type", options.types, "Only this type, such as leader_changed; repeatable");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     options.follow |= options.only_new;
-    if (since.empty()) return std::nullopt;
+    if (since.empty()) return {};
     const std::optional<int64_t> time = parse_time(since, input.now_ms);
     if (!time.has_value()) {
       return usage_problem("--since " + since, "it is not a time",
                            "--since=-5m, or --since 2026-11-20T14:00");
     }
     options.since_ms = *time;
-    return std::nullopt;
+    return {};
   });
   command.reports_progress = true;
   command.run = [&](const Context& context) { return list_events(context, options); };

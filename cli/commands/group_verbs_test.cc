@@ -14,9 +14,9 @@ constexpr int64_t kNow = 1'000'000;
 class GroupVerbs : public VerbTest {
  protected:
   GroupVerbs() {
-    brokers.logs[{"board", 0}] = {10, 100, {{10, 400'000}, {40, 900'000}, {99, 996'500}}, 0};
-    brokers.logs[{"board", 1}] = {0, 50, {{0, 100'000}, {49, 990'000}}, 0};
-    brokers.logs[{"board", 2}] = {0, 0, {}, 0};
+    brokers.logs[{"board", 0}] = {10, 100, {{10, 400'000}, {40, 900'000}, {99, 996'500}}};
+    brokers.logs[{"board", 1}] = {0, 50, {{0, 100'000}, {49, 990'000}}};
+    brokers.logs[{"board", 2}] = {0, 0, {}};
     GroupView readers;
     readers.state = "Stable";
     readers.protocol_type = "consumer";
@@ -30,7 +30,7 @@ class GroupVerbs : public VerbTest {
     readers.details.last_rebalance = {"session_expired", "member c3-ccc was silent for 45 s",
                                       kNow - 12'000, 6, 7};
     brokers.groups["readers"] = readers;
-    brokers.offsets_of["readers"] = {{{"board", 0}, {40, "here", 0}}, {{"board", 1}, {50, "", 0}}};
+    brokers.offsets_of["readers"] = {{{"board", 0}, {40, "here"}}, {{"board", 1}, {50, ""}}};
     GroupView idle;
     idle.state = "Empty";
     idle.coordinator = {1, "127.0.0.1:9092"};
@@ -38,7 +38,7 @@ class GroupVerbs : public VerbTest {
     idle.details.offsets_expire_ms = kNow + 600'000;
     brokers.groups["idle"] = idle;
     // What is before the beginning can no longer be read.
-    brokers.offsets_of["idle"] = {{{"board", 0}, {5, "", 0}}, {{"gone", 0}, {7, "", 0}}};
+    brokers.offsets_of["idle"] = {{{"board", 0}, {5, ""}}, {{"gone", 0}, {7, ""}}};
   }
 };
 
@@ -90,7 +90,7 @@ TEST_F(GroupVerbs, LagCountsOnlyWhatCanStillBeRead) {
   const auto facts = client::gather(brokers, {"idle"}, kNow).value().front();
   EXPECT_EQ(facts.partitions[0].lag, 90);
   EXPECT_EQ(facts.partitions[0].lag_ms, 600'000);
-  EXPECT_EQ(facts.partitions[1].code, 3);
+  EXPECT_EQ(facts.partitions[1].code, ErrorCode::kUnknownTopicOrPartition);
   EXPECT_EQ(facts.partitions[1].lag, client::kUnknown);
 }
 
@@ -160,7 +160,7 @@ TEST_F(GroupVerbs, SeekTellsWhatCannotBeDone) {
   // "idle" has an offset in a topic that is gone: the rest is done.
   EXPECT_EQ(group_seek(brokers, output(), seek("idle", {Position::Kind::kStart, 0}, true)),
             code(ExitCode::kPartial));
-  brokers.write_code = 30;
+  brokers.write_code = ErrorCode::kGroupAuthorizationFailed;
   EXPECT_EQ(group_seek(brokers, output(),
                        seek("new", {Position::Kind::kStart, 0}, true, {{"board", {0}}})),
             code(ExitCode::kUnauthorised));
@@ -179,7 +179,7 @@ TEST_F(GroupVerbs, OffsetDeleteForgetsAllPartitionsOfATopic) {
     return group_offset_delete(brokers, output, {"readers", {{"board", {}}}});
   });
   EXPECT_TRUE(brokers.offsets_of["readers"].empty());
-  brokers.write_code = 86;
+  brokers.write_code = ErrorCode::kGroupSubscribedToTopic;
   EXPECT_EQ(group_offset_delete(brokers, output(), {"readers", {{"board", {0}}}}),
             code(ExitCode::kPrecondition));
 }
@@ -193,21 +193,21 @@ TEST_F(GroupVerbs, TrimDeletesWhatIsBeforeAPlace) {
       topic_trim(brokers, output(), {{"board", {0}}, {Position::Kind::kTime, 900'000}, false}), 0);
   EXPECT_EQ((brokers.logs[{"board", 0}].start), 40);
   EXPECT_EQ((brokers.logs[{"board", 1}].start), 0);
-  brokers.write_code = 44;
+  brokers.write_code = ErrorCode::kPolicyViolation;
   EXPECT_EQ(topic_trim(brokers, output(), {{"board", {1}}, {Position::Kind::kEnd, 0}, false}),
             code(ExitCode::kPrecondition));
 }
 
 TEST_F(GroupVerbs, ARepeatedTrimAsksAgainAndExplainsATimeout) {
   brokers.logs[{"board", 0}].start = brokers.logs[{"board", 0}].end;
-  brokers.write_code = 7;
+  brokers.write_code = ErrorCode::kRequestTimedOut;
   EXPECT_EQ(topic_trim(brokers, output(), {{"board", {0}}, {Position::Kind::kEnd, 0}, false}),
             code(ExitCode::kTimedOut));
   EXPECT_NE(err.str().find("min.insync.replicas"), std::string::npos) << err.str();
 }
 
 TEST_F(GroupVerbs, EachVerbPassesOnThatNobodyAnswers) {
-  brokers.problem = Problem{ExitCode::kUnreachable, "ask", "refused", "", ""};
+  brokers.result = Problem{ExitCode::kUnreachable, "ask", "refused", "", ""};
   const int unreachable = code(ExitCode::kUnreachable);
   EXPECT_EQ(group_list(brokers, output(), {}), unreachable);
   EXPECT_EQ(group_describe(brokers, output(), {}, kNow), unreachable);

@@ -42,8 +42,8 @@ class VerifyTest : public VerbTest {
 
 TEST_F(VerifyTest, RetentionAndCompactionAtDifferentTimesAreNoDifference) {
   brokers.replica = [](int32_t node, int64_t offset) -> client::ReplicaRecords {
-    if (node == 1 && offset < 10) return {1, 10, -1, ""};
-    return {0, 0, 30, ten_records(offset / 10 * 10, -1, node == 1 ? 15 : 25)};
+    if (node == 1 && offset < 10) return {ErrorCode::kOffsetOutOfRange, 10, -1, ""};
+    return {ErrorCode::kNone, 0, 30, ten_records(offset / 10 * 10, -1, node == 1 ? 15 : 25)};
   };
   EXPECT_EQ(run({"verify"}), 0);
   EXPECT_EQ(out.str(), "1 partition, 20 offsets, 0 problems, 0 replicas not checked\n");
@@ -57,8 +57,8 @@ TEST_F(VerifyTest, OnlyTheLocalRecordsOfATieredTopicAreCompared) {
   brokers.replica = [&](int32_t node, int64_t offset) -> client::ReplicaRecords {
     EXPECT_GE(offset, 10);
     if (offset == 20) local_start = 30;
-    if (node == 1 && offset < local_start) return {6, 0, -1, ""};
-    return {0, 0, 40, ten_records(offset)};
+    if (node == 1 && offset < local_start) return {ErrorCode::kNotLeaderOrFollower, 0, -1, ""};
+    return {ErrorCode::kNone, 0, 40, ten_records(offset)};
   };
   EXPECT_EQ(run({"verify"}), 0);
   EXPECT_EQ(out.str(), "1 partition, 20 offsets, 0 problems, 0 replicas not checked\n");
@@ -66,7 +66,7 @@ TEST_F(VerifyTest, OnlyTheLocalRecordsOfATieredTopicAreCompared) {
 
 TEST_F(VerifyTest, ADifferentRecordIsNamedByBrokerAndOffset) {
   brokers.replica = [](int32_t node, int64_t offset) -> client::ReplicaRecords {
-    return {0, 0, 30, ten_records(offset, node == 1 ? 17 : -1)};
+    return {ErrorCode::kNone, 0, 30, ten_records(offset, node == 1 ? 17 : -1)};
   };
   EXPECT_EQ(run({"verify", "t", "--format", "jsonl"}), 1);
   EXPECT_NE(out.str().find(R"("broker":1,"first_offset":17,"last_offset":17)"), std::string::npos)
@@ -94,7 +94,8 @@ struct ServedLog {
   }
   client::ReplicaRecords read(int64_t offset) const {
     const auto next = batches.lower_bound(offset);
-    return {0, 0, batches.rbegin()->first + 1, next == batches.end() ? "" : next->second};
+    return {ErrorCode::kNone, 0, batches.rbegin()->first + 1,
+            next == batches.end() ? "" : next->second};
   }
 };
 
@@ -186,9 +187,10 @@ TEST_F(VerifyTest, ARecordThatAllReplicasRemoveDuringTheComparisonIsNoDifference
 }
 
 TEST_F(VerifyTest, AReplicaThatCannotBeReadIsNeverASuccess) {
-  for (const auto& [error, exit] : {std::pair(56, 1), std::pair(6, 9)}) {
+  for (const auto& [error, exit] : {std::pair(ErrorCode::kKafkaStorageError, 1),
+                                    std::pair(ErrorCode::kNotLeaderOrFollower, 9)}) {
     brokers.replica = [error = error](int32_t node, int64_t offset) -> client::ReplicaRecords {
-      return {node == 1 ? error : 0, 0, 10, ten_records(offset)};
+      return {node == 1 ? error : ErrorCode::kNone, 0, 10, ten_records(offset)};
     };
     EXPECT_EQ(run({"verify"}), exit);
   }

@@ -263,7 +263,7 @@ TEST_F(MirrorVerbTest, DeleteKeepsPromotedTopicsAndWaitsForLeaders) {
 
 TEST_F(MirrorVerbTest, ReversalKeepsOnlyWhatWasCopied) {
   const auto plan = plan_with("delete");
-  ASSERT_TRUE(plan.ok()) << plan.problem().came_back;
+  ASSERT_TRUE(plan.has_value()) << plan.error().came_back;
   EXPECT_THAT(kept_ends(plan.value()), ElementsAre(10, 10, 0));
   const proto::ReversedTopic& topic = plan.value().request.reversed(0);
   EXPECT_EQ(topic.id(), "old");
@@ -288,9 +288,9 @@ TEST_F(MirrorVerbTest, ReversalRewindsTheOffsetsInTheTruncatedRecords) {
 
 TEST_F(MirrorVerbTest, ReversalRefusesWhileAGroupConsumesATruncatedPartition) {
   brokers.groups["live"].members.emplace_back().assigned = {{"t", 0}};
-  EXPECT_TRUE(plan_with("delete").ok());
+  EXPECT_TRUE(plan_with("delete").has_value());
   brokers.groups["live"].members.emplace_back().assigned = {{"t", 1}};
-  EXPECT_THAT(plan_with("delete").problem().came_back, HasSubstr("consumes t-1"));
+  EXPECT_THAT(plan_with("delete").error().came_back, HasSubstr("consumes t-1"));
 }
 
 TEST_F(MirrorVerbTest, ReversalNeedsAPromotedCopyOfThisCluster) {
@@ -298,10 +298,10 @@ TEST_F(MirrorVerbTest, ReversalNeedsAPromotedCopyOfThisCluster) {
        {" state: 'running'", " settings { source_cluster_id: 'C' }", " settings { prefix: 'a.' }",
         " topics { name: 'u' promoted: true partitions { end: -1 } }"}) {
     const auto plan = plan_with("delete", change);
-    ASSERT_FALSE(plan.ok()) << change;
-    EXPECT_EQ(plan.problem().exit, ExitCode::kPrecondition);
+    ASSERT_FALSE(plan.has_value()) << change;
+    EXPECT_EQ(plan.error().exit, ExitCode::kPrecondition);
   }
-  EXPECT_FALSE(plan_with("delete", "", "id: 'old' partition_count: 4").ok());
+  EXPECT_FALSE(plan_with("delete", "", "id: 'old' partition_count: 4").has_value());
 
   const auto recreated = plan_with("delete", "", "id: 'another' partition_count: 3");
   EXPECT_TRUE(recreated.value().request.reversed().empty());

@@ -145,7 +145,7 @@ TEST_F(QuorumVerbs, WhoKnowsOfALeaderIsPreferredToWhoDoesNot) {
       },
       patience, "0123456789abcdef", Milliseconds(1000));
   const auto seen = client::describe_quorum(two);
-  ASSERT_TRUE(seen.ok());
+  ASSERT_TRUE(seen.has_value());
   EXPECT_EQ(seen.value().leader(), 2);
 }
 
@@ -156,7 +156,7 @@ TEST_F(QuorumVerbs, TheLeaderIsFoundBehindARemovedControllerThatNamesAFormerOne)
     quorum().set_leader(ask == 1 ? 3 : 2);
   };
   const auto seen = client::describe_quorum(client);
-  ASSERT_TRUE(seen.ok());
+  ASSERT_TRUE(seen.has_value());
   EXPECT_EQ(seen.value().answered_by(), 2);
 }
 

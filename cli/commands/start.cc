@@ -21,7 +21,7 @@ void define_start(Command& command) {
     if (!flagged_file.empty()) sources.file = flagged_file;
     sources.environment = environment();
     server::ServerPlan plan = server::plan_server(server::read_node_settings(sources));
-    if (const auto problem = server::check_start(plan)) return output.fail(*problem);
+    TRY_OR_FAIL(output, server::check_start(plan));
     server::run_server(std::move(plan),
                        {.failed = [&](const Problem& problem) { return output.fail(problem); }});
     return 0;

@@ -143,11 +143,10 @@ void print_moves(const Output& output, const proto::DescribeClusterAnswer& clust
 }  // namespace
 
 int status(AdminClient& client, const Output& output) {
-  const auto found = client::cluster_status(client);
-  if (!found.ok()) return output.fail(found.problem());
-  const auto& [health, quorum, described, problem] = found.value();
+  ASSIGN_OR_FAIL(output, const auto found, client::cluster_status(client));
+  const auto& [health, quorum, described, result] = found;
   if (output.data()) {
-    output.print_data(client::status_json(found.value()));
+    output.print_data(client::status_json(found));
     return health.level;
   }
   if (!described.has_value()) {
@@ -155,7 +154,7 @@ int status(AdminClient& client, const Output& output) {
       output.out << "cluster " << verdict(output, health) << ": "
                  << absl::StrJoin(health.reasons, "; ") << '\n';
     }
-    output.fail(*problem);
+    output.fail(result.error());
     return health.level;
   }
   const proto::DescribeClusterAnswer& cluster = *described;

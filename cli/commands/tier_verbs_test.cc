@@ -132,7 +132,7 @@ TEST_F(TierVerbTest, StatusShowsBothTiersAndFailsOnACondition) {
   EXPECT_EQ(run({"tier", "status", "--format", "json"}), 0);
   EXPECT_THAT(out.str(), HasSubstr(R"("local_records":22,"not_uploaded":12)"));
 
-  brokers.problem = Problem{ExitCode::kUnreachable, "connect", "refused", "", ""};
+  brokers.result = Problem{ExitCode::kUnreachable, "connect", "refused", "", ""};
   given(Kind::kDescribeCluster, R"(describe_cluster { brokers { id: 2
       conditions { name: "tiered_store_failing" detail: "503" } } })");
   EXPECT_EQ(run({"tier", "status", "--topic", "t"}), 1);

@@ -84,7 +84,7 @@ TEST_F(TxnVerbs, ATransactionThatEndsDuringTheSearchDoesNotHang) {
 }
 
 TEST_F(TxnVerbs, APartitionThatCannotBeCheckedIsReported) {
-  fake.logs[{"board", 1}] = {5, {}};
+  fake.logs[{"board", 1}] = {ErrorCode::kLeaderNotAvailable, {}};
   EXPECT_EQ(run({"txn", "find-hanging"}), code(ExitCode::kPartial));
   EXPECT_THAT(err.str(), HasSubstr("in board:1\n  came back: LEADER_NOT_AVAILABLE"));
 }
@@ -106,14 +106,14 @@ TEST_F(TxnVerbs, AbortWritesAMarkerOnlyForAHangingTransaction) {
   EXPECT_EQ(abort_at("30"), code(ExitCode::kPrecondition));
   EXPECT_THAT(err.str(), HasSubstr("barnabas txn abort loader"));
   EXPECT_EQ(abort_at("13"), code(ExitCode::kNotFound));
-  fake.list_problem = problem_of(15, "", "list transactions", "");
+  fake.list_result = problem_of(ErrorCode::kCoordinatorNotAvailable, "", "list transactions", "");
   EXPECT_NE(abort_at("12"), 0);
   EXPECT_TRUE(fake.markers.empty());
-  fake.list_problem.reset();
-  fake.logs[{"__transaction_state", 3}].code = 6;
+  fake.list_result = {};
+  fake.logs[{"__transaction_state", 3}].code = ErrorCode::kNotLeaderOrFollower;
   EXPECT_NE(abort_at("12"), 0);
   EXPECT_TRUE(fake.markers.empty());
-  fake.logs[{"__transaction_state", 3}].code = 29;
+  fake.logs[{"__transaction_state", 3}].code = ErrorCode::kTopicAuthorizationFailed;
   EXPECT_EQ(abort_at("12"), 0);
   EXPECT_THAT(fake.markers, testing::ElementsAre(std::pair(TopicPartition{"board", 1}, 9)));
 }
@@ -154,7 +154,7 @@ TEST_F(TxnVerbs, DoctorQuotesIdsAndLimitsItsAdvice) {
 
 TEST_F(TxnVerbs, LagLeavesOutMarkersAndAbortedRecords) {
   brokers.groups["readers"].state = "Empty";
-  brokers.offsets_of["readers"] = {{{"board", 0}, {6, "", 0}}};
+  brokers.offsets_of["readers"] = {{{"board", 0}, {6, ""}}};
   auto& log = brokers.logs[{"board", 0}];
   log.hidden.add(6, 7);
   log.hidden.add(7, 10);

@@ -244,12 +244,12 @@ TEST_F(VerbsTest, AnUnknownTopicBringsToMindTheOneThatWasMeant) {
   given(proto::AdminRequest::kDescribeTopics, kTopics);
   Output names = output();
   names.nearest_topic = [&](const std::string& name) { return nearest_topic(client, name); };
-  names.fail(problem_of(3, "", "describe topic bord", "bord"));
+  names.fail(problem_of(ErrorCode::kUnknownTopicOrPartition, "", "describe topic bord", "bord"));
   EXPECT_NE(err.str().find("in this cluster; perhaps board was meant\n"), std::string::npos)
       << err.str();
   for (const char* name : {"invoices", "board"}) {  // no topic is near; it is there
     err.str("");
-    names.fail(problem_of(3, "", "describe it", name));
+    names.fail(problem_of(ErrorCode::kUnknownTopicOrPartition, "", "describe it", name));
     EXPECT_EQ(err.str().find("perhaps"), std::string::npos) << err.str();
   }
 }
@@ -260,8 +260,8 @@ TEST_F(VerbsTest, TopicDescribeAsksBrokersForOffsetsSizesAndFollowersLag) {
       .mutable_describe_topics()
       ->mutable_topics()
       ->RemoveLast();
-  brokers.logs[{"board", 0}] = {3, 20, {}, 0};
-  brokers.logs[{"board", 1}] = {0, 5, {}, 0};
+  brokers.logs[{"board", 0}] = {3, 20, {}};
+  brokers.logs[{"board", 1}] = {0, 5, {}};
   for (int32_t node = 1; node <= 3; ++node) {
     brokers.disks.replicas.push_back({{"board", 0}, node, "/data", 4096, node == 3 ? 7 : 0});
   }
@@ -272,7 +272,7 @@ TEST_F(VerbsTest, TopicDescribeAsksBrokersForOffsetsSizesAndFollowersLag) {
 
 TEST_F(VerbsTest, TopicDescribeGoesWithoutBrokersThatDoNotAnswer) {
   given(proto::AdminRequest::kDescribeTopics, kTopics);
-  brokers.problem = Problem{ExitCode::kUnreachable, "ask", "connection refused", "", ""};
+  brokers.result = Problem{ExitCode::kUnreachable, "ask", "connection refused", "", ""};
   EXPECT_EQ(topic_describe(client, &brokers, output(), {{"board"}}), 0);
   EXPECT_NE(err.str().find("offsets or sizes are not shown: connection refused"),
             std::string::npos);
@@ -372,7 +372,7 @@ TEST_F(VerbsTest, BrokersThatRunAreFoundThroughTheControllers) {
   cluster.mutable_brokers(1)->set_listeners(0, "PLAINTEXT://:9092");
   EXPECT_EQ(find_brokers(client).value(), "localhost:9092");
   cluster.clear_brokers();
-  EXPECT_EQ(find_brokers(client).problem().exit, ExitCode::kPrecondition);
+  EXPECT_EQ(find_brokers(client).error().exit, ExitCode::kPrecondition);
 }
 
 }  // namespace

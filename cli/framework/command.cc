@@ -20,19 +20,19 @@ void Command::pairs(const char* names, const char* label,
 void Command::configs(const char* names, const char* label,
                       std::vector<std::pair<std::string, std::string>>& target, const char* help) {
   pairs(names, label, target, help);
-  validate([&target](const Input&) -> std::optional<Problem> {
+  validate([&target](const Input&) -> Result<void> {
     client::remove_units(target);
-    return std::nullopt;
+    return {};
   });
 }
 
 void Command::duration(const char* flag, std::optional<Milliseconds>& target, const char* help) {
   auto& word = store<std::optional<std::string>>();
   option(flag, word, help);
-  validate([flag, &word, &target](const Input&) -> std::optional<Problem> {
-    if (!word.has_value()) return std::nullopt;
+  validate([flag, &word, &target](const Input&) -> Result<void> {
+    if (!word.has_value()) return {};
     target = parse_duration(*word);
-    if (target.value_or(Milliseconds::zero()) > Milliseconds::zero()) return std::nullopt;
+    if (target.value_or(Milliseconds::zero()) > Milliseconds::zero()) return {};
     return usage_problem(flag + (" " + *word) + " is not a time",
                          "a number with a unit is expected", flag + std::string(" 30s"));
   });

@@ -90,7 +90,7 @@ struct Input {
 
 class Command {
  public:
-  using Validator = std::function<std::optional<Problem>(const Input&)>;
+  using Validator = std::function<Result<void>(const Input&)>;
 
   Command() = default;
   // Options and callbacks refer to the stored values.

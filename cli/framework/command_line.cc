@@ -58,8 +58,8 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
   CommandLine line;
   Grammar grammar(table, line);
   if (!words.empty() && grammar.select_hidden(words[0])) {
-    parsed.problem = grammar.finish(words, environment, now_ms);
-    if (!parsed.problem.has_value()) parsed.line = std::move(line);
+    parsed.result = grammar.finish(words, environment, now_ms);
+    if (parsed.result) parsed.line = std::move(line);
     return parsed;
   }
   const bool is_status = std::find_if(words.begin(), words.end(),
@@ -82,7 +82,7 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
     if (grammar.app().get_subcommands().empty()) {
       parsed.help = absl::StrCat(version.what(), "\n");
     } else {
-      parsed.problem =
+      parsed.result =
           usage_problem("--version cannot be used with a subcommand",
                         "it only shows the version of this program", "barnabas --version");
     }
@@ -95,15 +95,15 @@ Parsed parse(CommandTable table, const std::vector<std::string>& words,
       asked.emplace_back("--help");
       return parse(table, asked, environment, now_ms);
     }
-    parsed.problem = !word.empty()
-                         ? unknown_word(app, word)
-                         : usage_problem(absl::StrReplaceAll(error.what(), {{"\x01", ""}}),
-                                         "an argument is missing, or a value is not allowed there",
-                                         path_of(app) + " --help");
+    parsed.result = !word.empty()
+                        ? unknown_word(app, word)
+                        : usage_problem(absl::StrReplaceAll(error.what(), {{"\x01", ""}}),
+                                        "an argument is missing, or a value is not allowed there",
+                                        path_of(app) + " --help");
     return parsed;
   }
-  parsed.problem = grammar.finish(words, environment, now_ms);
-  if (!parsed.problem.has_value()) parsed.line = std::move(line);
+  parsed.result = grammar.finish(words, environment, now_ms);
+  if (parsed.result) parsed.line = std::move(line);
   return parsed;
 }
 

@@ -24,7 +24,7 @@ struct CommandLine {
 struct Parsed {
   std::optional<CommandLine> line;                      // absent: print and leave
   std::string help;                                     // for stdout, exit 0
-  std::optional<Problem> problem;                       // for stderr, with its exit code
+  Result<void> result;                                  // a problem is for stderr
   int usage_exit = static_cast<int>(ExitCode::kUsage);  // 64 for status
 };
 

@@ -16,7 +16,7 @@ std::string in_cluster(const Output& output) {
 
 }  // namespace
 
-std::optional<Problem> confirm(const Output& output, const std::string& action) {
+Result<void> confirm(const Output& output, const std::string& action) {
   Problem refusal{client::ExitCode::kPrecondition, action, "not confirmed; nothing was changed",
                   "this cannot be undone, and stdin is not a terminal",
                   "repeat the command with --yes"};
@@ -25,7 +25,7 @@ std::optional<Problem> confirm(const Output& output, const std::string& action) 
   output.err << "Type yes to " << action << in_cluster(output) << ": " << std::flush;
   std::string line;
   std::getline(std::cin, line);
-  if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(line)) == "yes") return std::nullopt;
+  if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(line)) == "yes") return {};
   refusal.cause = "the reply was not yes";
   return refusal;
 }
@@ -46,8 +46,9 @@ int run_destructive(const Output& output, const std::string& loss, absl::Functio
     return exit;
   }
   output.err << warning;
-  const auto refusal = asks ? confirm(output, "continue") : std::nullopt;
-  return refusal.has_value() ? output.fail(*refusal) : run();
+  const auto confirmed = asks ? confirm(output, "continue") : Result<void>();
+  TRY_OR_FAIL(output, confirmed);
+  return run();
 }
 
 }  // namespace barnabas::cli

@@ -13,7 +13,7 @@ namespace barnabas::cli {
 
 // `action` completes "could not ...". Returns a problem unless the user types yes. Without a
 // terminal on stdin it does not ask, and the problem names --yes.
-std::optional<Problem> confirm(const Output& output, const std::string& action);
+Result<void> confirm(const Output& output, const std::string& action);
 
 // For commands that scripts run without --yes. Typed on a terminal, it tells of the `loss` and
 // asks. Otherwise it only warns. An empty `loss` does neither. Returns the exit code.

@@ -204,9 +204,9 @@ bool Grammar::select_hidden(const std::string& name) {
 }
 
 // An address comes from its flag, a file named by a flag, the environment, or another file.
-std::optional<Problem> Grammar::read_client_settings(const Environment& environment) {
+Result<void> Grammar::read_client_settings(const Environment& environment) {
   CommonOptions& common = line_.common;
-  if (auto problem = parse_pairs("-X", raw_.properties, common.properties)) return problem;
+  TRY(parse_pairs("-X", raw_.properties, common.properties));
   // A damaged profile must not stop the commands that need no cluster.
   const bool connects = line_.command->run != nullptr || line_.path == "doctor";
   // The console reads the files, but takes no credentials from them.
@@ -282,7 +282,7 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   for (const auto& [key, value] : all) {
     if (key == "client.id") common.connection.client_id = value;
   }
-  if (!connects) return std::nullopt;
+  if (!connects) return {};
   ClientProperties others = all;
   if (const absl::Status status = client::take_security_settings(others, common.connection);
       !status.ok()) {
@@ -295,10 +295,10 @@ std::optional<Problem> Grammar::read_client_settings(const Environment& environm
   std::erase_if(common.properties, [&](const auto& typed) {
     return client::is_registry_key(typed.first) || std::ranges::find(others, typed) == others.end();
   });
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> Grammar::finish_common(const Environment& environment) {
+Result<void> Grammar::finish_common(const Environment& environment) {
   line_.common.format = format_of(raw_.format);
   if (raw_.wide && line_.common.format == Format::kTable) line_.common.format = Format::kWide;
   line_.common.headers = !raw_.no_headers;
@@ -314,7 +314,7 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
   } else {
     line_.common.timeout = line_.command->default_timeout;
   }
-  if (auto problem = read_client_settings(environment)) return problem;
+  TRY(read_client_settings(environment));
   if (raw_.controllers.empty()) {
     raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
   }
@@ -335,17 +335,17 @@ std::optional<Problem> Grammar::finish_common(const Environment& environment) {
                          "--controllers 127.0.0.1:9640");
   }
   line_.common.connection.bootstrap = client::normalize_addresses(raw_.bootstrap);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> Grammar::finish(const std::vector<std::string>& words,
-                                       const Environment& environment, int64_t now_ms) {
+Result<void> Grammar::finish(const std::vector<std::string>& words, const Environment& environment,
+                             int64_t now_ms) {
   CHECK(line_.command != nullptr);
-  if (auto problem = finish_common(environment)) return problem;
+  TRY(finish_common(environment));
   for (const Command::Validator& step : line_.command->validators()) {
-    if (auto problem = step({line_.common, words, now_ms})) return problem;
+    TRY(step({line_.common, words, now_ms}));
   }
-  return std::nullopt;
+  return {};
 }
 
 std::pair<CLI::App*, std::string> Grammar::first_unknown(const std::vector<std::string>& words) {

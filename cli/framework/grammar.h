@@ -36,8 +36,8 @@ class Grammar {
   bool select_hidden(const std::string& name);
 
   // Gives the raw words their meaning, once they were parsed.
-  std::optional<Problem> finish(const std::vector<std::string>& words,
-                                const Environment& environment, int64_t now_ms);
+  Result<void> finish(const std::vector<std::string>& words, const Environment& environment,
+                      int64_t now_ms);
 
   // The app that `words` lead to, and the first word that it does not know.
   std::pair<CLI::App*, std::string> first_unknown(const std::vector<std::string>& words);
@@ -51,8 +51,8 @@ class Grammar {
   };
 
   void add(const CommandEntry& entry);
-  std::optional<Problem> read_client_settings(const Environment& environment);
-  std::optional<Problem> finish_common(const Environment& environment);
+  Result<void> read_client_settings(const Environment& environment);
+  Result<void> finish_common(const Environment& environment);
 
   CommandTable table_;
   CommandLine& line_;

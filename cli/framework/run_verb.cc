@@ -30,8 +30,8 @@ client::Timeouts broker_timeouts(const CommandLine& line) {
 }
 
 // librdkafka's properties mean something to produce and consume only.
-std::optional<Problem> check_properties(const CommandLine& line) {
-  if (line.command->takes_properties) return std::nullopt;
+Result<void> check_properties(const CommandLine& line) {
+  if (line.command->takes_properties) return {};
   for (const auto& [key, value] : line.common.properties) {
     if (key == "client.id") continue;
     return Problem{ExitCode::kUsage, absl::StrCat("set ", key, "=", value),
@@ -40,7 +40,7 @@ std::optional<Problem> check_properties(const CommandLine& line) {
                    "client.id, TLS and SASL",
                    "repeat the command without -X"};
   }
-  return std::nullopt;
+  return {};
 }
 
 std::string name_cluster(const CommonOptions& common, AdminClient& client) {
@@ -59,7 +59,7 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
     const std::string target = line.command->target ? line.command->target(line.common) : "";
     return target.empty() ? name_cluster(line.common, client) : escape_text(target);
   };
-  if (const auto problem = check_properties(line)) return output.fail(*problem);
+  TRY_OR_FAIL(output, check_properties(line));
   CommonOptions common = line.common;
   client::ConnectionSettings& connection = common.connection;
   if (connection.controllers_name_the_cluster) {
@@ -68,10 +68,10 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
     const bool is_needed = !connection.brokers_need_no_controller;
     Milliseconds limit = has_brokers ? common.timeout : kGlance;
     if (!is_needed) limit = std::min(common.timeout, kFailover);
-    const auto problem = client::identify_cluster(*connection.cluster, client, limit,
-                                                  !common.brokers_of_registry.empty());
-    if (problem.has_value() && is_needed) {
-      if (has_brokers) return output.fail(*problem);
+    const auto result = client::identify_cluster(*connection.cluster, client, limit,
+                                                 !common.brokers_of_registry.empty());
+    if (!result && is_needed) {
+      if (has_brokers) return output.fail(result.error());
       connection.bootstrap.clear();
     }
   }
@@ -100,7 +100,7 @@ std::string nearest_topic(AdminClient& client, const std::string& name) {
   proto::AdminRequest request;
   request.mutable_describe_topics()->set_partitions(false);
   const auto answer = client.call(std::move(request), "list topics", kGlance);
-  if (!answer.ok()) return "";
+  if (!answer) return "";
   std::vector<std::string> names;
   for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
     if (topic.name() == name) return "";  // it is there: a partition is not

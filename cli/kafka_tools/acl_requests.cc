@@ -21,7 +21,7 @@ void write_acl_filter(const acl::Filter& filter, Fields& out) {
 
 template <class Result>
 absl::Status acl_status(const Result& result) {
-  return error_status(result.error_code, result.error_message);
+  return error_status(error_of(result), result.error_message);
 }
 
 }  // namespace

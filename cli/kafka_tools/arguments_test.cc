@@ -139,9 +139,11 @@ TEST(Patterns, OfConsumerGroupsAreValidatedInKafkasWords) {
 }
 
 TEST(Exceptions, AreNamedByTheirJavaClass) {
-  EXPECT_EQ(exception_class(127), "org.apache.kafka.common.errors.VoterNotFoundException");
-  EXPECT_EQ(exception_class(56), "org.apache.kafka.common.errors.KafkaStorageException");
-  EXPECT_EQ(exception(56, std::nullopt),
+  EXPECT_EQ(exception_class(ErrorCode::kVoterNotFound),
+            "org.apache.kafka.common.errors.VoterNotFoundException");
+  EXPECT_EQ(exception_class(ErrorCode::kKafkaStorageError),
+            "org.apache.kafka.common.errors.KafkaStorageException");
+  EXPECT_EQ(exception(ErrorCode::kKafkaStorageError, std::nullopt),
             "org.apache.kafka.common.errors.KafkaStorageException: Disk error when trying to "
             "access log file on the disk.");
 }

@@ -15,7 +15,7 @@ absl::StatusOr<Settings> read_subscription(WireCluster& cluster, const std::stri
   ASSIGN_OR_RETURN(const auto response, read_configs(cluster, ConfigType::kClientMetrics, name));
   Settings out;
   for (const auto& result : response.body.results) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
     for (const auto& config : result.configs) {
       out.emplace_back(config.name, config.value.value_or("null"));
     }

@@ -22,7 +22,7 @@ absl::StatusOr<client::Received<kafka::DescribeClusterResponse>> ask(WireCluster
   kafka::DescribeClusterRequest request;
   request.include_fenced_brokers = fenced;
   ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<kafka::DescribeClusterResponse>(request));
-  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
   return answer;
 }
 
@@ -61,7 +61,7 @@ absl::Status unregister(WireCluster& cluster, int32_t id, Streams streams) {
   kafka::UnregisterBrokerRequest request;
   request.broker_id = id;
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::UnregisterBrokerResponse>(request));
-  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
   streams.out << "Broker " << id << " is no longer registered.\n";
   return absl::OkStatus();
 }
@@ -71,7 +71,7 @@ absl::Status unregister_controller(WireCluster& cluster, int32_t id, Streams str
   request.controller_id = id;
   ASSIGN_OR_RETURN(const auto answer,
                    cluster.pool().ask<kafka::UnregisterControllerResponse>(request));
-  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
   streams.out << "Controller " << id << " is no longer registered.\n";
   return absl::OkStatus();
 }

@@ -28,7 +28,7 @@ absl::StatusOr<std::set<std::string>> list_config_names(WireCluster& cluster, Co
   request.resource_types = {static_cast<int8_t>(type)};
   ASSIGN_OR_RETURN(const auto listed,
                    cluster.pool().ask<kafka::ListConfigResourcesResponse>(request));
-  RETURN_IF_ERROR(error_status(listed.body.error_code, std::nullopt));
+  RETURN_IF_ERROR(error_status(error_of(listed.body), std::nullopt));
   std::set<std::string> names;
   for (const auto& resource : listed.body.config_resources) names.emplace(resource.resource_name);
   return names;
@@ -72,7 +72,7 @@ absl::Status write_configs(WireCluster& cluster, ConfigType type, const std::str
   ASSIGN_OR_RETURN(const auto response, ask_config_owner<kafka::IncrementalAlterConfigsResponse>(
                                             cluster, type, name, request));
   for (const auto& result : response.body.responses) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
   }
   return absl::OkStatus();
 }

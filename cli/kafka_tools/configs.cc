@@ -222,7 +222,7 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
   ASSIGN_OR_RETURN(const auto answer, read_configs(cluster, entity.type, entity.name));
   streams.out << headline(entity, all) << '\n';
   for (const auto& result : answer.body.results) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
     for (const auto& config : result.configs) {
       if (!all && !is_own(entity, config.config_source)) continue;
       std::vector<std::string> synonyms;
@@ -240,11 +240,10 @@ absl::Status describe_one(WireCluster& cluster, const Entity& entity, bool all, 
 
 // Groups that exist or have configs.
 absl::StatusOr<std::set<std::string>> groups_to_describe(WireCluster& cluster) {
-  const auto groups = cluster.list_groups();
-  if (!groups.ok()) return status_of(groups.problem());
+  ASSIGN_OR_RETURN(const auto groups, as_status(cluster.list_groups()));
   // This needs a permission on the cluster, so it is optional.
   auto names = list_config_names(cluster, ConfigType::kGroup).value_or(std::set<std::string>());
-  for (const client::GroupListing& group : groups.value()) names.insert(group.id);
+  for (const client::GroupListing& group : groups) names.insert(group.id);
   return names;
 }
 

@@ -92,7 +92,7 @@ absl::StatusOr<client::Received<typename Request::ResponseType>> send_token_requ
     const Arguments& arguments, const Request& request) {
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   ASSIGN_OR_RETURN(auto response, cluster->pool().ask<typename Request::ResponseType>(request));
-  RETURN_IF_ERROR(error_status(response.body.error_code, std::nullopt));
+  RETURN_IF_ERROR(error_status(error_of(response.body), std::nullopt));
   return response;
 }
 

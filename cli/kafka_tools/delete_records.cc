@@ -11,33 +11,33 @@ namespace barnabas::cli::kafka_tools {
 namespace {
 
 absl::Status run_delete_records(const Arguments& arguments, Streams streams) {
-  const auto named =
-      read_partitions(arguments.value_or("offset-json-file", ""), /*with_offsets=*/true);
-  if (!named.ok()) return named.status();
+  ASSIGN_OR_RETURN(const auto named, read_partitions(arguments.value_or("offset-json-file", ""),
+                                                     /*with_offsets=*/true));
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
   std::vector<TopicPartition> ids;
-  for (const NamedPartition& each : *named) ids.push_back(each.id);
+  for (const NamedPartition& each : named) ids.push_back(each.id);
   ASSIGN_OR_RETURN(const auto leaders, leaders_of(*cluster, ids));
   streams.out << "Executing records delete operation\n";
   std::map<TopicPartition, int64_t> before;
   std::map<TopicPartition, std::string> outcome;
-  for (const NamedPartition& each : *named) {
+  for (const NamedPartition& each : named) {
     const auto leader = leaders.find(each.id);
     if (leader == leaders.end() || leader->second < 0) {
       const auto topic = cluster->pool().topics().find(each.id.topic);
-      const int code = topic == cluster->pool().topics().end() ? 0 : topic->second.code;
-      outcome[each.id] = code != 0 ? "error: " + exception(code, std::nullopt)
-                                   : "error: the partition does not exist or has no leader";
+      const ErrorCode code =
+          topic == cluster->pool().topics().end() ? ErrorCode::kNone : topic->second.code;
+      outcome[each.id] = code != ErrorCode::kNone
+                             ? "error: " + exception(code, std::nullopt)
+                             : "error: the partition does not exist or has no leader";
       continue;
     }
     before[each.id] = each.offset;
   }
-  const auto deleted = cluster->delete_records(before);
-  if (!deleted.ok()) return status_of(deleted.problem());
-  for (const auto& [id, result] : deleted.value()) {
-    const auto code = static_cast<int16_t>(result.code);
-    outcome[id] = code == 0 ? absl::StrCat("low_watermark: ", result.offset)
-                            : absl::StrCat("error: ", exception(code, std::nullopt));
+  ASSIGN_OR_RETURN(const auto deleted, as_status(cluster->delete_records(before)));
+  for (const auto& [id, result] : deleted) {
+    const auto code = result.code;
+    outcome[id] = code == ErrorCode::kNone ? absl::StrCat("low_watermark: ", result.offset)
+                                           : absl::StrCat("error: ", exception(code, std::nullopt));
   }
   streams.out << "Records delete operation completed:\n";
   size_t failed = 0;

@@ -12,9 +12,9 @@ std::string replica_label(const TopicPartition& id, int32_t broker) {
   return absl::StrCat(id.topic, "-", id.partition, "-", broker);
 }
 
-absl::Status directory_refusal(const TopicPartition& id, int32_t broker, int code,
+absl::Status directory_refusal(const TopicPartition& id, int32_t broker, ErrorCode code,
                                const std::string& path) {
-  const bool is_cordoned = code == static_cast<int>(kafka::ErrorCode::kInvalidReplicaAssignment);
+  const bool is_cordoned = code == ErrorCode::kInvalidReplicaAssignment;
   return absl::InternalError(
       absl::StrCat("Failed to alter dir for ", replica_label(id, broker), " to ", path, ": ",
                    is_cordoned ? exception(code, "The log directory is cordoned.")
@@ -43,10 +43,10 @@ std::string directory_move_state(const client::BrokerDisks& disks, const TopicPa
 
 }  // namespace
 
-const client::Result<client::BrokerDisks>& DirectoryMoves::disks_of(int32_t broker) {
+const Result<client::BrokerDisks>& DirectoryMoves::disks_of(int32_t broker) {
   if (const auto known = disks_.find(broker); known != disks_.end()) return known->second;
   auto disks = cluster_.directories().describe(broker);
-  if (!disks.ok() && disks.problem().exit == client::ExitCode::kNotFound) {
+  if (!disks && disks.error().exit == client::ExitCode::kNotFound) {
     disks = client::BrokerDisks{broker, {}};
   }
   return disks_.emplace(broker, std::move(disks)).first->second;
@@ -54,7 +54,7 @@ const client::Result<client::BrokerDisks>& DirectoryMoves::disks_of(int32_t brok
 
 std::string DirectoryMoves::current_path(int32_t broker, const TopicPartition& id) {
   const auto& disks = disks_of(broker);
-  if (!disks.ok() || disks.value().directories.size() == 1) return kAnyLogDir;
+  if (!disks || disks.value().directories.size() == 1) return kAnyLogDir;
   const client::LogDirectory* holder = disks.value().holder_of(id);
   return holder == nullptr ? kAnyLogDir : holder->path;
 }
@@ -64,7 +64,7 @@ absl::Status DirectoryMoves::choose(const AssignmentFile& file) {
     const std::vector<int32_t>& replicas = file.replicas.at(id);
     for (size_t i = 0; i < replicas.size(); ++i) {
       const auto& disks = disks_of(replicas[i]);
-      if (!disks.ok()) return status_of(disks.problem());
+      if (!disks) return status_of(disks.error());
       if (disks.value().directories.size() == 1) continue;
       if (paths.size() != replicas.size()) {
         return absl::InvalidArgumentError(
@@ -88,8 +88,7 @@ absl::Status DirectoryMoves::check_paths() {
   for (const auto& [broker, paths] : targets_) {
     for (const auto& [id, path] : paths) {
       if (disks_of(broker).value().find(path) != nullptr) continue;
-      return directory_refusal(id, broker, static_cast<int>(kafka::ErrorCode::kLogDirNotFound),
-                               path);
+      return directory_refusal(id, broker, ErrorCode::kLogDirNotFound, path);
     }
   }
   return absl::OkStatus();
@@ -100,14 +99,13 @@ absl::Status DirectoryMoves::request(Targets targets, std::chrono::milliseconds 
     std::vector<std::string> waiting;
     for (auto& [broker, paths] : targets) {
       if (paths.empty()) continue;
-      const auto codes = cluster_.directories().move(broker, paths);
-      if (!codes.ok()) return status_of(codes.problem());
-      for (const auto& [id, code] : codes.value()) {
-        if (code == static_cast<int>(kafka::ErrorCode::kReplicaNotAvailable)) {
+      ASSIGN_OR_RETURN(const auto codes, as_status(cluster_.directories().move(broker, paths)));
+      for (const auto& [id, code] : codes) {
+        if (code == ErrorCode::kReplicaNotAvailable) {
           waiting.push_back(replica_label(id, broker));
           continue;
         }
-        if (code != 0) return directory_refusal(id, broker, code, paths.at(id));
+        if (code != ErrorCode::kNone) return directory_refusal(id, broker, code, paths.at(id));
         out_ << "Successfully started moving log directory to " << paths.at(id) << " for replica "
              << id.topic << '-' << id.partition << " with broker " << broker << " \n";
         paths.erase(id);

@@ -33,12 +33,12 @@ class DirectoryMoves {
   using Targets = std::map<int32_t, client::ReplicaPaths>;
 
   // Asks each broker once. One that is not running has no directories.
-  const client::Result<client::BrokerDisks>& disks_of(int32_t broker);
+  const Result<client::BrokerDisks>& disks_of(int32_t broker);
   absl::Status request(Targets targets, std::chrono::milliseconds timeout);
 
   WireCluster& cluster_;
   std::ostream& out_;
-  std::map<int32_t, client::Result<client::BrokerDisks>> disks_;
+  std::map<int32_t, Result<client::BrokerDisks>> disks_;
   Targets targets_;
 };
 

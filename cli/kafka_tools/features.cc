@@ -92,7 +92,7 @@ absl::Status update_features(const Arguments& arguments, const std::string& verb
     if (verb != "upgrade") update.upgrade_type = arguments.has("unsafe") ? 3 : 2;
   }
   ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::UpdateFeaturesResponse>(request));
-  if (answer.body.error_code != 0) {
+  if (error_of(answer.body) != ErrorCode::kNone) {
     return absl::FailedPreconditionError(absl::StrCat(
         "Could not ", verb, ": ", std::string(answer.body.error_message.value_or(""))));
   }

@@ -42,19 +42,19 @@ absl::Status run_leader_election(const Arguments& arguments, bool unclean, Strea
     }
   }
   ASSIGN_OR_RETURN(const auto answer, cluster->pool().ask<kafka::ElectLeadersResponse>(request));
-  RETURN_IF_ERROR(error_status(answer.body.error_code, std::nullopt));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), std::nullopt));
   std::vector<std::string> done, needless;
   std::map<std::string, std::string> failed;
   for (const auto& topic : answer.body.replica_election_results) {
     for (const auto& result : topic.partition_result) {
       const std::string name = absl::StrCat(std::string(topic.topic), "-", result.partition_id);
-      const auto error = static_cast<kafka::ErrorCode>(result.error_code);
-      if (error == kafka::ErrorCode::kNone) {
+      const auto error = error_of(result);
+      if (error == ErrorCode::kNone) {
         done.push_back(name);
-      } else if (error == kafka::ErrorCode::kElectionNotNeeded) {
+      } else if (error == ErrorCode::kElectionNotNeeded) {
         needless.push_back(name);
       } else {
-        failed[name] = exception(result.error_code, result.error_message);
+        failed[name] = exception(error_of(result), result.error_message);
       }
     }
   }

@@ -30,7 +30,8 @@ Json directory_json(const kafka::DescribeLogDirsResponse::DescribeLogDirsResult&
            {"isFuture", partition.is_future_key}}));
     }
   }
-  const Json error = in.error_code == 0 ? Json() : Json(exception_class(in.error_code));
+  const Json error =
+      error_of(in) == ErrorCode::kNone ? Json() : Json(exception_class(error_of(in)));
   return {{"partitions", std::move(partitions)}, {"error", error}, {"logDir", in.log_dir}};
 }
 
@@ -60,11 +61,11 @@ absl::Status run_log_dirs(const Arguments& arguments, Streams streams) {
   streams.out << "Querying brokers for log directories information\n";
   std::vector<Json> answers;
   for (const int32_t broker : brokers) {
-    const auto answer = cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request);
-    if (!answer.ok()) return answer.status();
-    RETURN_IF_ERROR(error_status(answer->body.error_code, std::nullopt));
+    ASSIGN_OR_RETURN(const auto answer,
+                     cluster->pool().ask_broker<kafka::DescribeLogDirsResponse>(broker, request));
+    RETURN_IF_ERROR(error_status(error_of(answer.body), std::nullopt));
     std::vector<Json> directories;
-    for (const auto& directory : answer->body.results) {
+    for (const auto& directory : answer.body.results) {
       directories.push_back(directory_json(directory, topics));
     }
     answers.push_back(client::packed({{"broker", broker}, {"logDirs", std::move(directories)}}));

@@ -33,12 +33,12 @@ absl::StatusOr<client::Received<DescribeQuorumResponse>> ask(WireCluster& cluste
   topic.partitions.emplace_back().partition_index = 0;
   ASSIGN_OR_RETURN(auto answer, cluster.pool().ask<DescribeQuorumResponse>(request));
   const DescribeQuorumResponse& body = answer.body;
-  RETURN_IF_ERROR(error_status(body.error_code, body.error_message));
+  RETURN_IF_ERROR(error_status(error_of(body), body.error_message));
   if (body.topics.size() != 1 || body.topics[0].partitions.size() != 1) {
     return absl::DataLossError("the response does not describe exactly one partition");
   }
   const QuorumPartition& quorum = body.topics[0].partitions[0];
-  RETURN_IF_ERROR(error_status(quorum.error_code, quorum.error_message));
+  RETURN_IF_ERROR(error_status(error_of(quorum), quorum.error_message));
   return answer;
 }
 
@@ -80,8 +80,7 @@ std::map<int32_t, std::string> endpoints_of(const DescribeQuorumResponse& answer
 
 absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& answer,
                           const QuorumPartition& quorum, const Replica& leader, Streams streams) {
-  const auto metadata = cluster.pool().metadata(std::vector<std::string>{});
-  if (!metadata.ok()) return metadata.status();
+  ASSIGN_OR_RETURN(const auto metadata, cluster.pool().metadata(std::vector<std::string>{}));
   const Replica& last = *std::min_element(
       quorum.current_voters.begin(), quorum.current_voters.end(),
       [](auto& one, auto& other) { return one.log_end_offset < other.log_end_offset; });
@@ -92,7 +91,7 @@ absl::Status print_status(WireCluster& cluster, const DescribeQuorumResponse& an
     behind_ms = leader.last_caught_up_timestamp - last.last_caught_up_timestamp;
   }
   const std::map<int32_t, std::string> endpoints = endpoints_of(answer);
-  streams.out << "ClusterId:              " << metadata->body.cluster_id.value_or("null")
+  streams.out << "ClusterId:              " << metadata.body.cluster_id.value_or("null")
               << "\nLeaderId:               " << quorum.leader_id
               << "\nLeaderEpoch:            " << quorum.leader_epoch
               << "\nHighWatermark:          " << quorum.high_watermark

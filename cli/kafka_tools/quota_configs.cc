@@ -86,12 +86,12 @@ absl::Status describe_quotas(WireCluster& cluster, const QuotaTargets& targets, 
                                                    : kEveryName;
     component.match = target.name;
   }
-  const auto answer = cluster.pool().ask<kafka::DescribeClientQuotasResponse>(request);
-  if (!answer.ok()) return answer.status();
-  if (answer->body.error_code != 0 || !answer->body.entries.has_value()) {
-    return absl::InternalError(exception(answer->body.error_code, answer->body.error_message));
+  ASSIGN_OR_RETURN(const auto answer,
+                   cluster.pool().ask<kafka::DescribeClientQuotasResponse>(request));
+  if (error_of(answer.body) != ErrorCode::kNone || !answer.body.entries.has_value()) {
+    return absl::InternalError(exception(error_of(answer.body), answer.body.error_message));
   }
-  for (const auto& entry : *answer->body.entries) streams.out << quota_line(entry) << '\n';
+  for (const auto& entry : *answer.body.entries) streams.out << quota_line(entry) << '\n';
   return absl::OkStatus();
 }
 
@@ -119,10 +119,10 @@ absl::Status alter_quotas(WireCluster& cluster, const QuotaTargets& targets,
     op.key = key;
     op.remove = true;
   }
-  const auto answer = cluster.pool().ask<kafka::AlterClientQuotasResponse>(request);
-  if (!answer.ok()) return answer.status();
-  for (const auto& result : answer->body.entries) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+  ASSIGN_OR_RETURN(const auto answer,
+                   cluster.pool().ask<kafka::AlterClientQuotasResponse>(request));
+  for (const auto& result : answer.body.entries) {
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
   }
   const QuotaTarget& first = targets.front();
   if (first.name.has_value()) {

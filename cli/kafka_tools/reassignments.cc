@@ -22,13 +22,13 @@ using ThrottleChanges = std::map<std::pair<metadata::ResourceType, std::string>,
 
 absl::Status first_error(const kafka::IncrementalAlterConfigsResponse& response) {
   for (const auto& result : response.responses) {
-    const auto error = static_cast<kafka::ErrorCode>(result.error_code);
+    const auto error = error_of(result);
     // A deleted topic or a removed broker has no throttle.
-    if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownTopicOrPartition ||
-        error == kafka::ErrorCode::kBrokerIdNotRegistered) {
+    if (error == ErrorCode::kNone || error == ErrorCode::kUnknownTopicOrPartition ||
+        error == ErrorCode::kBrokerIdNotRegistered) {
       continue;
     }
-    return absl::InternalError(exception(result.error_code, result.error_message));
+    return absl::InternalError(exception(error_of(result), result.error_message));
   }
   return absl::OkStatus();
 }
@@ -57,10 +57,10 @@ absl::Status change_throttles(WireCluster& cluster, const ThrottleChanges& chang
     }
   }
   for (const auto& [broker, request] : by_broker) {
-    const auto answer = broker.has_value() ? cluster.pool().ask_broker<Response>(*broker, request)
-                                           : cluster.pool().ask<Response>(request);
-    if (!answer.ok()) return answer.status();
-    RETURN_IF_ERROR(first_error(answer->body));
+    ASSIGN_OR_RETURN(const auto answer, broker.has_value()
+                                            ? cluster.pool().ask_broker<Response>(*broker, request)
+                                            : cluster.pool().ask<Response>(request));
+    RETURN_IF_ERROR(first_error(answer.body));
   }
   return absl::OkStatus();
 }
@@ -76,11 +76,11 @@ absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, i
   kafka::ListPartitionReassignmentsRequest request;
   request.timeout_ms = timeout_ms;
   request.topics.reset();
-  const auto answer = cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request);
-  if (!answer.ok()) return answer.status();
-  RETURN_IF_ERROR(error_status(answer->body.error_code, answer->body.error_message));
+  ASSIGN_OR_RETURN(const auto answer,
+                   cluster.pool().ask<kafka::ListPartitionReassignmentsResponse>(request));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
   ActiveReassignments out;
-  for (const auto& topic : answer->body.topics) {
+  for (const auto& topic : answer.body.topics) {
     for (const auto& partition : topic.partitions) {
       out[{std::string(topic.name), partition.partition_index}] = {
           partition.replicas, partition.adding_replicas, partition.removing_replicas};
@@ -91,14 +91,14 @@ absl::StatusOr<ActiveReassignments> active_reassignments(WireCluster& cluster, i
 
 absl::StatusOr<Assignments> current_assignments(WireCluster& cluster,
                                                 const std::set<std::string>& topics) {
-  const auto answer = cluster.pool().metadata(std::vector(topics.begin(), topics.end()));
-  if (!answer.ok()) return answer.status();
+  ASSIGN_OR_RETURN(const auto answer,
+                   cluster.pool().metadata(std::vector(topics.begin(), topics.end())));
   Assignments out;
-  for (const auto& topic : answer->body.topics) {
-    const auto error = static_cast<kafka::ErrorCode>(topic.error_code);
-    if (error == kafka::ErrorCode::kUnknownTopicOrPartition) continue;
-    if (error != kafka::ErrorCode::kNone) {
-      return absl::InternalError(exception(topic.error_code, std::nullopt));
+  for (const auto& topic : answer.body.topics) {
+    const auto error = error_of(topic);
+    if (error == ErrorCode::kUnknownTopicOrPartition) continue;
+    if (error != ErrorCode::kNone) {
+      return absl::InternalError(exception(error_of(topic), std::nullopt));
     }
     for (const auto& partition : topic.partitions) {
       out[{std::string(topic.name.value_or("")), partition.partition_index}] =
@@ -118,14 +118,14 @@ absl::StatusOr<std::map<TopicPartition, std::string>> alter_reassignments(
       auto& partition = client::element_for(request.topics, next->first);
       if (!next->second.empty()) partition.replicas = next->second;
     }
-    const auto answer = cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request);
-    if (!answer.ok()) return answer.status();
-    RETURN_IF_ERROR(error_status(answer->body.error_code, answer->body.error_message));
-    for (const auto& topic : answer->body.responses) {
+    ASSIGN_OR_RETURN(const auto answer,
+                     cluster.pool().ask<kafka::AlterPartitionReassignmentsResponse>(request));
+    RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
+    for (const auto& topic : answer.body.responses) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code == 0) continue;
+        if (error_of(partition) == ErrorCode::kNone) continue;
         refused[{std::string(topic.name), partition.partition_index}] =
-            sentence(partition.error_code, partition.error_message);
+            sentence(error_of(partition), partition.error_message);
       }
     }
   }

@@ -46,10 +46,10 @@ absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& nam
   for (const std::string& name : names) request.topics.emplace_back().name = name;
   std::string at;  // what the cursor borrows
   for (;;) {
-    const auto answer = cluster.pool().ask<kafka::DescribeTopicPartitionsResponse>(request);
-    if (!answer.ok()) return answer.status();
-    for (const auto& in : answer->body.topics) {
-      if (in.error_code != 0) continue;  // deleted in between
+    ASSIGN_OR_RETURN(const auto answer,
+                     cluster.pool().ask<kafka::DescribeTopicPartitionsResponse>(request));
+    for (const auto& in : answer.body.topics) {
+      if (error_of(in) != ErrorCode::kNone) continue;  // deleted in between
       Topic& topic = topics[std::string(in.name.value_or(""))];
       topic.id = in.topic_id;
       for (const auto& partition : in.partitions) {
@@ -58,11 +58,11 @@ absl::Status add_pages(WireCluster& cluster, const std::vector<std::string>& nam
             partition.eligible_leader_replicas, partition.last_known_elr};
       }
     }
-    if (!answer->body.next_cursor.has_value()) return absl::OkStatus();
-    at = std::string(answer->body.next_cursor->topic_name);
+    if (!answer.body.next_cursor.has_value()) return absl::OkStatus();
+    at = std::string(answer.body.next_cursor->topic_name);
     kafka::DescribeTopicPartitionsRequest::Cursor cursor;
     cursor.topic_name = at;
-    cursor.partition_index = answer->body.next_cursor->partition_index;
+    cursor.partition_index = answer.body.next_cursor->partition_index;
     request.cursor = cursor;
     std::erase_if(request.topics, [&](const auto& topic) { return topic.name < at; });
   }
@@ -72,7 +72,7 @@ absl::Status add_from_metadata(WireCluster& cluster, const std::vector<std::stri
                                std::map<std::string, Topic>& topics) {
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(names));
   for (const auto& in : answer.body.topics) {
-    if (in.error_code != 0) continue;
+    if (error_of(in) != ErrorCode::kNone) continue;
     Topic& topic = topics[std::string(in.name.value_or(""))];
     topic.id = in.topic_id;
     for (const auto& partition : in.partitions) {
@@ -95,11 +95,10 @@ absl::Status add_settings(WireCluster& cluster, bool required,
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DescribeConfigsResponse>(request));
   for (const auto& result : answer.body.results) {
     const auto found = topics.find(std::string(result.resource_name));
-    if (required &&
-        result.error_code != static_cast<int16_t>(kafka::ErrorCode::kUnknownTopicOrPartition)) {
-      RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    if (required && error_of(result) != ErrorCode::kUnknownTopicOrPartition) {
+      RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
     }
-    if (found == topics.end() || result.error_code != 0) continue;
+    if (found == topics.end() || error_of(result) != ErrorCode::kNone) continue;
     for (const auto& config : result.configs) {
       const std::string value(config.value.value_or(""));
       if (config.name == "min.insync.replicas" &&
@@ -187,8 +186,7 @@ std::optional<std::string> described_topic_id(const Arguments& arguments) {
 absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
                                                      const Arguments& arguments) {
   const auto pattern = arguments.value("topic");
-  absl::StatusOr<NamePattern> compiled = NamePattern::compile(pattern.value_or(".*"));
-  if (!compiled.ok()) return compiled.status();
+  ASSIGN_OR_RETURN(NamePattern compiled, NamePattern::compile(pattern.value_or(".*")));
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().metadata(std::nullopt));
   const std::optional<std::string> id = described_topic_id(arguments);
   std::vector<std::string> out;
@@ -197,7 +195,7 @@ absl::StatusOr<std::vector<std::string>> topic_names(WireCluster& cluster,
     if (arguments.has("exclude-internal") && is_internal_topic(name)) continue;
     if (id.has_value()) {
       if (topic.topic_id.text() == *id) out.emplace_back(name);
-    } else if (compiled->matches(name)) {
+    } else if (compiled.matches(name)) {
       out.emplace_back(name);
     }
   }

@@ -48,7 +48,7 @@ std::vector<Flag> topic_flags() {
   });
 }
 
-absl::Status failed(int16_t code, std::optional<std::string_view> message) {
+absl::Status failed(ErrorCode code, std::optional<std::string_view> message) {
   return absl::InternalError(sentence(code, message));
 }
 
@@ -104,9 +104,9 @@ absl::Status create(WireCluster& cluster, const Arguments& arguments, Streams st
   }
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreateTopicsResponse>(request));
   for (const auto& created : answer.body.topics) {
-    const auto error = static_cast<kafka::ErrorCode>(created.error_code);
-    if (error == kafka::ErrorCode::kTopicAlreadyExists && arguments.has("if-not-exists")) continue;
-    if (error != kafka::ErrorCode::kNone) return failed(created.error_code, created.error_message);
+    const auto error = error_of(created);
+    if (error == ErrorCode::kTopicAlreadyExists && arguments.has("if-not-exists")) continue;
+    if (error != ErrorCode::kNone) return failed(error_of(created), created.error_message);
     streams.out << "Created topic " << name << ".\n";
   }
   return absl::OkStatus();
@@ -151,7 +151,7 @@ absl::Status alter_topics(WireCluster& cluster, const Arguments& arguments) {
   }
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::CreatePartitionsResponse>(request));
   for (const auto& topic : answer.body.results) {
-    if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
+    if (error_of(topic) != ErrorCode::kNone) return failed(error_of(topic), topic.error_message);
   }
   return absl::OkStatus();
 }
@@ -168,7 +168,7 @@ absl::Status remove_topics(WireCluster& cluster, const Arguments& arguments, Str
   }
   ASSIGN_OR_RETURN(const auto answer, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
   for (const auto& topic : answer.body.responses) {
-    if (topic.error_code != 0) return failed(topic.error_code, topic.error_message);
+    if (error_of(topic) != ErrorCode::kNone) return failed(error_of(topic), topic.error_message);
   }
   return absl::OkStatus();
 }

@@ -50,7 +50,7 @@ absl::Status failed_to(const std::string& what, const client::Problem& problem) 
   return absl::AbortedError(absl::StrCat("Failed to ", what, ": ", problem.came_back));
 }
 
-absl::Status failed_to(const std::string& what, int code, const std::string& message = "") {
+absl::Status failed_to(const std::string& what, ErrorCode code, const std::string& message = "") {
   return failed_to(what, client::problem_of(code, message, "", ""));
 }
 
@@ -58,7 +58,7 @@ absl::Status list_transactions(const TransactionsCall& call) {
   auto listed =
       call.port.list({.longer_than_ms = call.number<int64_t>("duration-filter").value_or(-1),
                       .pattern = call.arguments.value("transactional-id-pattern")});
-  if (!listed.ok()) return failed_to("list transactions", listed.problem());
+  if (!listed) return failed_to("list transactions", listed.error());
   std::ranges::stable_sort(listed.value(), {}, &client::TransactionListing::coordinator);
   TextRows rows = {{"TransactionalId", "Coordinator", "ProducerId", "TransactionState"}};
   for (const client::TransactionListing& each : listed.value()) {
@@ -74,9 +74,9 @@ absl::Status describe_transaction(const TransactionsCall& call) {
   const std::string what =
       absl::StrCat("describe transaction state of transactional-id `", id, "`");
   auto described = call.port.describe({id});
-  if (!described.ok()) return failed_to(what, described.problem());
+  if (!described) return failed_to(what, described.error());
   const client::TransactionView& view = described.value()[id];
-  if (view.code != 0) return failed_to(what, view.code, view.message);
+  if (view.code != ErrorCode::kNone) return failed_to(what, view.code, view.message);
   std::vector<std::string> partitions;
   for (const TopicPartition& each : view.partitions) partitions.push_back(dashed_name(each));
   print_tabbed(call.out,
@@ -94,21 +94,23 @@ absl::Status describe_transaction(const TransactionsCall& call) {
 absl::StatusOr<std::vector<ProducerView>> producers_of(const TransactionsCall& call,
                                                        const std::string& what) {
   auto found = call.port.producers({call.partition()}, call.number<int32_t>("broker-id"));
-  if (!found.ok()) return failed_to(what, found.problem());
+  if (!found) return failed_to(what, found.error());
   const client::PartitionProducers& state = found.value()[call.partition()];
-  if (state.code != 0) return failed_to(what, state.code);
+  if (state.code != ErrorCode::kNone) return failed_to(what, state.code);
   return state.producers;
 }
 
 absl::Status print_producers(const TransactionsCall& call) {
   const auto broker = call.number<int32_t>("broker-id");
-  const auto producers = producers_of(
-      call, absl::StrCat("describe producers for partition ", dashed_name(call.partition()), " on ",
-                         broker.has_value() ? absl::StrCat("broker ", *broker) : "leader"));
-  if (!producers.ok()) return producers.status();
+  ASSIGN_OR_RETURN(
+      const auto producers,
+      producers_of(
+          call,
+          absl::StrCat("describe producers for partition ", dashed_name(call.partition()), " on ",
+                       broker.has_value() ? absl::StrCat("broker ", *broker) : "leader")));
   TextRows rows = {{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence",
                     "LastTimestamp", "CurrentTransactionStartOffset"}};
-  for (const ProducerView& each : *producers) {
+  for (const ProducerView& each : producers) {
     rows.push_back({absl::StrCat(each.id), absl::StrCat(each.epoch),
                     absl::StrCat(each.coordinator_epoch), absl::StrCat(each.last_sequence),
                     absl::StrCat(each.last_timestamp_ms), or_none(each.transaction_start)});
@@ -127,11 +129,11 @@ absl::Status print_hanging(const TransactionsCall& call) {
     return absl::InvalidArgumentError("--partition requires --topic");
   }
   const auto partitions = call.arguments.has("partition")
-                              ? client::Result(std::set{call.partition()})
+                              ? Result<std::set<TopicPartition>>(std::set{call.partition()})
                               : call.port.partitions(topic, broker);
-  if (!partitions.ok()) return failed_to("describe topics", partitions.problem());
+  if (!partitions.has_value()) return failed_to("describe topics", partitions.error());
   const auto found = find_open_transactions(call.port, partitions.value(), broker);
-  if (!found.ok()) return failed_to("find hanging transactions", found.problem());
+  if (!found) return failed_to("find hanging transactions", found.error());
   if (const auto& unchecked = found.value().unchecked; !unchecked.empty()) {
     return failed_to("describe producers for partition " + dashed_name(unchecked.begin()->first),
                      unchecked.begin()->second);
@@ -158,10 +160,10 @@ absl::Status print_hanging(const TransactionsCall& call) {
 absl::StatusOr<ProducerView> producer_to_abort(const TransactionsCall& call) {
   const std::string name = dashed_name(call.partition());
   if (const auto start = call.number<int64_t>("start-offset")) {
-    const auto producers = producers_of(call, "validate producer state for partition " + name);
-    if (!producers.ok()) return producers.status();
-    const auto found = std::ranges::find(*producers, *start, &ProducerView::transaction_start);
-    if (found != producers->end() && *start >= 0) return *found;
+    ASSIGN_OR_RETURN(const auto producers,
+                     producers_of(call, "validate producer state for partition " + name));
+    const auto found = std::ranges::find(producers, *start, &ProducerView::transaction_start);
+    if (found != producers.end() && *start >= 0) return *found;
     return absl::NotFoundError(
         absl::StrCat("Could not find any open transactions starting at offset ", *start,
                      " on partition ", name));
@@ -179,15 +181,15 @@ absl::StatusOr<ProducerView> producer_to_abort(const TransactionsCall& call) {
 
 absl::Status abort_transaction(const TransactionsCall& call) {
   ASSIGN_OR_RETURN(const auto producer, producer_to_abort(call));
-  const auto problem = call.port.write_abort_marker(call.partition(), producer);
-  return problem.has_value() ? failed_to("abort transaction", *problem) : absl::OkStatus();
+  const auto result = call.port.write_abort_marker(call.partition(), producer);
+  return result.has_value() ? absl::OkStatus() : failed_to("abort transaction", result.error());
 }
 
 absl::Status force_terminate(const TransactionsCall& call) {
   const std::string id = call.arguments.value_or("transactionalId", "");
-  const auto problem = call.port.fence(id, kFenceTimeoutMs);
-  if (!problem.has_value()) return absl::OkStatus();
-  return failed_to(absl::StrCat("force terminate transactionalId `", id, "`"), *problem);
+  const auto result = call.port.fence(id, kFenceTimeoutMs);
+  if (result) return absl::OkStatus();
+  return failed_to(absl::StrCat("force terminate transactionalId `", id, "`"), result.error());
 }
 
 struct TransactionsCommand {

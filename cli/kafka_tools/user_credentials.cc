@@ -65,10 +65,10 @@ absl::Status describe_credentials(WireCluster& cluster, const std::string& user,
   if (!user.empty()) request.users->emplace_back().name = user;
   ASSIGN_OR_RETURN(const auto answer,
                    cluster.pool().ask<kafka::DescribeUserScramCredentialsResponse>(request));
-  RETURN_IF_ERROR(error_status(answer.body.error_code, answer.body.error_message));
+  RETURN_IF_ERROR(error_status(error_of(answer.body), answer.body.error_message));
   for (const auto& result : answer.body.results) {
-    if (result.error_code == static_cast<int16_t>(kafka::ErrorCode::kResourceNotFound)) continue;
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    if (error_of(result) == ErrorCode::kResourceNotFound) continue;
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
     std::vector<std::string> credentials;
     for (const auto& info : result.credential_infos) {
       const auto hash = sasl::hash_of_number(info.mechanism);
@@ -106,7 +106,7 @@ absl::Status alter_credentials(WireCluster& cluster, const std::string& user,
   ASSIGN_OR_RETURN(const auto answer,
                    cluster.pool().ask<kafka::AlterUserScramCredentialsResponse>(request));
   for (const auto& result : answer.body.results) {
-    RETURN_IF_ERROR(error_status(result.error_code, result.error_message));
+    RETURN_IF_ERROR(error_status(error_of(result), result.error_message));
   }
   return absl::OkStatus();
 }

@@ -14,6 +14,11 @@
 #include "cli/output/table.h"
 #include "client/text/words.h"
 
+// TRY and TRY_ASSIGN for a function that returns an exit code: `output` prints the problem.
+#define TRY_OR_FAIL(output, ...) TRY_OR_RETURN_((output).fail, __VA_ARGS__)
+#define ASSIGN_OR_FAIL(output, target, ...) \
+  TRY_ASSIGN_OR_RETURN_((output).fail, BARNABAS_CONCAT(result_, __LINE__), target, __VA_ARGS__)
+
 namespace barnabas::cli {
 
 using client::counted;

@@ -9,6 +9,8 @@
 namespace barnabas::cli {
 
 using client::code_text;
+using client::error_of;
+using client::ErrorCode;
 using client::exit_of;
 using client::ExitCode;
 using client::kStatusDegraded;

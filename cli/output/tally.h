@@ -19,9 +19,9 @@ class Tally {
     if (failed_++ == 0) first_ = problem.exit;
   }
   // Returns true if there is no problem.
-  bool add(const std::optional<Problem>& problem) {
-    problem.has_value() ? failed(*problem) : done();
-    return !problem.has_value();
+  bool add(const Result<void>& result) {
+    result.has_value() ? done() : failed(result.error());
+    return result.has_value();
   }
   int exit() const {
     if (failed_ == 0) return static_cast<int>(ExitCode::kOk);

@@ -12,7 +12,7 @@ namespace {
 
 using BrokerAccessMap = Result<std::map<int32_t, BrokerAccess>>;
 
-std::optional<Problem> build_acls(const AclFlags& flags, AclChange& change) {
+Result<void> build_acls(const AclFlags& flags, AclChange& change) {
   const auto resources = flags.resources();
   if (resources.empty()) {
     return acl_usage("no resource is named",
@@ -40,11 +40,11 @@ std::optional<Problem> build_acls(const AclFlags& flags, AclChange& change) {
       }
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 // Only for new ACLs: one that another tool has added can be removed all the same.
-std::optional<Problem> check_usable(const acl::Acl& acl) {
+Result<void> check_usable(const acl::Acl& acl) {
   if (!acl::can_match_an_address(acl.host)) {
     return acl_usage(absl::StrCat("--host ", acl.host),
                      "a host is an IP address or a network such as 10.1.0.0/16; names never match");
@@ -59,11 +59,10 @@ std::optional<Problem> check_usable(const acl::Acl& acl) {
 
 // With allow.everyone.if.no.acl.found, the first ACL on the cluster already has this effect.
 template <class Edit>
-std::optional<Problem> check_replication(AdminClient& client, const BrokerAccessMap& brokers,
-                                         Edit edit) {
-  if (!brokers.ok() || brokers.value().size() < 2) return std::nullopt;
+Result<void> check_replication(AdminClient& client, const BrokerAccessMap& brokers, Edit edit) {
+  if (!brokers || brokers.value().size() < 2) return {};
   const auto stored = read_acls(client, {.resource = acl::Resource::kCluster});
-  if (!stored.ok()) return std::nullopt;
+  if (!stored) return {};
   const acl::AclSet before = stored.value().as_set();
   acl::AclSet after = before;
   edit(before, after);
@@ -76,24 +75,24 @@ std::optional<Problem> check_replication(AdminClient& client, const BrokerAccess
                    "keep `barnabas acl add ANONYMOUS --cluster --op cluster-action` in place, or "
                    "add --force"};
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
 
-std::optional<Problem> parse_new_acls(const AclFlags& flags, AclChange& change) {
-  if (auto problem = build_acls(flags, change)) return problem;
+Result<void> parse_new_acls(const AclFlags& flags, AclChange& change) {
+  TRY(build_acls(flags, change));
   for (const acl::Acl& one : change.acls) {
-    if (auto problem = check_usable(one)) return problem;
+    TRY(check_usable(one));
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> parse_removed_acls(const AclFlags& flags, AclChange& change) {
+Result<void> parse_removed_acls(const AclFlags& flags, AclChange& change) {
   if (!change.all) return build_acls(flags, change);
   if (flags.resources().empty() && flags.operations.empty() && change.hosts.empty() &&
       !change.prefix && !change.deny && !change.producer && !change.consumer) {
-    return std::nullopt;
+    return {};
   }
   return acl_usage("--all is combined with other options", "it takes only the principal");
 }
@@ -103,28 +102,25 @@ Result<ChangedAcls> add_acls(AdminClient& client, ClusterPort& cluster, const Ac
   const auto edit = [&](const acl::AclSet&, acl::AclSet& after) {
     for (const acl::Acl& one : change.acls) after.insert(one);
   };
-  if (!change.force) {
-    if (const auto problem = check_replication(client, brokers, edit)) return *problem;
-  }
+  if (!change.force) TRY(check_replication(client, brokers, edit));
   proto::AdminRequest request;
   for (const acl::Acl& one : change.acls) {
     write_fields(one, *request.mutable_create_acls()->add_acls());
   }
-  const auto response = client.call(std::move(request), "add ACLs");
-  if (!response.ok()) return response.problem();
+  TRY_ASSIGN(const auto response, client.call(std::move(request), "add ACLs"));
   ChangedAcls changed;
   size_t next = 0;
-  for (const proto::CreatedAcl& result : response.value().create_acls().results()) {
+  for (const proto::CreatedAcl& result : response.create_acls().results()) {
     if (next == change.acls.size()) break;
     const acl::Acl& one = change.acls[next++];
-    if (result.error().code() != 0) {
+    if (error_of(result) != ErrorCode::kNone) {
       changed.problems.push_back(
-          problem_of(result.error().code(), result.error().message(), "add " + to_string(one), ""));
+          problem_of(error_of(result), result.error().message(), "add " + to_string(one), ""));
       continue;
     }
     changed.acls.emplace_back(result.existed() ? "exists" : "added", one);
   }
-  if (!brokers.ok()) return changed;
+  if (!brokers) return changed;
   for (const auto& [id, broker] : brokers.value()) {
     if (broker.authorizer.enabled) continue;
     changed.notes.push_back(
@@ -148,19 +144,18 @@ Result<ChangedAcls> remove_acls(AdminClient& client, ClusterPort& cluster, const
   };
   if (!change.force && (change.all || flags.cluster)) {
     const BrokerAccessMap brokers = read_broker_access(client, cluster);
-    if (const auto problem = check_replication(client, brokers, edit)) return *problem;
+    TRY(check_replication(client, brokers, edit));
   }
   proto::AdminRequest request;
   for (const acl::Filter& filter : filters) {
     write_fields(filter, *request.mutable_delete_acls()->add_filters());
   }
-  const auto response = client.call(std::move(request), "remove ACLs");
-  if (!response.ok()) return response.problem();
+  TRY_ASSIGN(const auto response, client.call(std::move(request), "remove ACLs"));
   ChangedAcls changed;
-  for (const proto::DeletedAcls& result : response.value().delete_acls().results()) {
-    if (result.error().code() != 0) {
+  for (const proto::DeletedAcls& result : response.delete_acls().results()) {
+    if (error_of(result) != ErrorCode::kNone) {
       changed.problems.push_back(
-          problem_of(result.error().code(), result.error().message(), "remove ACLs", ""));
+          problem_of(error_of(result), result.error().message(), "remove ACLs", ""));
     }
     for (const proto::Acl& one : result.acls()) {
       changed.acls.emplace_back("removed", acl::acl_of(one));

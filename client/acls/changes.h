@@ -24,8 +24,8 @@ struct AclChange {
 };
 
 // These check the options, and set `change.acls`.
-std::optional<Problem> parse_new_acls(const AclFlags& flags, AclChange& change);
-std::optional<Problem> parse_removed_acls(const AclFlags& flags, AclChange& change);
+Result<void> parse_new_acls(const AclFlags& flags, AclChange& change);
+Result<void> parse_removed_acls(const AclFlags& flags, AclChange& change);
 
 struct ChangedAcls {
   std::vector<std::pair<const char*, acl::Acl>> acls;  // "added", "exists" or "removed"

@@ -22,9 +22,8 @@ Result<StoredAcls> read_acls(AdminClient& client, const acl::Filter& filter) {
   proto::AdminRequest request;
   write_fields(filter, *request.mutable_describe_acls()->mutable_filter());
   while (true) {
-    const auto response = client.call(request, "list ACLs");
-    if (!response.ok()) return response.problem();
-    const proto::DescribeAclsAnswer& page = response.value().describe_acls();
+    TRY_ASSIGN(const auto response, client.call(request, "list ACLs"));
+    const proto::DescribeAclsAnswer& page = response.describe_acls();
     for (const proto::Acl& one : page.acls()) out.acls.push_back(acl::acl_of(one));
     out.controller = {page.authorizer_enabled(),
                       {page.super_users().begin(), page.super_users().end()},
@@ -64,22 +63,21 @@ BrokerAccess broker_access(const std::map<std::string, std::string>& settings) {
 
 Result<std::map<int32_t, BrokerAccess>> read_broker_access(AdminClient& client,
                                                            ClusterPort& brokers) {
-  const auto cluster = client.describe_cluster("list the brokers");
-  if (!cluster.ok()) return cluster.problem();
+  TRY_ASSIGN(const auto cluster, client.describe_cluster("list the brokers"));
   std::map<int32_t, BrokerAccess> out;
-  std::optional<Problem> problem;
-  for (const proto::BrokerView& broker : cluster.value().brokers()) {
+  Result<void> result;
+  for (const proto::BrokerView& broker : cluster.brokers()) {
     if (broker.state() != "running") continue;
     const auto values = brokers.node_config(broker.id());
-    if (!values.ok()) {
-      problem = values.problem();
+    if (!values) {
+      result = values.error();
       continue;
     }
     std::map<std::string, std::string> settings;
     for (const ConfigValue& one : values.value()) settings[one.key] = one.value.value_or("");
     out[broker.id()] = broker_access(settings);
   }
-  if (out.empty() && problem.has_value()) return *problem;
+  if (out.empty() && !result) return result.error();
   return out;
 }
 

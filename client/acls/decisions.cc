@@ -29,7 +29,7 @@ void add_outcome(const AuthorizerConfig& config, const acl::AclSet& acls, const 
 
 }  // namespace
 
-std::optional<Problem> check_one_action(const AclFlags& flags) {
+Result<void> check_one_action(const AclFlags& flags) {
   if (flags.resources().size() != 1 || flags.operations.size() != 1 ||
       flags.operations.contains(acl::Operation::kAll)) {
     return usage_problem("not exactly one operation and one resource", "a test is about one action",
@@ -41,33 +41,32 @@ std::optional<Problem> check_one_action(const AclFlags& flags) {
 Result<AccessTest> test_access(AdminClient& client, ClusterPort& cluster, const AclFlags& flags,
                                const std::string& host, bool as_node) {
   const auto [resource, name] = flags.resources().front();
-  const auto stored =
-      read_acls(client, {.resource = resource, .name = name, .pattern = acl::Pattern::kMatch});
-  if (!stored.ok()) return stored.problem();
-  const acl::AclSet acls = stored.value().as_set();
+  TRY_ASSIGN(
+      const auto stored,
+      read_acls(client, {.resource = resource, .name = name, .pattern = acl::Pattern::kMatch}));
+  const acl::AclSet acls = stored.as_set();
   const acl::Action action{flags.principal, host, *flags.operations.begin(), resource, name};
   if (as_node) {
-    const auto own = read_acls(client, {.principal = flags.principal});
-    if (!own.ok()) return own.problem();
-    as_node = !own.value().as_set().denies_by_name(flags.principal, host);
+    TRY_ASSIGN(const auto own, read_acls(client, {.principal = flags.principal}));
+    as_node = !own.as_set().denies_by_name(flags.principal, host);
   }
   std::vector<TestOutcome> outcomes;
   std::vector<std::string> notes;
   const auto brokers = read_broker_access(client, cluster);
-  if (brokers.ok()) {
+  if (brokers) {
     for (const auto& [id, broker] : brokers.value()) {
       add_outcome(broker.authorizer, acls, action, as_node, absl::StrCat("broker ", id), outcomes);
     }
   }
   // A controller without an authorizer says nothing about the brokers.
-  if (stored.value().controller.enabled) {
-    if (!brokers.ok())
-      notes.emplace_back("no broker reported its settings; using the controller's");
-    add_outcome(stored.value().controller, acls, action, as_node, "the controller", outcomes);
+  if (stored.controller.enabled) {
+    if (!brokers) notes.emplace_back("no broker reported its settings; using the controller's");
+    add_outcome(stored.controller, acls, action, as_node, "the controller", outcomes);
   } else if (outcomes.empty()) {
-    return brokers.ok() ? Problem{ExitCode::kPrecondition, "test the ACLs", "no broker is running",
-                                  "the result depends on the brokers' settings", "barnabas status"}
-                        : brokers.problem();
+    return brokers.has_value()
+               ? Problem{ExitCode::kPrecondition, "test the ACLs", "no broker is running",
+                         "the result depends on the brokers' settings", "barnabas status"}
+               : brokers.error();
   }
   if (host.empty() && acls.select({.host = std::string(acl::kWildcard)}).size() < acls.size()) {
     notes.emplace_back(

@@ -26,7 +26,7 @@ struct AccessTest {
 };
 
 // Requires one operation and one resource.
-std::optional<Problem> check_one_action(const AclFlags& flags);
+Result<void> check_one_action(const AclFlags& flags);
 // `as_node`: the principal is that of a node's certificate.
 Result<AccessTest> test_access(AdminClient& client, ClusterPort& cluster, const AclFlags& flags,
                                const std::string& host, bool as_node);

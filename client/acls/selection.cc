@@ -21,7 +21,7 @@ std::vector<std::pair<acl::Resource, std::string>> AclFlags::resources() const {
   return out;
 }
 
-std::optional<Problem> parse_acl_flags(AclFlags& flags, bool needs_principal) {
+Result<void> parse_acl_flags(AclFlags& flags, bool needs_principal) {
   if (needs_principal && flags.principal.empty()) {
     return acl_usage("the principal is empty", "a user name is needed");
   }
@@ -38,17 +38,17 @@ std::optional<Problem> parse_acl_flags(AclFlags& flags, bool needs_principal) {
       flags.operations.insert(operation);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 Problem acl_usage(std::string came_back, std::string cause) {
   return usage_problem(std::move(came_back), std::move(cause), "barnabas acl add --help");
 }
 
-std::optional<Problem> check_operation(acl::Operation operation, acl::Resource resource) {
+Result<void> check_operation(acl::Operation operation, acl::Resource resource) {
   const std::vector<acl::Operation> valid = acl::operations_of(resource);
   if (operation == acl::Operation::kAll || std::ranges::find(valid, operation) != valid.end()) {
-    return std::nullopt;
+    return {};
   }
   std::string cause = "its operations are";
   for (const acl::Operation one : valid) {

@@ -26,11 +26,11 @@ struct AclFlags {
 };
 
 // Completes the principal, and parses the operations.
-std::optional<Problem> parse_acl_flags(AclFlags& flags, bool needs_principal);
+Result<void> parse_acl_flags(AclFlags& flags, bool needs_principal);
 
 Problem acl_usage(std::string came_back, std::string cause);
 // A problem if no request ever needs this operation on this type of resource.
-std::optional<Problem> check_operation(acl::Operation operation, acl::Resource resource);
+Result<void> check_operation(acl::Operation operation, acl::Resource resource);
 
 // "transactional-id", "describe-configs": as the options spell them.
 std::string option_name(std::string_view name);

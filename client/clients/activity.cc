@@ -153,7 +153,7 @@ std::string client_text(const proto::ClientView& view) {
 }
 
 std::string client_error_name(const proto::ClientError& error) {
-  const std::string text = code_text(error.code());
+  const std::string text = code_text(error_of(error));
   return text.substr(0, text.find(' '));
 }
 

@@ -50,14 +50,14 @@ Result<proto::ListClientsAnswer> ask_one_broker(BrokerPool& pool, int32_t broker
   if (!answer.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
     return pool.broken(absl::InternalError("the list of clients is malformed"), kListClients);
   }
-  if (answer.error_code() != 0) {
-    return problem_of(answer.error_code(), answer.error_message(), kListClients, "");
+  if (const auto code = static_cast<ErrorCode>(answer.error_code()); code != ErrorCode::kNone) {
+    return problem_of(code, answer.error_message(), kListClients, "");
   }
   return answer;
 }
 
 ClientListGap gap_of(int32_t broker, const Problem& problem) {
-  if (problem.exit == ExitCode::kPrecondition && problem.error_code == 0) {
+  if (problem.exit == ExitCode::kPrecondition && problem.error_code == ErrorCode::kNone) {
     return {broker, ClientListGap::Reason::kUnsupported,
             absl::StrCat("broker ", broker, " is too old to list its clients")};
   }
@@ -83,20 +83,20 @@ void add_fenced_brokers(BrokerPool& pool, int32_t broker, ClientList& list) {
 }  // namespace
 
 Result<ClientList> ask_for_clients(BrokerPool& pool, const ClientQuery& query) {
-  if (auto problem = pool.refresh({}, kListClients)) return *std::move(problem);
+  TRY(pool.refresh({}, kListClients));
   const std::string encoded = encoded_query(query);
   ClientList list;
   std::map<int32_t, proto::ListClientsAnswer> answers;
-  std::optional<Problem> first_problem;
+  Result<void> result;
   for (const Node& node : pool.nodes()) {
     auto answer = ask_one_broker(pool, node.id, encoded);
-    if (!answer.ok()) {
+    if (!answer) {
       // Each further denial would be another line in an audit log.
-      if (answers.empty() && answer.problem().exit == ExitCode::kUnauthorised) {
-        return answer.problem();
+      if (answers.empty() && answer.error().exit == ExitCode::kUnauthorised) {
+        return answer.error();
       }
-      if (!first_problem.has_value()) first_problem = answer.problem();
-      list.gaps.push_back(gap_of(node.id, answer.problem()));
+      if (result) result = answer.error();
+      list.gaps.push_back(gap_of(node.id, answer.error()));
       continue;
     }
     if (const int32_t omitted = answer.value().omitted(); omitted > 0) {
@@ -109,9 +109,8 @@ Result<ClientList> ask_for_clients(BrokerPool& pool, const ClientQuery& query) {
     answers.emplace(node.id, std::move(answer.value()));
   }
   if (answers.empty()) {
-    return first_problem.value_or(Problem{ExitCode::kUnreachable, kListClients,
-                                          "no broker is running", "all brokers are fenced",
-                                          "barnabas status"});
+    return result.error_or(Problem{ExitCode::kUnreachable, kListClients, "no broker is running",
+                                   "all brokers are fenced", "barnabas status"});
   }
   add_fenced_brokers(pool, answers.begin()->first, list);
   list.clients = merge_clients(std::move(answers));

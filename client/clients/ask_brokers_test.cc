@@ -54,7 +54,7 @@ class AskForClients : public testing::Test {
   // The reasons of the gaps, by broker.
   std::string gaps() {
     const auto list = ask_for_clients(pool, {});
-    if (!list.ok()) return list.problem().came_back;
+    if (!list) return list.error().came_back;
     const Json state = client_list_state_json(list.value());
     std::string text = state["complete"].get<bool>() ? "complete" : "incomplete";
     for (const Json& gap : state["gaps"]) {
@@ -87,7 +87,7 @@ TEST_F(AskForClients, MergesTheRowsOfOneClientAndPutsTheBusiestFirst) {
       errors { api: 'Produce' code: 6 count: 3 age_ms: 100 }
       telemetry { instance_id: 'i' age_ms: 10 metrics { name: 'm' value: 2 } } })");
   const auto list = ask_for_clients(pool, {});
-  ASSERT_TRUE(list.ok()) << list.problem().came_back;
+  ASSERT_TRUE(list.has_value()) << list.error().came_back;
   ASSERT_EQ(list.value().clients.size(), 2);
   EXPECT_EQ(list.value().subscriptions, 1);
   const Json app = client_details_json(list.value().clients[0], list.value());
@@ -126,8 +126,8 @@ TEST_F(AskForClients, FailsIfNoBrokerListsOrAccessIsDenied) {
   EXPECT_EQ(gaps(), "the broker does not list its clients");
   lists(1, "error_code: 31");
   const auto denied = ask_for_clients(pool, {});
-  ASSERT_FALSE(denied.ok());
-  EXPECT_EQ(denied.problem().exit, ExitCode::kUnauthorised);
+  ASSERT_FALSE(denied.has_value());
+  EXPECT_EQ(denied.error().exit, ExitCode::kUnauthorised);
   EXPECT_EQ(brokers[1].asked(kafka::DescribeClusterRequest::kApiKey), 1);
 }
 
@@ -136,7 +136,7 @@ TEST_F(AskForClients, SendsFiltersAsABrokerKeepsThem) {
   lists(2, "");
   ASSERT_TRUE(
       ask_for_clients(pool, {.user = std::string(5000, 'u'), .client_id = "", .topic = "\xff"})
-          .ok());
+          .has_value());
   const std::lock_guard lock(mutex);
   EXPECT_EQ(last_query.user(), std::string(255, 'u'));
   EXPECT_TRUE(last_query.has_client_id());

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "client/connection/problem.h"
 #include "common/escape.h"
 #include "kafka/errors.h"
 
@@ -68,7 +69,7 @@ std::optional<ClientFinding> find_tiny_batches(const ClientActivity& client) {
 // Retries of a join that the coordinator did not take start no rebalance.
 bool is_refused_join(const proto::ClientError& error) {
   using enum kafka::ErrorCode;
-  const auto code = static_cast<kafka::ErrorCode>(error.code());
+  const auto code = error_of(error);
   return (error.api() == "JoinGroup" || error.api().ends_with("GroupHeartbeat")) &&
          code != kMemberIdRequired && code != kUnknownMemberId && code != kRebalanceInProgress &&
          code != kFencedMemberEpoch;

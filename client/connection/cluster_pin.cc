@@ -37,8 +37,8 @@ absl::Status ClusterPin::last_refusal() const {
   return last_refusal_;
 }
 
-std::optional<Problem> other_cluster_problem(const absl::Status& status, const std::string& tried) {
-  if (!status.GetPayload(kOtherClusterPayload).has_value()) return std::nullopt;
+Result<void> rule_out_other_cluster(const absl::Status& status, const std::string& tried) {
+  if (!status.GetPayload(kOtherClusterPayload).has_value()) return {};
   return Problem{ExitCode::kPrecondition, tried, std::string(status.message()),
                  "a broker advertises an address that leads elsewhere from this machine, the given "
                  "addresses belong to two clusters, or the cluster was created again",

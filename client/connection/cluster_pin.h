@@ -34,7 +34,7 @@ class ClusterPin {
 inline constexpr char kNameBrokersAndRegistry[] =
     "name both: --bootstrap BROKER:PORT --registry URL";
 
-// Nothing unless `status` is a failure of ClusterPin::admit().
-std::optional<Problem> other_cluster_problem(const absl::Status& status, const std::string& tried);
+// Fails only if `status` is a failure of ClusterPin::admit().
+Result<void> rule_out_other_cluster(const absl::Status& status, const std::string& tried);
 
 }  // namespace barnabas::client

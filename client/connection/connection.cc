@@ -64,10 +64,10 @@ absl::StatusOr<std::unique_ptr<Connection>> Connection::open_unchecked(
   auto connection = std::make_unique<Connection>(settings, to);
   for (const SocketAddress& address : addresses) {
     why = connection->connect(address, deadline);
-    if (tls_problem(why, "").has_value()) return why;
+    if (!rule_out_tls_error(why, "").has_value()) return why;
     if (!why.ok()) continue;
     // Version 3 is the first that names this software.
-    if (const auto code = connection->learn_versions(3, deadline); !code.ok()) return code.status();
+    RETURN_IF_ERROR(connection->learn_versions(3, deadline).status());
     RETURN_IF_ERROR(connection->log_in(deadline));
     return connection;
   }
@@ -103,7 +103,7 @@ absl::Status Connection::connect(const SocketAddress& address, Deadline deadline
       absl::StrCat("cannot connect to ", to_string(peer_), ": ", wire_.error()));
 }
 
-absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline deadline) {
+absl::StatusOr<ErrorCode> Connection::learn_versions(int16_t version, Deadline deadline) {
   kafka::ApiVersionsRequest request;
   if (version >= 3) {
     request.client_software_name = "barnabas";
@@ -116,8 +116,7 @@ absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline dea
                    body_of(out, kafka::ApiVersionsRequest::kApiKey, version, deadline));
   versions_correlation_ = correlation_;
   // A broker rejects a newer version in the format of version 0, which every broker serves.
-  constexpr auto kUnsupported = static_cast<int16_t>(kafka::ErrorCode::kUnsupportedVersion);
-  if (version > 0 && ByteReader(body).read_int16() == kUnsupported) {
+  if (version > 0 && ErrorCode{ByteReader(body).read_int16()} == ErrorCode::kUnsupportedVersion) {
     return learn_versions(0, deadline);
   }
   kafka::ApiVersionsResponse response;
@@ -126,7 +125,7 @@ absl::StatusOr<int16_t> Connection::learn_versions(int16_t version, Deadline dea
   decode_error_ = std::string(status.message());
   if (!status.ok()) return malformed(status);
   for (const auto& api : response.api_keys) apis_[api.api_key] = {api.min_version, api.max_version};
-  return response.error_code;
+  return error_of(response);
 }
 
 absl::StatusOr<std::string> Connection::call_encoded(int16_t api_key, int16_t version,

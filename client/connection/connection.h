@@ -28,7 +28,9 @@
 #include "client/connection/connection_settings.h"
 #include "client/connection/wire.h"
 #include "common/bytes.h"
+#include "common/status.h"
 #include "common/transport.h"
+#include "kafka/errors.h"
 #include "kafka/wire/message_writer.h"
 
 namespace barnabas::client {
@@ -60,7 +62,7 @@ class Connection {
   // Includes the TLS handshake, if the protocol has one.
   absl::Status connect(const SocketAddress& address, Deadline deadline);
   // Fills apis(), with version 0 if the broker lacks `version`. Returns the response's error code.
-  absl::StatusOr<int16_t> learn_versions(int16_t version, Deadline deadline);
+  absl::StatusOr<kafka::ErrorCode> learn_versions(int16_t version, Deadline deadline);
   // Does nothing without SASL. call() repeats it before the session expires.
   absl::Status log_in(Deadline deadline);
 
@@ -84,13 +86,11 @@ class Connection {
   template <class Response, class Request>
   absl::StatusOr<Received<Response>> call(const Request& request, Deadline deadline,
                                           int16_t newest = INT16_MAX) {
-    if (std::chrono::steady_clock::now() >= renew_at_) {
-      if (absl::Status status = log_in(deadline); !status.ok()) return status;
-    }
-    const auto version = version_of(Request::kApiKey,
-                                    {Request::kMinVersion, std::min(newest, Request::kMaxVersion)});
-    if (!version.ok()) return version.status();
-    return call_as<Response>(request, *version, deadline);
+    if (std::chrono::steady_clock::now() >= renew_at_) RETURN_IF_ERROR(log_in(deadline));
+    ASSIGN_OR_RETURN(const auto version,
+                     version_of(Request::kApiKey,
+                                {Request::kMinVersion, std::min(newest, Request::kMaxVersion)}));
+    return call_as<Response>(request, version, deadline);
   }
 
   template <class Response, class Request>
@@ -98,10 +98,9 @@ class Connection {
                                              Deadline deadline) {
     kafka::MessageWriter out;
     begin(out, Request::kApiKey, version);
-    if (absl::Status status = request.write(out, version); !status.ok()) return status;
-    auto frame = exchange(out, deadline);
-    if (!frame.ok()) return frame.status();
-    Received<Response> answer{std::make_unique<std::string>(*std::move(frame)), {}};
+    RETURN_IF_ERROR(request.write(out, version));
+    ASSIGN_OR_RETURN(auto frame, exchange(out, deadline));
+    Received<Response> answer{std::make_unique<std::string>(std::move(frame)), {}};
     ByteReader in(*answer.frame);
     absl::Status status = skip_header(in, Request::kApiKey, version);
     if (!status.ok()) return malformed(status);

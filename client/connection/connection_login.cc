@@ -29,16 +29,16 @@ std::string offered_mechanisms(const kafka::SaslHandshakeResponse& response) {
 
 absl::Status handshake_error(const kafka::SaslHandshakeResponse& response, const char* mechanism,
                              const Endpoint& peer, bool over_tls) {
-  if (response.error_code == static_cast<int16_t>(kafka::ErrorCode::kUnsupportedSaslMechanism)) {
+  if (error_of(response) == ErrorCode::kUnsupportedSaslMechanism) {
     return with_advice(
-        absl::UnauthenticatedError(absl::StrCat(code_text(response.error_code), ": ",
+        absl::UnauthenticatedError(absl::StrCat(code_text(error_of(response)), ": ",
                                                 to_string(peer), " does not offer ", mechanism)),
         "wrong mechanism: the listener offers " + offered_mechanisms(response),
         "set sasl.mechanism to one of these, or add this one to the brokers' "
         "sasl.enabled.mechanisms");
   }
   return with_advice(
-      absl::UnauthenticatedError(absl::StrCat(code_text(response.error_code), ": ", to_string(peer),
+      absl::UnauthenticatedError(absl::StrCat(code_text(error_of(response)), ": ", to_string(peer),
                                               " refused the SASL handshake")),
       "wrong protocol: the listener does not use SASL, and this client does",
       absl::StrCat("use the port of a SASL listener, or security.protocol=",
@@ -107,7 +107,7 @@ absl::Status Connection::log_in(Deadline deadline) {
   kafka::SaslHandshakeRequest hello;
   hello.mechanism = sasl::name_of(*login.mechanism);
   ASSIGN_OR_RETURN(const auto offer, call<kafka::SaslHandshakeResponse>(hello, deadline));
-  if (offer.body.error_code != 0) {
+  if (error_of(offer.body) != ErrorCode::kNone) {
     return handshake_error(offer.body, sasl::name_of(*login.mechanism), peer_,
                            uses_tls(settings_.protocol));
   }
@@ -123,8 +123,8 @@ absl::Status Connection::log_in(Deadline deadline) {
     kafka::SaslAuthenticateRequest request;
     request.auth_bytes = **message;
     ASSIGN_OR_RETURN(const auto reply, call<kafka::SaslAuthenticateResponse>(request, deadline));
-    if (reply.body.error_code != 0) {
-      return login_error(absl::StrCat(code_text(reply.body.error_code), ": ",
+    if (error_of(reply.body) != ErrorCode::kNone) {
+      return login_error(absl::StrCat(code_text(error_of(reply.body)), ": ",
                                       std::string(reply.body.error_message.value_or(""))),
                          login, peer_);
     }

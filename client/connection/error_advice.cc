@@ -359,11 +359,9 @@ using advice_table::kAdvice;
 
 std::span<const ErrorAdvice> all_error_advice() { return kAdvice; }
 
-const ErrorAdvice* error_advice(int code) {
-  const auto* found = std::lower_bound(
-      std::begin(kAdvice), std::end(kAdvice), code,
-      [](const ErrorAdvice& advice, int wanted) { return static_cast<int>(advice.code) < wanted; });
-  return found != std::end(kAdvice) && static_cast<int>(found->code) == code ? found : nullptr;
+const ErrorAdvice* error_advice(kafka::ErrorCode code) {
+  const auto* found = std::ranges::find(kAdvice, code, &ErrorAdvice::code);
+  return found != std::end(kAdvice) ? found : nullptr;
 }
 
 }  // namespace barnabas::client

@@ -19,6 +19,6 @@ struct ErrorAdvice {
 // Every code there is, but 0; in ascending order.
 std::span<const ErrorAdvice> all_error_advice();
 // nullptr for what is no code.
-const ErrorAdvice* error_advice(int code);
+const ErrorAdvice* error_advice(kafka::ErrorCode code);
 
 }  // namespace barnabas::client

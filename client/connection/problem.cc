@@ -14,18 +14,18 @@ absl::string_view view(std::string_view text) { return {text.data(), text.size()
 
 }  // namespace
 
-std::string code_text(int code) {
-  const std::string_view name = kafka::error_name(static_cast<kafka::ErrorCode>(code));
+std::string code_text(ErrorCode code) {
+  const std::string_view name = kafka::error_name(code);
   return absl::StrCat(name.empty() ? absl::string_view("UNKNOWN") : view(name), " ", code);
 }
 
-ExitCode exit_of(int code) {
-  if (code == 0) return ExitCode::kOk;
+ExitCode exit_of(ErrorCode code) {
+  if (code == ErrorCode::kNone) return ExitCode::kOk;
   const ErrorAdvice* advice = error_advice(code);
   return advice == nullptr ? ExitCode::kFailed : advice->exit;
 }
 
-Problem problem_of(int code, std::string_view message, std::string_view tried,
+Problem problem_of(ErrorCode code, std::string_view message, std::string_view tried,
                    std::string_view subject) {
   Problem problem{exit_of(code), std::string(tried), code_text(code), "", ""};
   problem.error_code = code;
@@ -38,7 +38,7 @@ Problem problem_of(int code, std::string_view message, std::string_view tried,
     problem.cause = "the server is newer than this command, which does not know the error code";
     problem.next = "barnabas status, then the log of the active controller";
   }
-  if (code == static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition)) {
+  if (code == ErrorCode::kUnknownTopicOrPartition) {
     problem.missing_topic = subject;
   }
   return problem;

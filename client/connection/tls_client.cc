@@ -127,10 +127,10 @@ absl::Status tls_error(const Wire& wire, const Endpoint& peer) {
       advice_for(failure, peer));
 }
 
-std::optional<Problem> tls_problem(const absl::Status& status, const std::string& tried) {
+Result<void> rule_out_tls_error(const absl::Status& status, const std::string& tried) {
   const auto cause = status.GetPayload(kTlsCausePayload);
   const auto fix = status.GetPayload(kTlsFixPayload);
-  if (!cause.has_value() || !fix.has_value()) return std::nullopt;
+  if (!cause.has_value() || !fix.has_value()) return {};
   ExitCode exit = ExitCode::kUnreachable;
   if (absl::IsUnauthenticated(status)) exit = ExitCode::kUnauthorised;
   if (absl::IsInvalidArgument(status)) exit = ExitCode::kUsage;
@@ -138,23 +138,23 @@ std::optional<Problem> tls_problem(const absl::Status& status, const std::string
                  std::string(*fix)};
 }
 
-std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& settings,
-                                               const std::string& endpoint,
-                                               const std::string& tried) {
+Result<void> diagnose_controller_tls(const ConnectionSettings& settings,
+                                     const std::string& endpoint, const std::string& tried) {
   const auto peer = parse_endpoint(endpoint);
-  if (!peer.ok()) return std::nullopt;
+  if (!peer.ok()) return {};
   const bool encrypted = settings.controllers_use_tls();
   const auto context = tls_context(encrypted ? settings.tls : TlsSettings{});
-  if (!context.ok()) return tls_problem(context.status(), tried);
+  if (!context.ok()) return rule_out_tls_error(context.status(), tried);
   Wire wire;
-  if (try_handshake(wire, *peer, *context) != Reach::kOk) return std::nullopt;
+  if (try_handshake(wire, *peer, *context) != Reach::kOk) return {};
   const bool speaks_tls = wire.tls()->peer_certificate().has_value();
   if (!encrypted)
-    return speaks_tls ? tls_problem(plaintext_client_error(*peer), tried) : std::nullopt;
-  if (std::optional<Problem> problem = tls_problem(tls_error(wire, *peer), tried)) {
+    return speaks_tls ? rule_out_tls_error(plaintext_client_error(*peer), tried) : Result<void>();
+  if (Result<void> result = rule_out_tls_error(tls_error(wire, *peer), tried); !result) {
     if (!speaks_tls)
-      problem->next = "if only the brokers use TLS, set controller.security.protocol=PLAINTEXT";
-    return problem;
+      result.error().next =
+          "if only the brokers use TLS, set controller.security.protocol=PLAINTEXT";
+    return result;
   }
   if (!wire.tls()->peer_certificate()->node.has_value() ||
       tls::may_act_as(wire.tls()->peer_certificate()->node->role, tls::Role::kController)) {
@@ -169,7 +169,7 @@ std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& setting
             ? advice.fix
             : "use a certificate from the cluster's CA: barnabas tls init DIR --client NAME"};
   }
-  return std::nullopt;  // a broker's port
+  return {};  // a broker's port
 }
 
 absl::StatusOr<RdkafkaTls> rdkafka_tls(const TlsSettings& settings) {

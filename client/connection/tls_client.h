@@ -29,12 +29,11 @@ absl::Status skip_certificate_checks(const TlsSettings& settings);
 absl::Status tls_error(const Wire& wire, const Endpoint& peer);
 // Adds the usual cause and its fix to an error.
 absl::Status with_advice(absl::Status status, const std::string& cause, const std::string& fix);
-// Set for the errors of tls_context(), tls_error() and with_advice().
-std::optional<Problem> tls_problem(const absl::Status& status, const std::string& tried);
+// Fails for the errors of tls_context(), tls_error() and with_advice().
+Result<void> rule_out_tls_error(const absl::Status& status, const std::string& tried);
 // gRPC hides why a connection failed. This connects again to find out whether TLS is the reason.
-std::optional<Problem> diagnose_controller_tls(const ConnectionSettings& settings,
-                                               const std::string& endpoint,
-                                               const std::string& tried);
+Result<void> diagnose_controller_tls(const ConnectionSettings& settings,
+                                     const std::string& endpoint, const std::string& tried);
 
 struct RdkafkaTls {
   std::vector<std::pair<std::string, std::string>> properties;

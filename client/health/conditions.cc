@@ -20,7 +20,7 @@ namespace {
 std::optional<proto::DescribeQuorumAnswer> ask_voter(AdminClient& client,
                                                      const proto::VoterView& voter) {
   const auto answer = client.describe_quorum_at(voter, "read its conditions");
-  if (!answer.ok() || answer.value().describe_quorum().answered_by() != voter.id()) {
+  if (!answer || answer.value().describe_quorum().answered_by() != voter.id()) {
     return std::nullopt;
   }
   return answer.value().describe_quorum();

@@ -30,7 +30,7 @@ Result<proto::DescribeClusterAnswer> describe_cluster_after_failover(AdminClient
   constexpr int kMaxWaits = 10;
   for (int waits = 0;; ++waits) {
     auto cluster = client.describe_cluster("read the state of the cluster");
-    if (!cluster.ok() || waits == kMaxWaits ||
+    if (!cluster || waits == kMaxWaits ||
         std::ranges::none_of(cluster.value().brokers(), is_unconfirmed)) {
       return cluster;
     }
@@ -150,16 +150,15 @@ Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
   const std::string tried = "ask the controllers for the quorum";
   proto::AdminRequest request;
   request.mutable_describe_quorum();
-  const auto any = client.call_any(request, tried);
-  if (!any.ok()) return any.problem();
-  proto::DescribeQuorumAnswer seen = any.value().describe_quorum();
+  TRY_ASSIGN(const auto any, client.call_any(request, tried));
+  proto::DescribeQuorumAnswer seen = any.describe_quorum();
   // Only the one that is troubled knows it.
   std::map<int32_t, std::string> troubles = {{seen.answered_by(), seen.trouble()}};
   // One that does not vote, or is cut off, knows no leader where others do.
   const std::vector<std::string> endpoints = client.endpoints();
   for (size_t i = 0; i < endpoints.size() && seen.leader() < 0; ++i) {
     const auto other = client.call_any(request, tried, endpoints[i]);
-    if (other.ok() && other.value().describe_quorum().leader() >= 0) {
+    if (other && other.value().describe_quorum().leader() >= 0) {
       seen = other.value().describe_quorum();
       troubles[seen.answered_by()] = seen.trouble();
     }
@@ -168,7 +167,7 @@ Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
   for (const proto::VoterView& voter : seen.voters()) {
     if (voter.id() != seen.leader() || seen.leader() == seen.answered_by()) continue;
     const auto leader = client.describe_quorum_at(voter, tried);
-    if (!leader.ok()) continue;
+    if (!leader) continue;
     seen = leader.value().describe_quorum();
     troubles[seen.answered_by()] = seen.trouble();
     break;
@@ -177,7 +176,7 @@ Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
   for (const std::string& endpoint : endpoints) {
     if (seen.leader() < 0 || seen.leader() == seen.answered_by()) break;
     const auto other = client.call_any(request, tried, endpoint);
-    if (!other.ok()) continue;
+    if (!other) continue;
     const proto::DescribeQuorumAnswer& view = other.value().describe_quorum();
     if (view.leader() == view.answered_by()) seen = view;
   }
@@ -186,7 +185,7 @@ Result<proto::DescribeQuorumAnswer> describe_quorum(AdminClient& client) {
     const bool behind = voter.lag() > 0 && !voter.snapshotting() && voter.since_contact_ms() >= 0;
     if (!behind || troubles.count(voter.id()) != 0) continue;
     const auto itself = client.describe_quorum_at(voter, tried);
-    if (itself.ok()) troubles[voter.id()] = itself.value().describe_quorum().trouble();
+    if (itself) troubles[voter.id()] = itself.value().describe_quorum().trouble();
   }
   // Of those without a vote the list itself says what to do.
   std::set<int32_t> voters;
@@ -210,19 +209,18 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
     if (problem.exit == ExitCode::kUnauthorised) return problem;
     status.health.level = level;
     status.health.reasons.emplace_back(reason);
-    status.problem = problem;
+    status.result = problem;
     return status;
   };
   const auto quorum = describe_quorum(client);
-  if (!quorum.ok() &&
-      quorum.problem().error_code == static_cast<int>(kafka::ErrorCode::kNotController)) {
-    return without_cluster(quorum.problem(), kStatusDegraded, "no controller is active");
+  if (!quorum && quorum.error().error_code == ErrorCode::kNotController) {
+    return without_cluster(quorum.error(), kStatusDegraded, "no controller is active");
   }
-  if (!quorum.ok()) return without_cluster(quorum.problem(), kStatusDown, "no controller responds");
+  if (!quorum) return without_cluster(quorum.error(), kStatusDown, "no controller responds");
   status.quorum = quorum.value();
   const auto answer = describe_cluster_after_failover(client);
-  if (!answer.ok()) {
-    return without_cluster(answer.problem(), kStatusDegraded, "no controller is active");
+  if (!answer) {
+    return without_cluster(answer.error(), kStatusDegraded, "no controller is active");
   }
   proto::DescribeClusterAnswer& cluster = status.cluster.emplace(answer.value());
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),

@@ -36,7 +36,7 @@ struct ClusterStatus {
   Health health;
   std::optional<proto::DescribeQuorumAnswer> quorum;    // absent if no controller responds
   std::optional<proto::DescribeClusterAnswer> cluster;  // absent if none is active
-  std::optional<Problem> problem;                       // why `cluster` is absent
+  Result<void> result;                                  // why `cluster` is absent
 };
 
 // Fails only if the caller is refused, and so has learned nothing about the cluster's health.

@@ -23,11 +23,6 @@ using std::chrono::steady_clock;
 constexpr milliseconds kPause{30};
 constexpr int16_t kNamesTopics = 12;  // the newest Metadata that takes names alone
 
-constexpr int kUnknownTopicOrPartitionCode =
-    static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition);
-constexpr int kLeaderNotAvailableCode = static_cast<int>(kafka::ErrorCode::kLeaderNotAvailable);
-constexpr int kCoordinatorNotAvailableCode =
-    static_cast<int>(kafka::ErrorCode::kCoordinatorNotAvailable);
 constexpr int16_t kManyKeys = 4;  // the first FindCoordinator with several keys
 
 // A broker that is gone, or that is not among those which run: another one takes its place.
@@ -41,9 +36,9 @@ std::string endpoint_text(std::string_view host, int32_t port) {
 
 }  // namespace
 
-bool is_transient_error(int code) {
-  using enum kafka::ErrorCode;
-  switch (static_cast<kafka::ErrorCode>(code)) {
+bool is_transient_error(ErrorCode code) {
+  using enum ErrorCode;
+  switch (code) {
     case kLeaderNotAvailable:
     case kNotLeaderOrFollower:
     case kReplicaNotAvailable:
@@ -102,8 +97,8 @@ void BrokerPool::pause() { std::this_thread::sleep_for(kPause); }
 Problem BrokerPool::broken(const absl::Status& status, const std::string& tried) {
   const std::string text(status.message());
   links_.clear();
-  if (auto problem = tls_problem(status, tried)) return *std::move(problem);
-  if (auto problem = other_cluster_problem(status, tried)) return *std::move(problem);
+  TRY(rule_out_tls_error(status, tried));
+  TRY(rule_out_other_cluster(status, tried));
   switch (status.code()) {
     case absl::StatusCode::kNotFound:  // of a host's name
     case absl::StatusCode::kUnavailable:
@@ -190,7 +185,7 @@ absl::StatusOr<Received<kafka::MetadataResponse>> BrokerPool::metadata(
   }
   for (const auto& topic : answer->body.topics) {
     Topic& known = topics_[std::string(topic.name.value_or(""))];
-    known.code = topic.error_code;
+    known.code = error_of(topic);
     known.leaders.assign(topic.partitions.size(), -1);
     for (const auto& partition : topic.partitions) {
       const auto index = static_cast<size_t>(partition.partition_index);
@@ -202,9 +197,7 @@ absl::StatusOr<Received<kafka::MetadataResponse>> BrokerPool::metadata(
 
 Result<Connection*> BrokerPool::any(const std::string& tried) {
   if (settings_.bootstrap.empty() && bootstrap_) {
-    auto found = bootstrap_();
-    if (!found.ok()) return found.problem();
-    settings_.bootstrap = found.value();
+    TRY_ASSIGN(settings_.bootstrap, bootstrap_());
   }
   std::vector<std::string> said;
   const auto link = any_connection(&said);
@@ -225,44 +218,43 @@ Result<Connection*> BrokerPool::node(int32_t id, const std::string& tried) {
   return *link;
 }
 
-std::optional<Problem> BrokerPool::refresh(const std::set<std::string>& topics,
-                                           const std::string& tried) {
+Result<void> BrokerPool::refresh(const std::set<std::string>& topics, const std::string& tried) {
   const std::vector<std::string> names(topics.begin(), topics.end());
   for (int attempt = 0;; ++attempt) {
-    if (const auto link = any(tried); !link.ok()) return link.problem();
+    TRY(any(tried));
     const auto answer = metadata(names);
-    if (answer.ok()) return std::nullopt;
+    if (answer.ok()) return {};
     if (attempt >= 3) return broken(answer.status(), tried);
   }
 }
 
-std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
-                                               const std::string& tried, Ask ask, Lost lost) {
+Result<void> BrokerPool::ask_leaders(std::set<TopicPartition> wanted, const std::string& tried,
+                                     Ask ask, Lost lost) {
   const Deadline until = failover_deadline();
   for (bool first = true;; first = false) {
-    if (wanted.empty()) return std::nullopt;
+    if (wanted.empty()) return {};
     std::set<std::string> topics;
     for (const TopicPartition& one : wanted) topics.insert(one.topic);
     const bool known = std::all_of(topics.begin(), topics.end(), [this](const std::string& topic) {
       const auto found = topics_.find(topic);
-      return found != topics_.end() && found->second.code == 0;
+      return found != topics_.end() && found->second.code == ErrorCode::kNone;
     });
     // Reuse the cached result until an error shows that it is stale.
-    if (!known || !first) {
-      if (auto problem = refresh(topics, tried)) return problem;
-    }
+    if (!known || !first) TRY(refresh(topics, tried));
     const bool last = steady_clock::now() >= until;
     std::map<int32_t, std::set<TopicPartition>> by_leader;
     std::set<TopicPartition> again;
     for (const TopicPartition& one : wanted) {
       const Topic& topic = topics_[one.topic];
       const auto index = static_cast<size_t>(one.partition);
-      const bool there = topic.code == 0 && one.partition >= 0 && index < topic.leaders.size();
+      const bool there =
+          topic.code == ErrorCode::kNone && one.partition >= 0 && index < topic.leaders.size();
       if (!there && !is_transient_error(topic.code)) {
-        lost(one, topic.code != 0 ? topic.code : kUnknownTopicOrPartitionCode);
+        lost(one,
+             topic.code != ErrorCode::kNone ? topic.code : ErrorCode::kUnknownTopicOrPartition);
       } else if (!there || topic.leaders[index] < 0) {
         if (last) {
-          lost(one, kLeaderNotAvailableCode);
+          lost(one, ErrorCode::kLeaderNotAvailable);
         } else {
           again.insert(one);
         }
@@ -273,42 +265,42 @@ std::optional<Problem> BrokerPool::ask_leaders(std::set<TopicPartition> wanted,
     for (const auto& [leader, partitions] : by_leader) {
       auto link = node(leader, tried);
       absl::StatusOr<std::set<TopicPartition>> rest = absl::UnavailableError("");
-      std::optional<Problem> problem;
-      if (link.ok()) {
+      Result<void> result;
+      if (link) {
         rest = ask(*link.value(), partitions);
-        if (!rest.ok()) problem = broken(rest.status(), tried);
+        if (!rest.ok()) result = broken(rest.status(), tried);
       } else {
-        problem = link.problem();
+        result = link.error();
       }
-      if (!problem.has_value()) {
+      if (result) {
         again.insert(rest->begin(), rest->end());
-      } else if (last || !may_pass(*problem)) {
-        return problem;
+      } else if (last || !may_pass(result.error())) {
+        return result;
       } else {
         again.insert(partitions.begin(), partitions.end());
       }
     }
     if (last) {
-      for (const TopicPartition& one : again) lost(one, kLeaderNotAvailableCode);
-      return std::nullopt;
+      for (const TopicPartition& one : again) lost(one, ErrorCode::kLeaderNotAvailable);
+      return {};
     }
     wanted = std::move(again);
     if (!wanted.empty()) pause();
   }
 }
 
-Result<int> BrokerPool::ask_leader(const TopicPartition& partition, const std::string& tried,
-                                   absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask) {
+Result<ErrorCode> BrokerPool::ask_leader(
+    const TopicPartition& partition, const std::string& tried,
+    absl::FunctionRef<absl::StatusOr<ErrorCode>(Connection&)> ask) {
   using Partitions = std::set<TopicPartition>;
-  int code = 0;
-  const auto problem = ask_leaders(
+  ErrorCode code = ErrorCode::kNone;
+  TRY(ask_leaders(
       {partition}, tried,
       [&](Connection& leader, const Partitions& chosen) -> absl::StatusOr<Partitions> {
         ASSIGN_OR_RETURN(code, ask(leader));
         return is_transient_error(code) ? chosen : Partitions{};
       },
-      [&](const TopicPartition&, int error) { code = error; });
-  if (problem.has_value()) return *problem;
+      [&](const TopicPartition&, ErrorCode error) { code = error; }));
   return code;
 }
 
@@ -325,78 +317,76 @@ Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
     }
   }
   if (groups.empty()) return found;
-  auto link = any(tried);
-  if (!link.ok()) return link.problem();
+  TRY_ASSIGN(auto link, any(tried));
   const auto learn = [&](int32_t id, std::string_view host, int32_t port) {
     if (id >= 0) nodes_[id] = {id, endpoint_text(host, port), nodes_[id].rack};
   };
   kafka::FindCoordinatorRequest request;
   request.key_type = static_cast<int8_t>(coordinator_type_);
-  if (has_version(*link.value(), kafka::FindCoordinatorRequest::kApiKey, kManyKeys)) {
+  if (has_version(*link, kafka::FindCoordinatorRequest::kApiKey, kManyKeys)) {
     request.coordinator_keys.assign(groups.begin(), groups.end());
-    auto answer = link.value()->call<kafka::FindCoordinatorResponse>(request, deadline());
+    auto answer = link->call<kafka::FindCoordinatorResponse>(request, deadline());
     if (!answer.ok()) return broken(answer.status(), tried);
     for (const auto& one : answer->body.coordinators) {
-      found[std::string(one.key)] = {one.node_id, one.error_code,
+      found[std::string(one.key)] = {one.node_id, error_of(one),
                                      std::string(one.error_message.value_or(""))};
-      if (one.error_code == 0) learn(one.node_id, one.host, one.port);
+      if (error_of(one) == ErrorCode::kNone) learn(one.node_id, one.host, one.port);
     }
     return found;
   }
   for (const std::string& group : groups) {
     request.key = group;
-    auto answer =
-        link.value()->call<kafka::FindCoordinatorResponse>(request, deadline(), kManyKeys - 1);
+    auto answer = link->call<kafka::FindCoordinatorResponse>(request, deadline(), kManyKeys - 1);
     if (!answer.ok()) return broken(answer.status(), tried);
     const auto& one = answer->body;
-    found[group] = {one.node_id, one.error_code, std::string(one.error_message.value_or(""))};
-    if (one.error_code == 0) learn(one.node_id, one.host, one.port);
+    found[group] = {one.node_id, error_of(one), std::string(one.error_message.value_or(""))};
+    if (error_of(one) == ErrorCode::kNone) learn(one.node_id, one.host, one.port);
   }
   return found;
 }
 
-std::optional<Problem> BrokerPool::ask_coordinators(const std::set<std::string>& wanted,
-                                                    const std::string& tried, AskGroups ask,
-                                                    LostGroup lost, CoordinatorType type) {
+Result<void> BrokerPool::ask_coordinators(const std::set<std::string>& wanted,
+                                          const std::string& tried, AskGroups ask, LostGroup lost,
+                                          CoordinatorType type) {
   if (std::exchange(coordinator_type_, type) != type) coordinators_.clear();
   std::set<std::string> batch;
   for (const std::string& group : wanted) {
     batch.insert(batch.end(), group);
     if (batch.size() < kGroupsPerRequest) continue;
-    if (auto problem = ask_batch(std::exchange(batch, {}), tried, ask, lost)) return problem;
+    TRY(ask_batch(std::exchange(batch, {}), tried, ask, lost));
     // A batch that used up the time limit has made no progress: the next ones fail at once.
     if (steady_clock::now() < deadline() - kPause) restart_timeout();
   }
   return ask_batch(std::move(batch), tried, ask, lost);
 }
 
-std::optional<Problem> BrokerPool::ask_coordinator(const std::string& key, const std::string& tried,
-                                                   AskOne ask, CoordinatorType type) {
+Result<void> BrokerPool::ask_coordinator(const std::string& key, const std::string& tried,
+                                         AskOne ask, CoordinatorType type) {
   using Keys = std::set<std::string>;
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string&, int code, const std::string& message) {
-    refused = problem_of(code, message, tried, key);
+  Result<void> accepted;
+  const auto refuse = [&](const std::string&, ErrorCode code, const std::string& message) {
+    accepted = problem_of(code, message, tried, key);
   };
   const auto once = [&](Connection& link, const Node&, const Keys& keys) -> absl::StatusOr<Keys> {
     ASSIGN_OR_RETURN(const CoordinatorReply reply, ask(link));
     if (reply.retry || is_transient_error(reply.code)) return keys;
-    if (reply.code != 0) refuse(key, reply.code, reply.message);
+    if (reply.code != ErrorCode::kNone) refuse(key, reply.code, reply.message);
     return Keys{};
   };
-  const auto problem = ask_coordinators({key}, tried, once, refuse, type);
-  return problem.has_value() ? problem : refused;
+  TRY(ask_coordinators({key}, tried, once, refuse, type));
+  return accepted;
 }
 
-std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const std::string& tried,
-                                             AskGroups ask, LostGroup lost) {
+Result<void> BrokerPool::ask_batch(std::set<std::string> wanted, const std::string& tried,
+                                   AskGroups ask, LostGroup lost) {
   const Deadline until = deadline();
   for (int failures = 0;;) {
-    if (wanted.empty()) return std::nullopt;
+    if (wanted.empty()) return {};
     const bool last = steady_clock::now() >= until - kPause;
     auto where = coordinators(wanted, tried);
-    if (!where.ok()) {
-      if (last || where.problem().exit != ExitCode::kUnreachable || ++failures > 2) {
-        return where.problem();
+    if (!where) {
+      if (last || where.error().exit != ExitCode::kUnreachable || ++failures > 2) {
+        return where.error();
       }
       continue;
     }
@@ -404,7 +394,7 @@ std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const
     std::set<std::string> again;
     for (const std::string& group : wanted) {
       const Coordinator& one = where.value()[group];
-      if (one.code == 0) {
+      if (one.code == ErrorCode::kNone) {
         coordinators_[group] = one;
         by_node[one.node].insert(group);
       } else if (is_transient_error(one.code) && !last) {
@@ -415,8 +405,8 @@ std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const
     }
     for (const auto& [id, groups] : by_node) {
       auto link = node(id, tried);
-      if (!link.ok()) {
-        if (last || !may_pass(link.problem())) return link.problem();
+      if (!link) {
+        if (last || !may_pass(link.error())) return link.error();
         again.insert(groups.begin(), groups.end());
         continue;
       }
@@ -430,8 +420,8 @@ std::optional<Problem> BrokerPool::ask_batch(std::set<std::string> wanted, const
       }
     }
     if (last) {
-      for (const std::string& group : again) lost(group, kCoordinatorNotAvailableCode, "");
-      return std::nullopt;
+      for (const std::string& group : again) lost(group, ErrorCode::kCoordinatorNotAvailable, "");
+      return {};
     }
     for (const std::string& group : again) coordinators_.erase(group);
     wanted = std::move(again);

@@ -28,7 +28,7 @@ bool has_version(const Connection& broker, int16_t api_key, int16_t version);
 using Bootstrap = std::function<Result<std::string>()>;
 
 // Whether a retry soon may succeed: a leader or a coordinator is moving or loading.
-bool is_transient_error(int code);
+bool is_transient_error(ErrorCode code);
 
 // Bounds the size of a request and of its response, and the time that a broker spends on it.
 inline constexpr size_t kGroupsPerRequest = 1000;
@@ -37,7 +37,7 @@ inline constexpr size_t kGroupsPerRequest = 1000;
 enum class CoordinatorType : int8_t { kGroup = 0, kTransaction = 1 };
 
 struct CoordinatorReply {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string message = {};
   bool retry = false;  // regardless of the code
 };
@@ -91,17 +91,17 @@ class BrokerPool {
   template <class Response, class Request>
   Result<Received<Response>> call(const Result<Connection*>& link, const Request& request,
                                   const std::string& tried) {
-    if (!link.ok()) return link.problem();
+    if (!link) return link.error();
     auto response = link.value()->call<Response>(request, deadline());
     if (!response.ok()) return broken(response.status(), tried);
     return *std::move(response);
   }
   // Asks for the cluster's nodes, and for `topics`, none of which is created by that.
-  std::optional<Problem> refresh(const std::set<std::string>& topics, const std::string& tried);
+  Result<void> refresh(const std::set<std::string>& topics, const std::string& tried);
 
   std::vector<Node> nodes() const;  // ordered by id
   struct Topic {
-    int code = 0;
+    ErrorCode code = ErrorCode::kNone;
     std::vector<int32_t> leaders;  // by partition; -1: none
   };
   const std::map<std::string, Topic>& topics() const { return topics_; }
@@ -114,26 +114,25 @@ class BrokerPool {
   // `lost` with its code.
   using Ask = absl::FunctionRef<absl::StatusOr<std::set<TopicPartition>>(
       Connection&, const std::set<TopicPartition>&)>;
-  using Lost = absl::FunctionRef<void(const TopicPartition&, int code)>;
-  std::optional<Problem> ask_leaders(std::set<TopicPartition> wanted, const std::string& tried,
-                                     Ask ask, Lost lost);
+  using Lost = absl::FunctionRef<void(const TopicPartition&, ErrorCode code)>;
+  Result<void> ask_leaders(std::set<TopicPartition> wanted, const std::string& tried, Ask ask,
+                           Lost lost);
   // For one partition. Repeats `ask` while its error code passes, and returns the final code.
-  Result<int> ask_leader(const TopicPartition& partition, const std::string& tried,
-                         absl::FunctionRef<absl::StatusOr<int>(Connection&)> ask);
+  Result<ErrorCode> ask_leader(const TopicPartition& partition, const std::string& tried,
+                               absl::FunctionRef<absl::StatusOr<ErrorCode>(Connection&)> ask);
 
   // Asks the coordinator of each group of `wanted`, in the same way. `ask` gets at most
   // kGroupsPerRequest groups at a time. With kTransaction, the names are transactional ids.
   using AskGroups = absl::FunctionRef<absl::StatusOr<std::set<std::string>>(
       Connection&, const Node&, const std::set<std::string>&)>;
-  using LostGroup = absl::FunctionRef<void(const std::string&, int code, const std::string&)>;
-  std::optional<Problem> ask_coordinators(const std::set<std::string>& wanted,
-                                          const std::string& tried, AskGroups ask, LostGroup lost,
-                                          CoordinatorType type = CoordinatorType::kGroup);
+  using LostGroup = absl::FunctionRef<void(const std::string&, ErrorCode code, const std::string&)>;
+  Result<void> ask_coordinators(const std::set<std::string>& wanted, const std::string& tried,
+                                AskGroups ask, LostGroup lost,
+                                CoordinatorType type = CoordinatorType::kGroup);
   // For one group or transactional id. An error that does not pass is a problem.
   using AskOne = absl::FunctionRef<absl::StatusOr<CoordinatorReply>(Connection&)>;
-  std::optional<Problem> ask_coordinator(const std::string& key, const std::string& tried,
-                                         AskOne ask,
-                                         CoordinatorType type = CoordinatorType::kGroup);
+  Result<void> ask_coordinator(const std::string& key, const std::string& tried, AskOne ask,
+                               CoordinatorType type = CoordinatorType::kGroup);
 
   // The problem for what went wrong on a connection; forgets all connections.
   Problem broken(const absl::Status& status, const std::string& tried);
@@ -142,13 +141,13 @@ class BrokerPool {
  private:
   struct Coordinator {
     int32_t node = -1;
-    int code = 0;
+    ErrorCode code = ErrorCode::kNone;
     std::string message;
   };
   Result<std::map<std::string, Coordinator>> coordinators(const std::set<std::string>& groups,
                                                           const std::string& tried);
-  std::optional<Problem> ask_batch(std::set<std::string> wanted, const std::string& tried,
-                                   AskGroups ask, LostGroup lost);
+  Result<void> ask_batch(std::set<std::string> wanted, const std::string& tried, AskGroups ask,
+                         LostGroup lost);
   absl::StatusOr<Connection*> open(const std::string& endpoint, Deadline deadline);
   // Adds the error of each address that fails to `errors`.
   absl::StatusOr<Connection*> any_connection(std::vector<std::string>* errors = nullptr);

@@ -2,7 +2,7 @@
 // it, and tests have their own implementations.
 //
 // A Result that is a problem concerns the whole question. What concerns one group or one partition
-// comes as Kafka's error code beside it (0: none).
+// comes as Kafka's error code beside it.
 
 #pragma once
 
@@ -59,7 +59,7 @@ struct GroupMember {
 
 struct GroupView {
   std::string id;
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string message;
   std::string state;
   std::string protocol_type;
@@ -76,7 +76,7 @@ struct GroupView {
 struct CommittedOffset {
   int64_t offset = -1;
   std::string metadata;
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   int32_t leader_epoch = -1;  // -1: not known
 };
 
@@ -90,7 +90,7 @@ using RecordTimes = std::map<TopicPartition, PartitionTimes>;
 
 struct OffsetAnswer {
   int64_t offset = -1;  // -1: there is no such record
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
 };
 
 inline constexpr int64_t kAtEnd = -1;  // as ListOffsets numbers them
@@ -120,7 +120,7 @@ struct ConfigValue {
 };
 
 struct ReplicaRecords {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   int64_t log_start = -1;
   int64_t high_watermark = -1;  // as this replica knows it
   std::string batches;          // the last one may be cut off
@@ -145,11 +145,11 @@ class ClusterPort {
   virtual Result<std::map<TopicPartition, CommittedOffset>> committed(const std::string& group) = 0;
   virtual Result<OffsetsByGroup> committed_by_group(const std::set<std::string>& names) = 0;
   // From outside of the group: refused while it has members.
-  virtual Result<std::map<TopicPartition, int>> commit(
+  virtual Result<std::map<TopicPartition, ErrorCode>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) = 0;
-  virtual Result<std::map<std::string, int>> delete_groups(
+  virtual Result<std::map<std::string, ErrorCode>> delete_groups(
       const std::vector<std::string>& names) = 0;
-  virtual Result<std::map<TopicPartition, int>> delete_offsets(
+  virtual Result<std::map<TopicPartition, ErrorCode>> delete_offsets(
       const std::string& group, const std::set<TopicPartition>& partitions) = 0;
 
   // For each partition kAtStart, kAtEnd, or a time in ms: the first record at it or later.

@@ -38,10 +38,11 @@ class DiskPort {
   virtual Result<std::vector<int32_t>> running_brokers() = 0;
   virtual Result<BrokerDisks> describe(int32_t broker) = 0;
   // Queues moves, and returns each replica's error code. A replica's own directory cancels a move.
-  virtual Result<std::map<TopicPartition, int>> move(int32_t broker, const ReplicaPaths& to) = 0;
+  virtual Result<std::map<TopicPartition, ErrorCode>> move(int32_t broker,
+                                                           const ReplicaPaths& to) = 0;
   // Sets one of the broker's settings at runtime. nullopt deletes it.
-  virtual std::optional<Problem> configure(int32_t broker, const std::string& key,
-                                           const std::optional<std::string>& value) = 0;
+  virtual Result<void> configure(int32_t broker, const std::string& key,
+                                 const std::optional<std::string>& value) = 0;
 };
 
 }  // namespace barnabas::client

@@ -14,19 +14,20 @@ constexpr int kMaxStoreWaits = 10;
 absl::StatusOr<FetchedBatches> fetch_once(Connection& leader, const kafka::FetchRequest& request,
                                           Deadline deadline) {
   constexpr int16_t kFetchByName = 12;  // the newest version that names topics by name
-  const auto response = leader.call<kafka::FetchResponse>(request, deadline, kFetchByName);
-  if (!response.ok()) return response.status();
+  ASSIGN_OR_RETURN(const auto response,
+                   leader.call<kafka::FetchResponse>(request, deadline, kFetchByName));
   const bool committed = request.isolation_level == static_cast<int8_t>(Isolation::kReadCommitted);
   const int64_t offset = request.topics[0].partitions[0].fetch_offset;
-  FetchedBatches fetched{response->body.error_code, ""};
-  for (const auto& each : response->body.responses) {
+  FetchedBatches fetched{error_of(response.body), ""};
+  for (const auto& each : response.body.responses) {
     for (const auto& result : each.partitions) {
-      fetched.code = result.error_code;
+      fetched.code = error_of(result);
       fetched.high_watermark = result.high_watermark;
       fetched.log_start = result.log_start_offset;
-      if (fetched.code == 0 && result.records.has_value()) fetched.batches = result.records->view();
+      if (fetched.code == ErrorCode::kNone && result.records.has_value())
+        fetched.batches = result.records->view();
       const int64_t readable_end = committed ? result.last_stable_offset : result.high_watermark;
-      if (fetched.code == 0 && fetched.batches.empty() && offset < readable_end) {
+      if (fetched.code == ErrorCode::kNone && fetched.batches.empty() && offset < readable_end) {
         fetched.code = kRecordsNotReady;
       }
       if (!result.aborted_transactions.has_value()) continue;
@@ -69,13 +70,12 @@ Result<FetchedBatches> fetch_from_leader(BrokerPool& pool, const TopicPartition&
                                          int64_t offset, int32_t max_bytes,
                                          const std::string& tried, Isolation isolation) {
   FetchedBatches fetched;
-  const auto code = pool.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<int> {
-    ASSIGN_OR_RETURN(
-        fetched, fetch_partition(link, partition, offset, max_bytes, pool.deadline(), isolation));
-    return fetched.code;
-  });
-  if (!code.ok()) return code.problem();
-  fetched.code = code.value();
+  TRY_ASSIGN(fetched.code,
+             pool.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<ErrorCode> {
+               ASSIGN_OR_RETURN(fetched, fetch_partition(link, partition, offset, max_bytes,
+                                                         pool.deadline(), isolation));
+               return fetched.code;
+             }));
   return fetched;
 }
 

@@ -22,12 +22,12 @@ namespace barnabas::client {
 inline constexpr int32_t kSmallFetchBytes = 16 << 10;
 inline constexpr int32_t kLargeFetchBytes = 512 << 10;
 
-inline constexpr int kRecordsNotReady = static_cast<int>(kafka::ErrorCode::kRequestTimedOut);
+inline constexpr ErrorCode kRecordsNotReady = ErrorCode::kRequestTimedOut;
 
 enum class Isolation : int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
 
 struct FetchedBatches {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string batches;  // the last one may be cut off
   int64_t high_watermark = -1;
   // With kReadCommitted: the producer of each aborted transaction, by its first offset.

@@ -19,10 +19,11 @@ template <class Topics>
 void collect(const Topics& topics, std::map<TopicPartition, CommittedOffset>& out) {
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
-      if (partition.error_code == 0 && partition.committed_offset < 0) continue;  // none
+      if (error_of(partition) == ErrorCode::kNone && partition.committed_offset < 0)
+        continue;  // none
       out[{std::string(topic.name), partition.partition_index}] = {
           partition.committed_offset, std::string(partition.metadata.value_or("")),
-          partition.error_code, partition.committed_leader_epoch};
+          error_of(partition), partition.committed_leader_epoch};
     }
   }
 }
@@ -33,19 +34,17 @@ absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
     Connection& coordinator, const std::set<std::string>& groups, Deadline deadline) {
   using kafka::OffsetFetchRequest;
   OffsetFetchRequest request;
-  const auto version =
-      coordinator.version_of(OffsetFetchRequest::kApiKey, {kWholeGroup, kOffsetFetchByName});
-  if (!version.ok()) return version.status();
+  ASSIGN_OR_RETURN(const auto version, coordinator.version_of(OffsetFetchRequest::kApiKey,
+                                                              {kWholeGroup, kOffsetFetchByName}));
   std::map<std::string, CommittedOffsets> out;
-  if (*version < kManyGroups) {
+  if (version < kManyGroups) {
     request.topics.reset();  // all
     for (const std::string& group : groups) {
       request.group_id = group;
-      const auto answer =
-          coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
-      if (!answer.ok()) return answer.status();
-      out[group].error = answer->body.error_code;
-      collect(answer->body.topics, out[group].partitions);
+      ASSIGN_OR_RETURN(const auto answer,
+                       coordinator.call_as<kafka::OffsetFetchResponse>(request, version, deadline));
+      out[group].error = error_of(answer.body);
+      collect(answer.body.topics, out[group].partitions);
     }
     return out;
   }
@@ -54,17 +53,17 @@ absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
     one.group_id = group;
     one.topics.reset();  // all
   }
-  const auto answer = coordinator.call_as<kafka::OffsetFetchResponse>(request, *version, deadline);
-  if (!answer.ok()) return answer.status();
-  for (const auto& one : answer->body.groups) {
+  ASSIGN_OR_RETURN(const auto answer,
+                   coordinator.call_as<kafka::OffsetFetchResponse>(request, version, deadline));
+  for (const auto& one : answer.body.groups) {
     CommittedOffsets& offsets = out[std::string(one.group_id)];
-    offsets.error = one.error_code;
+    offsets.error = error_of(one);
     collect(one.topics, offsets.partitions);
   }
   return out;
 }
 
-absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
+absl::StatusOr<std::map<TopicPartition, ErrorCode>> commit_offsets(
     Connection& coordinator, const std::string& group,
     const std::map<TopicPartition, int64_t>& offsets, Deadline deadline) {
   using kafka::OffsetCommitRequest;
@@ -73,12 +72,12 @@ absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
   for (const auto& [partition, offset] : offsets) {
     element_for(request.topics, partition).committed_offset = offset;
   }
-  const auto version = coordinator.version_of(
-      OffsetCommitRequest::kApiKey, {OffsetCommitRequest::kMinVersion, kOffsetCommitByName});
-  if (!version.ok()) return version.status();
-  const auto answer = coordinator.call_as<kafka::OffsetCommitResponse>(request, *version, deadline);
-  if (!answer.ok()) return answer.status();
-  return partition_codes(answer->body.topics);
+  ASSIGN_OR_RETURN(const auto version,
+                   coordinator.version_of(OffsetCommitRequest::kApiKey,
+                                          {OffsetCommitRequest::kMinVersion, kOffsetCommitByName}));
+  ASSIGN_OR_RETURN(const auto answer,
+                   coordinator.call_as<kafka::OffsetCommitResponse>(request, version, deadline));
+  return partition_codes(answer.body.topics);
 }
 
 std::map<std::string, std::vector<int32_t>> parse_assignment(std::string_view bytes) {

@@ -29,18 +29,18 @@ auto& element_for(Topics& topics, const TopicPartition& one) {
 
 // The error code of each partition in the topics of a response.
 template <class Topics>
-std::map<TopicPartition, int> partition_codes(const Topics& topics) {
-  std::map<TopicPartition, int> codes;
+std::map<TopicPartition, ErrorCode> partition_codes(const Topics& topics) {
+  std::map<TopicPartition, ErrorCode> codes;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
-      codes[{std::string(topic.name), partition.partition_index}] = partition.error_code;
+      codes[{std::string(topic.name), partition.partition_index}] = error_of(partition);
     }
   }
   return codes;
 }
 
 struct CommittedOffsets {
-  int16_t error = 0;  // of the whole group
+  ErrorCode error = ErrorCode::kNone;  // of the whole group
   std::map<TopicPartition, CommittedOffset>
       partitions;  // those that have something committed, or an error
 };
@@ -50,7 +50,7 @@ absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
     Connection& coordinator, const std::set<std::string>& groups, Deadline deadline);
 
 // From outside of the group. Each partition's error.
-absl::StatusOr<std::map<TopicPartition, int>> commit_offsets(
+absl::StatusOr<std::map<TopicPartition, ErrorCode>> commit_offsets(
     Connection& coordinator, const std::string& group,
     const std::map<TopicPartition, int64_t>& offsets, Deadline deadline);
 

@@ -27,18 +27,17 @@ absl::StatusOr<std::vector<GroupView>> describe_modern_groups(Connection& coordi
   Request request;
   request.group_ids = std::move(groups);
   kafka::ask_for_last_rebalance(request.unknown_tags);
-  const auto answer = coordinator.call<typename Request::ResponseType>(request, deadline);
-  if (!answer.ok()) return answer.status();
-  for (const auto& group : answer->body.groups) {
-    const auto error = static_cast<kafka::ErrorCode>(group.error_code);
+  ASSIGN_OR_RETURN(const auto answer,
+                   coordinator.call<typename Request::ResponseType>(request, deadline));
+  for (const auto& group : answer.body.groups) {
+    const auto error = error_of(group);
     // Apache Kafka sends the second while the protocol is disabled.
-    if (error == kafka::ErrorCode::kGroupIdNotFound ||
-        error == kafka::ErrorCode::kUnsupportedVersion) {
+    if (error == ErrorCode::kGroupIdNotFound || error == ErrorCode::kUnsupportedVersion) {
       continue;
     }
     GroupView& view = views.emplace_back();
     view.id = group.group_id;
-    view.code = group.error_code;
+    view.code = error_of(group);
     view.message = group.error_message.value_or("");
     view.state = group.group_state;
     view.coordinator = node;

@@ -11,20 +11,19 @@
 namespace barnabas::client {
 namespace {
 
-std::optional<Problem> add_owners(TransactionPort& port, std::vector<OpenTransaction>& open) {
+Result<void> add_owners(TransactionPort& port, std::vector<OpenTransaction>& open) {
   std::set<int64_t> producer_ids;
   for (const OpenTransaction& each : open) producer_ids.insert(each.producer.id);
-  const auto listed = port.list({.producer_ids = {producer_ids.begin(), producer_ids.end()}});
-  if (!listed.ok()) return listed.problem();
+  TRY_ASSIGN(const auto listed,
+             port.list({.producer_ids = {producer_ids.begin(), producer_ids.end()}}));
   std::set<std::string> ids;
-  for (const TransactionListing& listing : listed.value()) ids.insert(listing.id);
-  const auto described = port.describe(ids);
-  if (!described.ok()) return described.problem();
+  for (const TransactionListing& listing : listed) ids.insert(listing.id);
+  TRY_ASSIGN(const auto described, port.describe(ids));
   std::map<int64_t, const TransactionView*> owners;
-  for (const auto& [id, view] : described.value()) {
-    if (view.code == 0) {
+  for (const auto& [id, view] : described) {
+    if (view.code == ErrorCode::kNone) {
       owners[view.producer_id] = &view;
-    } else if (view.code != static_cast<int>(kafka::ErrorCode::kTransactionalIdNotFound)) {
+    } else if (view.code != ErrorCode::kTransactionalIdNotFound) {
       return problem_of(view.code, view.message, absl::StrCat("describe transactional id ", id),
                         id);
     }
@@ -34,54 +33,52 @@ std::optional<Problem> add_owners(TransactionPort& port, std::vector<OpenTransac
       each.owner = *owner->second;
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 // A leader whose replica of __transaction_state is out of service silently lists none of its ids.
-std::optional<Problem> check_coordinators(TransactionPort& port) {
-  const auto is_outage = [](int code) {
-    return is_transient_error(code) ||
-           code == static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
+Result<void> check_coordinators(TransactionPort& port) {
+  const auto is_outage = [](ErrorCode code) {
+    return is_transient_error(code) || code == ErrorCode::kKafkaStorageError;
   };
   const auto partitions = port.partitions(kTransactionStateTopic, std::nullopt);
-  if (!partitions.ok()) {
-    const int code = partitions.problem().error_code;
+  if (!partitions) {
+    const ErrorCode code = partitions.error().error_code;
     // Otherwise the topic does not exist, or this user may not see it.
-    return code == 0 || is_outage(code) ? std::optional(partitions.problem()) : std::nullopt;
+    if (code == ErrorCode::kNone || is_outage(code)) return partitions.error();
+    return {};
   }
-  const auto states = port.producers(partitions.value(), std::nullopt);
-  if (!states.ok()) return states.problem();
-  for (const auto& [partition, state] : states.value()) {
+  TRY_ASSIGN(const auto states, port.producers(partitions.value(), std::nullopt));
+  for (const auto& [partition, state] : states) {
     if (!is_outage(state.code)) continue;
     return problem_of(
         state.code, "",
         absl::StrCat("ask the coordinator of ", partition.topic, ":", partition.partition),
         partition.topic);
   }
-  return std::nullopt;
+  return {};
 }
 
 // A transaction that ended between the requests to its partition and to its coordinator seems to
 // hang. It does hang only if the partition still has it afterwards.
-std::optional<Problem> drop_ended(TransactionPort& port, std::optional<int32_t> broker,
-                                  OpenTransactions& found) {
+Result<void> drop_ended(TransactionPort& port, std::optional<int32_t> broker,
+                        OpenTransactions& found) {
   std::set<TopicPartition> suspects;
   for (const OpenTransaction& each : found.open) {
     if (each.hanging()) suspects.insert(each.partition);
   }
-  if (suspects.empty()) return std::nullopt;
-  auto later = port.producers(suspects, broker);
-  if (!later.ok()) return later.problem();
+  if (suspects.empty()) return {};
+  TRY_ASSIGN(auto later, port.producers(suspects, broker));
   std::erase_if(found.open, [&](const OpenTransaction& each) {
     if (!each.hanging()) return false;
-    const PartitionProducers& now = later.value()[each.partition];
-    if (now.code != 0) found.unchecked[each.partition] = now.code;
+    const PartitionProducers& now = later[each.partition];
+    if (now.code != ErrorCode::kNone) found.unchecked[each.partition] = now.code;
     return std::ranges::none_of(now.producers, [&](const ProducerView& producer) {
       return producer.id == each.producer.id &&
              producer.transaction_start == each.producer.transaction_start;
     });
   });
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -89,22 +86,19 @@ std::optional<Problem> drop_ended(TransactionPort& port, std::optional<int32_t> 
 Result<OpenTransactions> find_open_transactions(TransactionPort& port,
                                                 const std::set<TopicPartition>& partitions,
                                                 std::optional<int32_t> broker) {
-  auto described = port.producers(partitions, broker);
-  if (!described.ok()) return described.problem();
+  TRY_ASSIGN(auto described, port.producers(partitions, broker));
   OpenTransactions found;
-  for (auto& [partition, state] : described.value()) {
-    if (state.code != 0) found.unchecked[partition] = state.code;
+  for (auto& [partition, state] : described) {
+    if (state.code != ErrorCode::kNone) found.unchecked[partition] = state.code;
     std::ranges::sort(state.producers, {}, &ProducerView::transaction_start);
     for (const ProducerView& producer : state.producers) {
       if (producer.transaction_start >= 0) found.open.push_back({partition, producer});
     }
   }
   if (found.open.empty()) return found;
-  if (auto problem = add_owners(port, found.open)) return *problem;
-  if (auto problem = drop_ended(port, broker, found)) return *problem;
-  if (std::ranges::any_of(found.open, &OpenTransaction::hanging)) {
-    if (auto problem = check_coordinators(port)) return *problem;
-  }
+  TRY(add_owners(port, found.open));
+  TRY(drop_ended(port, broker, found));
+  if (std::ranges::any_of(found.open, &OpenTransaction::hanging)) TRY(check_coordinators(port));
   return found;
 }
 

@@ -21,8 +21,8 @@ struct OpenTransaction {
 };
 
 struct OpenTransactions {
-  std::vector<OpenTransaction> open;        // ordered by partition, then by first offset
-  std::map<TopicPartition, int> unchecked;  // with the error code
+  std::vector<OpenTransaction> open;              // ordered by partition, then by first offset
+  std::map<TopicPartition, ErrorCode> unchecked;  // with the error code
 };
 
 // Reads the replicas on `broker`, or else the leaders.

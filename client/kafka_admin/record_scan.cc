@@ -28,20 +28,19 @@ int64_t visit_batches(const FetchedBatches& fetched, HiddenOffsets& hidden,
 }
 
 bool RecordScan::read(int64_t from, int64_t to) {
-  const auto scan = [&](Connection& leader) -> absl::StatusOr<int> {
+  const auto scan = [&](Connection& leader) -> absl::StatusOr<ErrorCode> {
     for (int32_t size = kSmallFetchBytes; from < to && bytes_left_ > 0; size = kLargeFetchBytes) {
-      const auto fetched =
-          fetch_partition(leader, partition_, from, size, pool_.deadline(), isolation_);
-      if (!fetched.ok()) return fetched.status();
-      if (is_transient_error(fetched->code)) return fetched->code;
-      bytes_left_ -= std::ssize(fetched->batches);
-      const int64_t end = visit_batches(*fetched, hidden_, [](const kafka::BatchView&) {});
+      ASSIGN_OR_RETURN(const auto fetched, fetch_partition(leader, partition_, from, size,
+                                                           pool_.deadline(), isolation_));
+      if (is_transient_error(fetched.code)) return fetched.code;
+      bytes_left_ -= std::ssize(fetched.batches);
+      const int64_t end = visit_batches(fetched, hidden_, [](const kafka::BatchView&) {});
       if (end <= from) break;
       from = end;
     }
-    return 0;
+    return ErrorCode::kNone;
   };
-  return pool_.ask_leader(partition_, "read records", scan).ok() && from >= to;
+  return pool_.ask_leader(partition_, "read records", scan).has_value() && from >= to;
 }
 
 int64_t RecordScan::start_of_last(int64_t count, int64_t start, int64_t end) {

@@ -94,7 +94,7 @@ absl::StatusOr<std::vector<GroupView>> describe_streams_groups(Connection& coord
       coordinator, node, std::move(groups), deadline, complete_streams_view);
 }
 
-std::optional<Problem> add_task_partitions(BrokerPool& pool, std::vector<GroupView>& groups) {
+Result<void> add_task_partitions(BrokerPool& pool, std::vector<GroupView>& groups) {
   std::set<std::string> topics;
   for (const GroupView& group : groups) {
     if (!group.streams.has_value() || group.members.empty()) continue;
@@ -102,8 +102,8 @@ std::optional<Problem> add_task_partitions(BrokerPool& pool, std::vector<GroupVi
       topics.insert(inputs.begin(), inputs.end());
     }
   }
-  if (topics.empty()) return std::nullopt;
-  if (auto problem = pool.refresh(topics, "describe groups")) return problem;
+  if (topics.empty()) return {};
+  TRY(pool.refresh(topics, "describe groups"));
   for (GroupView& group : groups) {
     for (GroupMember& member : group.members) {
       if (!group.streams.has_value() || !member.streams.has_value()) continue;
@@ -111,7 +111,7 @@ std::optional<Problem> add_task_partitions(BrokerPool& pool, std::vector<GroupVi
       member.target = input_partitions(pool, *group.streams, member.streams->target.active);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::client

@@ -20,6 +20,6 @@ absl::StatusOr<std::vector<GroupView>> describe_streams_groups(Connection& coord
 
 // Sets `assigned` and `target` of the members of streams groups. This takes a Metadata request,
 // because the input topics of one subtopology may differ in their partition counts.
-std::optional<Problem> add_task_partitions(BrokerPool& pool, std::vector<GroupView>& groups);
+Result<void> add_task_partitions(BrokerPool& pool, std::vector<GroupView>& groups);
 
 }  // namespace barnabas::client

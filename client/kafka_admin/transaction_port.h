@@ -29,7 +29,7 @@ struct TransactionListing {
 
 struct TransactionView {
   std::string id = {};
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string message = {};
   std::string state = {};
   int32_t coordinator = -1;
@@ -53,7 +53,7 @@ struct ProducerView {
 };
 
 struct PartitionProducers {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::vector<ProducerView> producers;
 };
 using ProducersByPartition = std::map<TopicPartition, PartitionProducers>;
@@ -74,10 +74,10 @@ class TransactionPort {
   virtual Result<ProducersByPartition> producers(const std::set<TopicPartition>& partitions,
                                                  std::optional<int32_t> broker) = 0;
   // Bumps the id's epoch, which aborts its open transaction. Creates the id if it does not exist.
-  virtual std::optional<Problem> fence(const std::string& id, int32_t transaction_timeout_ms) = 0;
+  virtual Result<void> fence(const std::string& id, int32_t transaction_timeout_ms) = 0;
   // Writes an abort marker without the coordinator's knowledge.
-  virtual std::optional<Problem> write_abort_marker(const TopicPartition& partition,
-                                                    const ProducerView& producer) = 0;
+  virtual Result<void> write_abort_marker(const TopicPartition& partition,
+                                          const ProducerView& producer) = 0;
 };
 
 }  // namespace barnabas::client

@@ -36,12 +36,12 @@ std::optional<UnreadableBatch> find_unreadable(WireCluster& cluster,
                                                const TopicPartition& partition, int64_t offset) {
   if (offset < 0) {
     auto resolved = cluster.offsets({{partition, offset}});
-    if (!resolved.ok() || resolved.value()[partition].code != 0) return std::nullopt;
+    if (!resolved || resolved.value()[partition].code != ErrorCode::kNone) return std::nullopt;
     offset = resolved.value()[partition].offset;
   }
   const auto fetched =
       fetch_from_leader(cluster.pool(), partition, offset, kSmallFetchBytes, "read a batch");
-  if (!fetched.ok()) return std::nullopt;
+  if (!fetched) return std::nullopt;
   std::optional<UnreadableBatch> found = first_unreadable(fetched.value().batches, offset);
   if (found.has_value()) found->partition = partition;
   return found;

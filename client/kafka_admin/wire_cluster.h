@@ -29,10 +29,11 @@ class WireCluster final : public ClusterPort {
   Result<std::vector<GroupView>> describe_groups(const std::vector<std::string>& names) override;
   Result<std::map<TopicPartition, CommittedOffset>> committed(const std::string& group) override;
   Result<OffsetsByGroup> committed_by_group(const std::set<std::string>& names) override;
-  Result<std::map<TopicPartition, int>> commit(
+  Result<std::map<TopicPartition, ErrorCode>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) override;
-  Result<std::map<std::string, int>> delete_groups(const std::vector<std::string>& names) override;
-  Result<std::map<TopicPartition, int>> delete_offsets(
+  Result<std::map<std::string, ErrorCode>> delete_groups(
+      const std::vector<std::string>& names) override;
+  Result<std::map<TopicPartition, ErrorCode>> delete_offsets(
       const std::string& group, const std::set<TopicPartition>& partitions) override;
   Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) override;

@@ -10,12 +10,12 @@ namespace barnabas::client {
 
 // Fresh metadata leaves out a broker that is starting, whose list of replicas is incomplete.
 Result<Connection*> WireDisks::connect(int32_t broker, const std::string& tried) {
-  if (auto problem = pool_.refresh({}, tried)) return *problem;
+  TRY(pool_.refresh({}, tried));
   return pool_.node(broker, tried);
 }
 
 Result<std::vector<int32_t>> WireDisks::running_brokers() {
-  if (auto problem = pool_.refresh({}, "list the brokers")) return *problem;
+  TRY(pool_.refresh({}, "list the brokers"));
   std::vector<int32_t> ids;
   for (const Node& node : pool_.nodes()) ids.push_back(node.id);
   return ids;
@@ -25,17 +25,16 @@ Result<BrokerDisks> WireDisks::describe(int32_t broker) {
   const std::string tried = absl::StrCat("list the log directories of broker ", broker);
   kafka::DescribeLogDirsRequest request;
   request.topics.reset();  // all
-  const auto response =
-      pool_.call<kafka::DescribeLogDirsResponse>(connect(broker, tried), request, tried);
-  if (!response.ok()) return response.problem();
-  const kafka::DescribeLogDirsResponse& body = response.value().body;
-  if (body.error_code != 0) return problem_of(body.error_code, "", tried, "");
+  TRY_ASSIGN(const auto response,
+             pool_.call<kafka::DescribeLogDirsResponse>(connect(broker, tried), request, tried));
+  const kafka::DescribeLogDirsResponse& body = response.body;
+  if (error_of(body) != ErrorCode::kNone) return problem_of(error_of(body), "", tried, "");
   BrokerDisks disks{broker, {}};
   for (const auto& result : body.results) {
     LogDirectory directory{.path = std::string(result.log_dir),
                            .total_bytes = result.total_bytes,
                            .free_bytes = result.usable_bytes,
-                           .online = result.error_code == 0,
+                           .online = error_of(result) == ErrorCode::kNone,
                            .cordoned = result.is_cordoned};
     for (const auto& topic : result.topics) {
       for (const auto& partition : topic.partitions) {
@@ -48,7 +47,8 @@ Result<BrokerDisks> WireDisks::describe(int32_t broker) {
   return disks;
 }
 
-Result<std::map<TopicPartition, int>> WireDisks::move(int32_t broker, const ReplicaPaths& to) {
+Result<std::map<TopicPartition, ErrorCode>> WireDisks::move(int32_t broker,
+                                                            const ReplicaPaths& to) {
   const std::string tried = absl::StrCat("move replicas between the disks of broker ", broker);
   std::map<std::string_view, std::map<std::string_view, std::vector<int32_t>>> by_path;
   for (const auto& [replica, path] : to) by_path[path][replica.topic].push_back(replica.partition);
@@ -62,22 +62,21 @@ Result<std::map<TopicPartition, int>> WireDisks::move(int32_t broker, const Repl
       topic.partitions = partitions;
     }
   }
-  const auto response =
-      pool_.call<kafka::AlterReplicaLogDirsResponse>(connect(broker, tried), request, tried);
-  if (!response.ok()) return response.problem();
-  std::map<TopicPartition, int> codes;
-  for (const auto& topic : response.value().body.results) {
+  TRY_ASSIGN(const auto response, pool_.call<kafka::AlterReplicaLogDirsResponse>(
+                                      connect(broker, tried), request, tried));
+  std::map<TopicPartition, ErrorCode> codes;
+  for (const auto& topic : response.body.results) {
     for (const auto& partition : topic.partitions) {
       const TopicPartition replica{std::string(topic.topic_name), partition.partition_index};
-      if (to.contains(replica)) codes[replica] = partition.error_code;
+      if (to.contains(replica)) codes[replica] = error_of(partition);
     }
   }
   if (codes.size() == to.size()) return codes;
   return pool_.broken(absl::InternalError("the response leaves out a replica"), tried);
 }
 
-std::optional<Problem> WireDisks::configure(int32_t broker, const std::string& key,
-                                            const std::optional<std::string>& value) {
+Result<void> WireDisks::configure(int32_t broker, const std::string& key,
+                                  const std::optional<std::string>& value) {
   constexpr int8_t kBrokerType = 4, kSetValue = 0, kDeleteValue = 1;
   const std::string name = absl::StrCat(broker);
   const std::string tried = absl::StrCat("set ", key, " of broker ", name);
@@ -89,14 +88,13 @@ std::optional<Problem> WireDisks::configure(int32_t broker, const std::string& k
   config.name = key;
   config.config_operation = value.has_value() ? kSetValue : kDeleteValue;
   config.value = value;
-  const auto response =
-      pool_.call<kafka::IncrementalAlterConfigsResponse>(connect(broker, tried), request, tried);
-  if (!response.ok()) return response.problem();
-  for (const auto& result : response.value().body.responses) {
-    if (result.error_code == 0) continue;
-    return problem_of(result.error_code, result.error_message.value_or(""), tried, "");
+  TRY_ASSIGN(const auto response, pool_.call<kafka::IncrementalAlterConfigsResponse>(
+                                      connect(broker, tried), request, tried));
+  for (const auto& result : response.body.responses) {
+    if (error_of(result) == ErrorCode::kNone) continue;
+    return problem_of(error_of(result), result.error_message.value_or(""), tried, "");
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::client

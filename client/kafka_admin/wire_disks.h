@@ -13,9 +13,9 @@ class WireDisks final : public DiskPort {
 
   Result<std::vector<int32_t>> running_brokers() override;
   Result<BrokerDisks> describe(int32_t broker) override;
-  Result<std::map<TopicPartition, int>> move(int32_t broker, const ReplicaPaths& to) override;
-  std::optional<Problem> configure(int32_t broker, const std::string& key,
-                                   const std::optional<std::string>& value) override;
+  Result<std::map<TopicPartition, ErrorCode>> move(int32_t broker, const ReplicaPaths& to) override;
+  Result<void> configure(int32_t broker, const std::string& key,
+                         const std::optional<std::string>& value) override;
 
  private:
   Result<Connection*> connect(int32_t broker, const std::string& tried);

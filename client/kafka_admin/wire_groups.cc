@@ -24,7 +24,7 @@ namespace {
 GroupView view_of(const kafka::DescribeGroupsResponse::DescribedGroup& group, const Node& node) {
   GroupView view;
   view.id = std::string(group.group_id);
-  view.code = group.error_code;
+  view.code = error_of(group);
   view.message = std::string(group.error_message.value_or(""));
   view.state = std::string(group.group_state);
   view.protocol_type = std::string(group.protocol_type);
@@ -51,15 +51,15 @@ Result<std::vector<GroupListing>> list_groups_on(BrokerPool& pool, const std::ve
   const std::string tried = "list groups";
   std::vector<GroupListing> found;
   for (const Node& node : nodes) {
-    const auto answer = pool.call<kafka::ListGroupsResponse>(pool.node(node.id, tried),
-                                                             kafka::ListGroupsRequest{}, tried);
-    if (!answer.ok()) return answer.problem();
-    if (const int code = answer.value().body.error_code; code != 0) {
+    TRY_ASSIGN(const auto answer,
+               pool.call<kafka::ListGroupsResponse>(pool.node(node.id, tried),
+                                                    kafka::ListGroupsRequest{}, tried));
+    if (const ErrorCode code = error_of(answer.body); code != ErrorCode::kNone) {
       Problem problem = problem_of(code, "", tried, "");
       if (is_transient_error(code)) problem.exit = ExitCode::kUnreachable;
       return problem;
     }
-    for (const auto& group : answer.value().body.groups) {
+    for (const auto& group : answer.body.groups) {
       found.push_back({std::string(group.group_id), std::string(group.group_state),
                        std::string(group.protocol_type), std::string(group.group_type), node.id});
     }
@@ -70,28 +70,28 @@ Result<std::vector<GroupListing>> list_groups_on(BrokerPool& pool, const std::ve
 Result<std::vector<GroupListing>> WireCluster::list_groups() {
   const Deadline until = pool_.failover_deadline();
   for (;; pool_.pause()) {
-    if (auto problem = pool_.refresh({}, "list groups")) return *problem;
+    TRY(pool_.refresh({}, "list groups"));
     const bool last = std::chrono::steady_clock::now() >= until;
     auto found = list_groups_on(pool_, pool_.nodes());
-    if (found.ok() || last || found.problem().exit != ExitCode::kUnreachable) return found;
+    if (found || last || found.error().exit != ExitCode::kUnreachable) return found;
   }
 }
 
 Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<std::string>& names) {
   absl::flat_hash_map<std::string, GroupView> found;
-  const auto problem = pool_.ask_coordinators(
+  TRY(pool_.ask_coordinators(
       {names.begin(), names.end()}, "describe groups",
       [&](Connection& link, const Node& node,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
         kafka::DescribeGroupsRequest request;
         request.groups.assign(groups.begin(), groups.end());
         kafka::ask_for_last_rebalance(request.unknown_tags);
-        auto answer = link.call<kafka::DescribeGroupsResponse>(request, pool_.deadline());
-        if (!answer.ok()) return answer.status();
+        ASSIGN_OR_RETURN(auto answer,
+                         link.call<kafka::DescribeGroupsResponse>(request, pool_.deadline()));
         std::set<std::string> again;
         std::vector<std::string_view> not_classic;
-        for (const auto& group : answer->body.groups) {
-          if (is_transient_error(group.error_code)) again.emplace(group.group_id);
+        for (const auto& group : answer.body.groups) {
+          if (is_transient_error(error_of(group))) again.emplace(group.group_id);
           if (group.group_state == "Dead") not_classic.push_back(group.group_id);
           found[std::string(group.group_id)] = view_of(group, node);
         }
@@ -108,36 +108,34 @@ Result<std::vector<GroupView>> WireCluster::describe_groups(const std::vector<st
         }
         return again;
       },
-      [&](const std::string& group, int code, const std::string& message) {
+      [&](const std::string& group, ErrorCode code, const std::string& message) {
         // At the deadline, the coordinator's last response is the more exact error.
         if (is_transient_error(code) && found.contains(group)) return;
         GroupView& view = found[group] = {};
         view.id = group;
         view.code = code;
         view.message = message;
-      });
-  if (problem.has_value()) return *problem;
+      }));
   std::vector<GroupView> out;
   out.reserve(names.size());
   for (const std::string& name : names) out.push_back(found[name]);
-  if (auto failure = add_task_partitions(pool_, out)) return *failure;
+  TRY(add_task_partitions(pool_, out));
   return out;
 }
 
 Result<std::map<TopicPartition, CommittedOffset>> WireCluster::committed(const std::string& group) {
-  auto found = committed_by_group({group});
-  if (!found.ok()) return found.problem();
-  return std::move(found.value()[group]);
+  TRY_ASSIGN(auto found, committed_by_group({group}));
+  return std::move(found[group]);
 }
 
 Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::string>& names) {
   constexpr const char* kTried = "fetch the offsets of group ";
   OffsetsByGroup found;
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string& group, int code, const std::string& message) {
-    if (!refused.has_value()) refused = problem_of(code, message, kTried + group, group);
+  Result<void> accepted;
+  const auto refuse = [&](const std::string& group, ErrorCode code, const std::string& message) {
+    if (accepted) accepted = problem_of(code, message, kTried + group, group);
   };
-  const auto problem = pool_.ask_coordinators(
+  TRY(pool_.ask_coordinators(
       names, names.size() == 1 ? kTried + *names.begin() : "fetch the offsets of groups",
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
@@ -146,7 +144,7 @@ Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::strin
         for (auto& [group, offsets] : answer) {
           if (is_transient_error(offsets.error)) {
             again.insert(group);
-          } else if (offsets.error != 0) {
+          } else if (offsets.error != ErrorCode::kNone) {
             refuse(group, offsets.error, "");
           } else {
             found[group] = std::move(offsets.partitions);
@@ -154,16 +152,15 @@ Result<OffsetsByGroup> WireCluster::committed_by_group(const std::set<std::strin
         }
         return again;
       },
-      refuse);
-  if (problem.has_value()) return *problem;
-  if (refused.has_value()) return *refused;
+      refuse));
+  TRY(accepted);
   return found;
 }
 
-Result<std::map<TopicPartition, int>> WireCluster::commit(
+Result<std::map<TopicPartition, ErrorCode>> WireCluster::commit(
     const std::string& group, const std::map<TopicPartition, int64_t>& offsets) {
-  std::map<TopicPartition, int> codes;
-  const auto problem = pool_.ask_coordinators(
+  std::map<TopicPartition, ErrorCode> codes;
+  TRY(pool_.ask_coordinators(
       {group}, absl::StrCat("set the offsets of group ", group),
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
@@ -175,19 +172,18 @@ Result<std::map<TopicPartition, int>> WireCluster::commit(
         }
         return again ? groups : std::set<std::string>{};
       },
-      [&](const std::string&, int code, const std::string&) {
+      [&](const std::string&, ErrorCode code, const std::string&) {
         for (const auto& [one, offset] : offsets) codes[one] = code;
-      });
-  if (problem.has_value()) return *problem;
+      }));
   return codes;
 }
 
-Result<std::map<std::string, int>> WireCluster::delete_groups(
+Result<std::map<std::string, ErrorCode>> WireCluster::delete_groups(
     const std::vector<std::string>& names) {
-  std::map<std::string, int> codes;
+  std::map<std::string, ErrorCode> codes;
   std::set<std::string>
       tried;  // by a coordinator that went before it could say what has become of it
-  const auto problem = pool_.ask_coordinators(
+  TRY(pool_.ask_coordinators(
       {names.begin(), names.end()}, "delete groups",
       [&](Connection& link, const Node& /*node*/,
           const std::set<std::string>& groups) -> absl::StatusOr<std::set<std::string>> {
@@ -201,38 +197,36 @@ Result<std::map<std::string, int>> WireCluster::delete_groups(
         std::set<std::string> again;
         for (const auto& one : answer->body.results) {
           const std::string group(one.group_id);
-          const auto error = static_cast<kafka::ErrorCode>(one.error_code);
-          const bool gone = error == kafka::ErrorCode::kGroupIdNotFound && tried.count(group) != 0;
-          codes[group] = gone ? 0 : one.error_code;
+          const auto error = error_of(one);
+          const bool gone = error == ErrorCode::kGroupIdNotFound && tried.count(group) != 0;
+          codes[group] = gone ? ErrorCode::kNone : error_of(one);
           // Those two may come after the deletion was written.
-          if (error == kafka::ErrorCode::kNotCoordinator ||
-              error == kafka::ErrorCode::kCoordinatorNotAvailable) {
+          if (error == ErrorCode::kNotCoordinator || error == ErrorCode::kCoordinatorNotAvailable) {
             tried.insert(group);
           }
-          if (is_transient_error(one.error_code)) again.insert(group);
+          if (is_transient_error(error_of(one))) again.insert(group);
         }
         return again;
       },
-      [&](const std::string& group, int code, const std::string&) { codes[group] = code; });
-  if (problem.has_value()) return *problem;
+      [&](const std::string& group, ErrorCode code, const std::string&) { codes[group] = code; }));
   return codes;
 }
 
-Result<std::map<TopicPartition, int>> WireCluster::delete_offsets(
+Result<std::map<TopicPartition, ErrorCode>> WireCluster::delete_offsets(
     const std::string& group, const std::set<TopicPartition>& partitions) {
-  std::map<TopicPartition, int> codes;
-  const auto problem = pool_.ask_coordinator(
-      group, absl::StrCat("delete offsets of group ", group),
-      [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
-        kafka::OffsetDeleteRequest request;
-        request.group_id = group;
-        for (const TopicPartition& one : partitions) element_for(request.topics, one);
-        auto answer = link.call<kafka::OffsetDeleteResponse>(request, pool_.deadline());
-        if (!answer.ok()) return answer.status();
-        if (answer->body.error_code == 0) codes = partition_codes(answer->body.topics);
-        return CoordinatorReply{answer->body.error_code};
-      });
-  if (problem.has_value()) return *problem;
+  std::map<TopicPartition, ErrorCode> codes;
+  TRY(pool_.ask_coordinator(group, absl::StrCat("delete offsets of group ", group),
+                            [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
+                              kafka::OffsetDeleteRequest request;
+                              request.group_id = group;
+                              for (const TopicPartition& one : partitions)
+                                element_for(request.topics, one);
+                              ASSIGN_OR_RETURN(auto answer, link.call<kafka::OffsetDeleteResponse>(
+                                                                request, pool_.deadline()));
+                              if (error_of(answer.body) == ErrorCode::kNone)
+                                codes = partition_codes(answer.body.topics);
+                              return CoordinatorReply{error_of(answer.body)};
+                            }));
   return codes;
 }
 

@@ -42,26 +42,24 @@ Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
     BrokerPool& pool, const std::string& tried, const std::map<TopicPartition, int64_t>& wanted,
     const Request& empty, int16_t newest, Put put, Read offset) {
   std::map<TopicPartition, OffsetAnswer> found;
-  const auto problem = pool.ask_leaders(
+  TRY(pool.ask_leaders(
       keys_of(wanted), tried,
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
         Request request = empty;
         for (const auto& one : chosen) put(element_for(request.topics, one), wanted.at(one));
-        auto answer = link.call<Response>(request, pool.deadline(), newest);
-        if (!answer.ok()) return answer.status();
+        ASSIGN_OR_RETURN(auto answer, link.call<Response>(request, pool.deadline(), newest));
         std::set<TopicPartition> again;
-        for (const auto& topic : answer->body.topics) {
+        for (const auto& topic : answer.body.topics) {
           for (const auto& partition : topic.partitions) {
             const TopicPartition one{std::string(topic.name), partition.partition_index};
-            if (is_transient_error(partition.error_code)) again.insert(one);
-            found[one] = {offset(partition), partition.error_code};
+            if (is_transient_error(error_of(partition))) again.insert(one);
+            found[one] = {offset(partition), error_of(partition)};
           }
         }
         return again;
       },
-      [&](const TopicPartition& one, int code) { found[one] = {-1, code}; });
-  if (problem.has_value()) return *problem;
+      [&](const TopicPartition& one, ErrorCode code) { found[one] = {-1, code}; }));
   return found;
 }
 
@@ -96,28 +94,27 @@ absl::StatusOr<bool> read_times(BrokerPool& pool, Connection& leader,
     from = std::max(from, *wanted.begin());
     const bool nearby = wanted.size() > 1 && *std::next(wanted.begin()) - from < kNearbyRecords;
     const int32_t size = nearby || skipped_bytes > 0 ? kLargeFetchBytes : kSmallFetchBytes;
-    const auto fetched =
-        fetch_partition(leader, partition, from, std::min(size, reads.max_fetch_bytes),
-                        pool.deadline(), isolation, reads.waits_for_store);
-    if (!fetched.ok()) return fetched.status();
-    if (is_transient_error(fetched->code)) return false;
-    if (fetched->code == kRecordsNotReady) {
+    ASSIGN_OR_RETURN(const auto fetched,
+                     fetch_partition(leader, partition, from, std::min(size, reads.max_fetch_bytes),
+                                     pool.deadline(), isolation, reads.waits_for_store));
+    if (is_transient_error(fetched.code)) return false;
+    if (fetched.code == kRecordsNotReady) {
       reads.waits_for_store = false;
       wanted.erase(wanted.begin(), wanted.upper_bound(from));
       continue;
     }
-    reads.bytes += std::ssize(fetched->batches);
+    reads.bytes += std::ssize(fetched.batches);
     if (++reads.fetches % kFetchesPerTimeout == 0) pool.restart_timeout();
     const size_t before = wanted.size();
-    const int64_t end = resolve_times(*fetched, wanted, found);
-    skipped_bytes = wanted.size() < before ? 0 : skipped_bytes + std::ssize(fetched->batches);
-    if (end <= from && isolation == Isolation::kReadCommitted && from < fetched->high_watermark) {
+    const int64_t end = resolve_times(fetched, wanted, found);
+    skipped_bytes = wanted.size() < before ? 0 : skipped_bytes + std::ssize(fetched.batches);
+    if (end <= from && isolation == Isolation::kReadCommitted && from < fetched.high_watermark) {
       isolation = Isolation::kReadUncommitted;  // the rest is behind an open transaction
       ++reads.open_transactions;
       continue;
     }
     // No record is there: retention has just deleted it, or the log ends.
-    const bool at_end = end <= from || end == fetched->high_watermark;
+    const bool at_end = end <= from || end == fetched.high_watermark;
     from = std::max(from, end);
     if (at_end || skipped_bytes > reads.max_skipped_bytes) {
       wanted.erase(wanted.begin(), wanted.upper_bound(from));
@@ -135,14 +132,15 @@ Result<std::map<std::string, std::vector<int32_t>>> WireCluster::partitions(
   const std::string tried = "ask for partitions";
   const Deadline until = pool_.failover_deadline();
   for (;;) {
-    if (auto problem = pool_.refresh(topics, tried)) return *problem;
+    TRY(pool_.refresh(topics, tried));
     bool again = false;
     for (const std::string& name : topics) {
       const auto at = pool_.topics().find(name);
-      const int code = at == pool_.topics().end() ? 3 : at->second.code;
+      const ErrorCode code =
+          at == pool_.topics().end() ? ErrorCode::kUnknownTopicOrPartition : at->second.code;
       if (is_transient_error(code) && std::chrono::steady_clock::now() < until) {
         again = true;
-      } else if (code != 0) {
+      } else if (code != ErrorCode::kNone) {
         return problem_of(code, absl::StrCat("there is no topic ", name),
                           absl::StrCat("list the partitions of ", name), name);
       } else {
@@ -181,20 +179,19 @@ Result<RecordTimes> read_record_times(BrokerPool& pool,
                                       std::map<TopicPartition, std::set<int64_t>> at,
                                       TimeReads& reads) {
   RecordTimes found;
-  const auto problem = pool.ask_leaders(
+  TRY(pool.ask_leaders(
       keys_of(at), "read the time of records",
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
         std::set<TopicPartition> again;
         for (const TopicPartition& one : chosen) {
-          const auto done = read_times(pool, link, one, at[one], found[one], reads);
-          if (!done.ok()) return done.status();
-          if (!*done) again.insert(one);
+          ASSIGN_OR_RETURN(const auto done,
+                           read_times(pool, link, one, at[one], found[one], reads));
+          if (!done) again.insert(one);
         }
         return again;
       },
-      [](const TopicPartition&, int) {});
-  if (problem.has_value()) return *problem;
+      [](const TopicPartition&, ErrorCode) {}));
   return found;
 }
 
@@ -211,20 +208,16 @@ Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::delete_records(
 Result<ReplicaRecords> WireCluster::read_replica(int32_t node, const TopicPartition& partition,
                                                  int64_t offset) {
   const std::string tried = absl::StrCat("read from broker ", node);
-  if (pool_.nodes().empty()) {
-    if (auto problem = pool_.refresh({}, tried)) return *problem;
-  }
-  const Result<Connection*> link = pool_.node(node, tried);
-  if (!link.ok()) return link.problem();
-  auto got =
-      fetch_partition(*link.value(), partition, offset, kReplicaFetchBytes, pool_.deadline());
+  if (pool_.nodes().empty()) TRY(pool_.refresh({}, tried));
+  TRY_ASSIGN(Connection* const link, pool_.node(node, tried));
+  auto got = fetch_partition(*link, partition, offset, kReplicaFetchBytes, pool_.deadline());
   if (!got.ok()) return pool_.broken(got.status(), tried);
   return ReplicaRecords{got->code, got->log_start, got->high_watermark, std::move(got->batches)};
 }
 
 Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
   const std::string tried = "describe the brokers' log directories";
-  if (auto problem = pool_.refresh(topics, tried)) return *problem;
+  TRY(pool_.refresh(topics, tried));
   kafka::DescribeLogDirsRequest request;
   if (topics.empty()) request.topics.reset();  // all
   for (const std::string& name : topics) {
@@ -239,10 +232,9 @@ Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
   LogDirs found;
   for (const Node& node : pool_.nodes()) {
     const int32_t id = node.id;
-    const auto answer =
-        pool_.call<kafka::DescribeLogDirsResponse>(pool_.node(id, tried), request, tried);
-    if (!answer.ok()) return answer.problem();
-    for (const auto& directory : answer.value().body.results) {
+    TRY_ASSIGN(const auto answer,
+               pool_.call<kafka::DescribeLogDirsResponse>(pool_.node(id, tried), request, tried));
+    for (const auto& directory : answer.body.results) {
       const std::string path(directory.log_dir);
       for (const auto& topic : directory.topics) {
         for (const auto& partition : topic.partitions) {
@@ -261,7 +253,7 @@ Result<LogDirs> WireCluster::log_dirs(const std::set<std::string>& topics) {
 
 Result<std::vector<ConfigValue>> WireCluster::node_config(int32_t node) {
   const std::string tried = absl::StrCat("ask broker ", node, " for its settings");
-  if (auto problem = pool_.refresh({}, tried)) return *problem;
+  TRY(pool_.refresh({}, tried));
   return configs(pool_.node(node, tried), kBrokerResource, absl::StrCat(node), tried, "");
 }
 
@@ -275,12 +267,11 @@ Result<std::vector<ConfigValue>> WireCluster::configs(const Result<Connection*>&
   resource.resource_name = name;
   resource.configuration_keys.reset();  // all
   request.include_documentation = type == kBrokerResource;
-  const auto answer = pool_.call<kafka::DescribeConfigsResponse>(link, request, tried);
-  if (!answer.ok()) return answer.problem();
+  TRY_ASSIGN(const auto answer, pool_.call<kafka::DescribeConfigsResponse>(link, request, tried));
   std::vector<ConfigValue> found;
-  for (const auto& result : answer.value().body.results) {
-    if (result.error_code != 0) {
-      return problem_of(result.error_code, result.error_message.value_or(""), tried, subject);
+  for (const auto& result : answer.body.results) {
+    if (error_of(result) != ErrorCode::kNone) {
+      return problem_of(error_of(result), result.error_message.value_or(""), tried, subject);
     }
     for (const auto& config : result.configs) {
       ConfigValue& value = found.emplace_back();

@@ -16,8 +16,6 @@
 namespace barnabas::client {
 namespace {
 
-using kafka::ErrorCode;
-
 constexpr size_t kPartitionsPerDescribe = 500;
 constexpr int16_t kStableInitProducerId = 5;
 
@@ -34,13 +32,13 @@ absl::StatusOr<std::set<TopicPartition>> describe_producers(
       }
       request.topics.back().partition_indexes.push_back(next->partition);
     }
-    const auto response = broker.call<kafka::DescribeProducersResponse>(request, pool.deadline());
-    if (!response.ok()) return response.status();
-    for (const auto& topic : response->body.topics) {
+    ASSIGN_OR_RETURN(const auto response,
+                     broker.call<kafka::DescribeProducersResponse>(request, pool.deadline()));
+    for (const auto& topic : response.body.topics) {
       for (const auto& partition : topic.partitions) {
         const TopicPartition key{std::string(topic.name), partition.partition_index};
-        if (is_transient_error(partition.error_code)) again.insert(key);
-        PartitionProducers& result = found[key] = {partition.error_code, {}};
+        if (is_transient_error(error_of(partition))) again.insert(key);
+        PartitionProducers& result = found[key] = {error_of(partition), {}};
         for (const auto& producer : partition.active_producers) {
           result.producers.push_back({producer.producer_id, producer.producer_epoch,
                                       producer.coordinator_epoch, producer.last_sequence,
@@ -67,11 +65,10 @@ Result<std::vector<TransactionListing>> list_transactions_on(BrokerPool& pool,
   if (filter.pattern.has_value()) request.transactional_id_pattern = *filter.pattern;
   std::vector<TransactionListing> found;
   for (const Node& node : nodes) {
-    const auto response =
-        pool.call<kafka::ListTransactionsResponse>(pool.node(node.id, tried), request, tried);
-    if (!response.ok()) return response.problem();
-    const auto& body = response.value().body;
-    if (body.error_code != 0) return problem_of(body.error_code, "", tried, "");
+    TRY_ASSIGN(const auto response, pool.call<kafka::ListTransactionsResponse>(
+                                        pool.node(node.id, tried), request, tried));
+    const auto& body = response.body;
+    if (error_of(body) != ErrorCode::kNone) return problem_of(error_of(body), "", tried, "");
     for (const auto& one : body.transaction_states) {
       found.push_back({std::string(one.transactional_id), one.producer_id,
                        std::string(one.transaction_state), node.id});
@@ -88,14 +85,14 @@ Result<std::vector<TransactionListing>> WireTransactions::list_once(
     const auto topic = pool_.topics().find(kTransactionStateTopic);
     return topic == pool_.topics().end() ? std::vector<int32_t>() : topic->second.leaders;
   };
-  if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
+  TRY(pool_.refresh({kTransactionStateTopic}, tried));
   const std::vector<int32_t> before = coordinators();
   auto found = list_transactions_on(pool_, pool_.nodes(), filter);
-  if (!found.ok()) return found;
+  if (!found) return found;
   // No broker lists the ids of a partition that has no leader, or that moved between two requests.
-  if (auto problem = pool_.refresh({kTransactionStateTopic}, tried)) return *problem;
+  TRY(pool_.refresh({kTransactionStateTopic}, tried));
   if (coordinators() != before || std::ranges::count(before, -1) > 0) {
-    return problem_of(static_cast<int>(ErrorCode::kCoordinatorNotAvailable),
+    return problem_of(ErrorCode::kCoordinatorNotAvailable,
                       "a partition of __transaction_state has no stable leader", tried, "");
   }
   return found;
@@ -105,8 +102,8 @@ Result<std::vector<TransactionListing>> WireTransactions::list(const Transaction
   const Deadline until = pool_.failover_deadline();
   for (;; pool_.pause()) {
     auto found = list_once(filter);
-    if (found.ok() || std::chrono::steady_clock::now() >= until) return found;
-    const Problem& problem = found.problem();
+    if (found || std::chrono::steady_clock::now() >= until) return found;
+    const Problem& problem = found.error();
     if (problem.exit != ExitCode::kUnreachable && !is_transient_error(problem.error_code))
       return found;
   }
@@ -115,21 +112,20 @@ Result<std::vector<TransactionListing>> WireTransactions::list(const Transaction
 Result<std::map<std::string, TransactionView>> WireTransactions::describe(
     const std::set<std::string>& ids) {
   std::map<std::string, TransactionView> found;
-  const auto problem = pool_.ask_coordinators(
+  TRY(pool_.ask_coordinators(
       ids, "describe transactions",
       [&](Connection& link, const Node& node,
           const std::set<std::string>& chosen) -> absl::StatusOr<std::set<std::string>> {
         kafka::DescribeTransactionsRequest request;
         request.transactional_ids.assign(chosen.begin(), chosen.end());
-        const auto response =
-            link.call<kafka::DescribeTransactionsResponse>(request, pool_.deadline());
-        if (!response.ok()) return response.status();
+        ASSIGN_OR_RETURN(const auto response,
+                         link.call<kafka::DescribeTransactionsResponse>(request, pool_.deadline()));
         std::set<std::string> again = chosen;
-        for (const auto& one : response->body.transaction_states) {
+        for (const auto& one : response.body.transaction_states) {
           const std::string id(one.transactional_id);
-          if (is_transient_error(one.error_code) || again.erase(id) == 0) continue;
+          if (is_transient_error(error_of(one)) || again.erase(id) == 0) continue;
           TransactionView& view = found[id] = {.id = id,
-                                               .code = one.error_code,
+                                               .code = error_of(one),
                                                .state = std::string(one.transaction_state),
                                                .coordinator = node.id,
                                                .producer_id = one.producer_id,
@@ -144,18 +140,17 @@ Result<std::map<std::string, TransactionView>> WireTransactions::describe(
         }
         return again;
       },
-      [&](const std::string& id, int code, const std::string& message) {
+      [&](const std::string& id, ErrorCode code, const std::string& message) {
         found[id] = {.id = id, .code = code, .message = message};
       },
-      CoordinatorType::kTransaction);
-  if (problem.has_value()) return *problem;
+      CoordinatorType::kTransaction));
   return found;
 }
 
 Result<std::set<TopicPartition>> WireTransactions::partitions(
     const std::optional<std::string>& topic, std::optional<int32_t> broker) {
   const std::string tried = "list partitions";
-  if (const auto link = pool_.any(tried); !link.ok()) return link.problem();
+  TRY(pool_.any(tried));
   std::optional<std::vector<std::string>> names;
   if (topic.has_value()) names.emplace(1, *topic);
   const auto response = pool_.metadata(names);
@@ -163,8 +158,8 @@ Result<std::set<TopicPartition>> WireTransactions::partitions(
   std::set<TopicPartition> found;
   for (const auto& each : response->body.topics) {
     const std::string name(each.name.value_or(""));
-    if (topic.has_value() && each.error_code != 0)
-      return problem_of(each.error_code, "", tried, name);
+    if (topic.has_value() && error_of(each) != ErrorCode::kNone)
+      return problem_of(error_of(each), "", tried, name);
     for (const auto& partition : each.partitions) {
       if (broker.has_value() && std::ranges::count(partition.replica_nodes, *broker) == 0) continue;
       found.insert({name, partition.partition_index});
@@ -178,43 +173,39 @@ Result<ProducersByPartition> WireTransactions::producers(const std::set<TopicPar
   const std::string tried = "describe producers";
   ProducersByPartition found;
   if (broker.has_value()) {
-    if (auto problem = pool_.refresh({}, tried)) return *problem;
-    auto link = pool_.node(*broker, tried);
-    if (!link.ok()) return link.problem();
-    const auto moved = describe_producers(pool_, *link.value(), partitions, found);
+    TRY(pool_.refresh({}, tried));
+    TRY_ASSIGN(auto link, pool_.node(*broker, tried));
+    const auto moved = describe_producers(pool_, *link, partitions, found);
     if (!moved.ok()) return pool_.broken(moved.status(), tried);
     return found;
   }
-  const auto problem = pool_.ask_leaders(
+  TRY(pool_.ask_leaders(
       partitions, tried,
       [&](Connection& link, const std::set<TopicPartition>& chosen) {
         return describe_producers(pool_, link, chosen, found);
       },
-      [&](const TopicPartition& partition, int code) { found[partition] = {code, {}}; });
-  if (problem.has_value()) return *problem;
+      [&](const TopicPartition& partition, ErrorCode code) { found[partition] = {code, {}}; }));
   return found;
 }
 
-std::optional<Problem> WireTransactions::fence(const std::string& id,
-                                               int32_t transaction_timeout_ms) {
+Result<void> WireTransactions::fence(const std::string& id, int32_t transaction_timeout_ms) {
   const std::string tried = absl::StrCat("fence the producer of ", id);
   const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
     kafka::InitProducerIdRequest request;
     request.transactional_id = id;
     request.transaction_timeout_ms = transaction_timeout_ms;
-    const auto response =
-        link.call<kafka::InitProducerIdResponse>(request, pool_.deadline(), kStableInitProducerId);
-    if (!response.ok()) return response.status();
-    const int code = response->body.error_code;
+    ASSIGN_OR_RETURN(const auto response, link.call<kafka::InitProducerIdResponse>(
+                                              request, pool_.deadline(), kStableInitProducerId));
+    const ErrorCode code = error_of(response.body);
     // CONCURRENT_TRANSACTIONS: the abort markers are being written.
-    const bool retry = code == static_cast<int>(ErrorCode::kConcurrentTransactions);
+    const bool retry = code == ErrorCode::kConcurrentTransactions;
     return CoordinatorReply{.code = code, .retry = retry};
   };
   return pool_.ask_coordinator(id, tried, ask, CoordinatorType::kTransaction);
 }
 
-std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition& partition,
-                                                            const ProducerView& producer) {
+Result<void> WireTransactions::write_abort_marker(const TopicPartition& partition,
+                                                  const ProducerView& producer) {
   const std::string tried = absl::StrCat("abort the transaction of producer ", producer.id, " in ",
                                          partition.topic, ":", partition.partition);
   kafka::WriteTxnMarkersRequest request;
@@ -227,21 +218,20 @@ std::optional<Problem> WireTransactions::write_abort_marker(const TopicPartition
   auto& topic = marker.topics.emplace_back();
   topic.name = partition.topic;
   topic.partition_indexes.push_back(partition.partition);
-  int code = static_cast<int>(ErrorCode::kUnknownServerError);
-  const auto last =
-      pool_.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<int> {
-        const auto response = link.call<kafka::WriteTxnMarkersResponse>(request, pool_.deadline());
-        if (!response.ok()) return response.status();
-        for (const auto& result : response->body.markers) {
-          for (const auto& each : result.topics) {
-            for (const auto& written : each.partitions) code = written.error_code;
-          }
-        }
-        return code;
-      });
-  if (!last.ok()) return last.problem();
-  if (last.value() == 0) return std::nullopt;
-  return problem_of(last.value(), "", tried, partition.topic);
+  ErrorCode code = ErrorCode::kUnknownServerError;
+  TRY_ASSIGN(const auto last,
+             pool_.ask_leader(partition, tried, [&](Connection& link) -> absl::StatusOr<ErrorCode> {
+               ASSIGN_OR_RETURN(const auto response, link.call<kafka::WriteTxnMarkersResponse>(
+                                                         request, pool_.deadline()));
+               for (const auto& result : response.body.markers) {
+                 for (const auto& each : result.topics) {
+                   for (const auto& written : each.partitions) code = error_of(written);
+                 }
+               }
+               return code;
+             }));
+  if (last == ErrorCode::kNone) return {};
+  return problem_of(last, "", tried, partition.topic);
 }
 
 }  // namespace barnabas::client

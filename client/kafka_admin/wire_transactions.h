@@ -18,9 +18,9 @@ class WireTransactions final : public TransactionPort {
                                               std::optional<int32_t> broker) override;
   Result<ProducersByPartition> producers(const std::set<TopicPartition>& partitions,
                                          std::optional<int32_t> broker) override;
-  std::optional<Problem> fence(const std::string& id, int32_t transaction_timeout_ms) override;
-  std::optional<Problem> write_abort_marker(const TopicPartition& partition,
-                                            const ProducerView& producer) override;
+  Result<void> fence(const std::string& id, int32_t transaction_timeout_ms) override;
+  Result<void> write_abort_marker(const TopicPartition& partition,
+                                  const ProducerView& producer) override;
 
  private:
   Result<std::vector<TransactionListing>> list_once(const TransactionFilter& filter);

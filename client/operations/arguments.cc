@@ -57,8 +57,7 @@ Problem usage_problem(std::string came_back, std::string cause, std::string next
   return {ExitCode::kUsage, kUsageTried, std::move(came_back), std::move(cause), std::move(next)};
 }
 
-std::optional<Problem> parse_pairs(const char* flag, const std::vector<std::string>& words,
-                                   KeyValues& out) {
+Result<void> parse_pairs(const char* flag, const std::vector<std::string>& words, KeyValues& out) {
   for (const std::string& word : words) {
     auto pair = key_value(word);
     if (!pair) {
@@ -68,11 +67,11 @@ std::optional<Problem> parse_pairs(const char* flag, const std::vector<std::stri
     }
     out.push_back(std::move(*pair));
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> parse_place(const char* flag, const std::string& word, int64_t now_ms,
-                                   bool shifts, Position& out) {
+Result<void> parse_place(const char* flag, const std::string& word, int64_t now_ms, bool shifts,
+                         Position& out) {
   auto found = parse_position(word, now_ms);
   if (!found.has_value()) {
     return usage_problem(absl::StrCat(flag, " ", word, " is not a position in a topic"),
@@ -86,10 +85,10 @@ std::optional<Problem> parse_place(const char* flag, const std::string& word, in
     found->kind = Position::Kind::kShift;
   }
   out = *found;
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> parse_choice(const std::string& word, TopicChoice& out) {
+Result<void> parse_choice(const std::string& word, TopicChoice& out) {
   auto choice = choice_of(word);
   if (!choice.has_value()) {
     return usage_problem(absl::StrCat(word, " is neither TOPIC nor TOPIC:PARTITION,..."),
@@ -97,15 +96,14 @@ std::optional<Problem> parse_choice(const std::string& word, TopicChoice& out) {
                          "--topic board   or   --topic board:0,3");
   }
   out = std::move(*choice);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> parse_choices(const std::vector<std::string>& words,
-                                     std::vector<TopicChoice>& out) {
+Result<void> parse_choices(const std::vector<std::string>& words, std::vector<TopicChoice>& out) {
   for (const std::string& word : words) {
-    if (auto problem = parse_choice(word, out.emplace_back())) return problem;
+    TRY(parse_choice(word, out.emplace_back()));
   }
-  return std::nullopt;
+  return {};
 }
 
 std::optional<std::chrono::milliseconds> parse_duration(std::string_view text) {
@@ -183,19 +181,17 @@ void remove_units(KeyValues& settings) {
   for (auto& [key, value] : settings) value = without_unit(key, value);
 }
 
-std::optional<Problem> parse_throttle(const std::optional<std::string>& word,
-                                      std::optional<int64_t>& out) {
-  if (!word.has_value()) return std::nullopt;
+Result<void> parse_throttle(const std::optional<std::string>& word, std::optional<int64_t>& out) {
+  if (!word.has_value()) return {};
   out = parse_rate(*word);
-  if (out.has_value()) return std::nullopt;
+  if (out.has_value()) return {};
   return usage_problem(
       absl::StrCat("--throttle ", *word, " is not a rate"),
       "it is in bytes per second, with an optional unit: kB, MB, GB, KiB, MiB or GiB",
       "--throttle 50MB");
 }
 
-std::optional<Problem> parse_broker_ids(const std::vector<std::string>& words,
-                                        std::vector<int32_t>& out) {
+Result<void> parse_broker_ids(const std::vector<std::string>& words, std::vector<int32_t>& out) {
   for (const std::string& word : words) {
     for (const absl::string_view part : absl::StrSplit(word, ',')) {
       int32_t id = 0;
@@ -211,7 +207,7 @@ std::optional<Problem> parse_broker_ids(const std::vector<std::string>& words,
       out.push_back(id);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::client

@@ -50,18 +50,14 @@ inline constexpr const char* kUsageTried = "understand the command line";
 Problem usage_problem(std::string came_back, std::string cause, std::string next);
 
 // These parse the value of a flag into `out`, or return a usage problem.
-std::optional<Problem> parse_pairs(const char* flag, const std::vector<std::string>& words,
-                                   KeyValues& out);
+Result<void> parse_pairs(const char* flag, const std::vector<std::string>& words, KeyValues& out);
 // With `shifts`, -10 and +10 are relative to the current offset.
-std::optional<Problem> parse_place(const char* flag, const std::string& word, int64_t now_ms,
-                                   bool shifts, Position& out);
-std::optional<Problem> parse_choice(const std::string& word, TopicChoice& out);
-std::optional<Problem> parse_choices(const std::vector<std::string>& words,
-                                     std::vector<TopicChoice>& out);
-std::optional<Problem> parse_throttle(const std::optional<std::string>& word,
-                                      std::optional<int64_t>& out);
+Result<void> parse_place(const char* flag, const std::string& word, int64_t now_ms, bool shifts,
+                         Position& out);
+Result<void> parse_choice(const std::string& word, TopicChoice& out);
+Result<void> parse_choices(const std::vector<std::string>& words, std::vector<TopicChoice>& out);
+Result<void> parse_throttle(const std::optional<std::string>& word, std::optional<int64_t>& out);
 // Broker IDs from words such as "4" or "4,5,6".
-std::optional<Problem> parse_broker_ids(const std::vector<std::string>& words,
-                                        std::vector<int32_t>& out);
+Result<void> parse_broker_ids(const std::vector<std::string>& words, std::vector<int32_t>& out);
 
 }  // namespace barnabas::client

@@ -71,31 +71,29 @@ std::vector<SettingChange> changes_of(const ConfigTarget& target, const ConfigOp
   return out;
 }
 
-std::optional<Problem> alter_at_controller(AdminClient& client, const ConfigTarget& target,
-                                           const ConfigOptions& options, const std::string& tried) {
-  const auto answer = client.call(alter_configs_request(target, options), tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::AlteredResource& resource : answer.value().alter_configs().resources()) {
-    if (resource.error().code() == 0) continue;
-    return problem_of(resource.error().code(), resource.error().message(), tried, target.name);
+Result<void> alter_at_controller(AdminClient& client, const ConfigTarget& target,
+                                 const ConfigOptions& options, const std::string& tried) {
+  TRY_ASSIGN(const auto answer, client.call(alter_configs_request(target, options), tried));
+  for (const proto::AlteredResource& resource : answer.alter_configs().resources()) {
+    if (error_of(resource) == ErrorCode::kNone) continue;
+    return problem_of(error_of(resource), resource.error().message(), tried, target.name);
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<ChangedSettings> change_log_levels(WireCluster& brokers, const ConfigTarget& node,
                                           const ConfigOptions& options) {
-  const auto before = log_levels(brokers, node);
-  if (!before.ok()) return before.problem();
+  TRY_ASSIGN(const auto before, log_levels(brokers, node));
   const std::string tried = "change the log levels of " + name_of(node);
-  if (auto problem = alter_at_broker(brokers, node, options, tried)) return *std::move(problem);
+  TRY(alter_at_broker(brokers, node, options, tried));
   std::vector<Setting> after;
   for (const auto& [logger, level] : options.changes) after.push_back({logger, level, "node"});
   // A logger without a level follows root.
   const Setting* root = find_setting(after, "root");
-  if (root == nullptr) root = find_setting(before.value(), "root");
+  if (root == nullptr) root = find_setting(before, "root");
   const std::string inherited = root == nullptr ? "" : root->value;
   for (const std::string& logger : options.unset) after.push_back({logger, inherited, "default"});
-  return ChangedSettings{changes_of(node, options, before.value(), after),
+  return ChangedSettings{changes_of(node, options, before, after),
                          "log levels last until the broker restarts"};
 }
 
@@ -105,8 +103,8 @@ std::string full_key(std::string name) {
   return name == "advertised" ? std::string("advertised.listeners") : name;
 }
 
-std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_t max,
-                                     ConfigOptions& options) {
+Result<void> parse_targets(const TargetNames& names, size_t min, size_t max,
+                           ConfigOptions& options) {
   for (const std::string& topic : names.topics) {
     options.targets.push_back({ConfigTarget::Kind::kTopic, topic});
   }
@@ -127,14 +125,14 @@ std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_
     return usage_problem("--logger needs one --node", "each broker has its own log levels",
                          "barnabas config set --node 1 --logger root=DEBUG");
   }
-  if (count >= min && count <= max) return std::nullopt;
+  if (count >= min && count <= max) return {};
   return usage_problem(
       count == 0 ? "no topic, group or broker is named" : "too many resources are named",
       "settings belong to a topic, to a group, to a broker, or to all brokers",
       "--topic NAME   or   --group ID   or   --node ID   or   --cluster");
 }
 
-std::optional<Problem> check_config_changes(ConfigOptions& options) {
+Result<void> check_config_changes(ConfigOptions& options) {
   if (options.changes.empty() && options.unset.empty()) {
     return usage_problem("nothing to set", "neither key=value nor --unset is given",
                          "barnabas config set --topic NAME retention.ms=86400000");
@@ -144,7 +142,7 @@ std::optional<Problem> check_config_changes(ConfigOptions& options) {
     if (options.loggers) absl::AsciiStrToUpper(&value);
   }
   for (std::string& key : options.unset) key = full_key(key);
-  return std::nullopt;
+  return {};
 }
 
 Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTarget& target,
@@ -159,8 +157,8 @@ Result<std::vector<Setting>> settings_after(AdminClient& client, const ConfigTar
   if (!options.unset.empty()) {
     const auto below = settings_below(client, target);
     // A user who may change a topic or a group may not be allowed to read the cluster's defaults.
-    const bool assumes = !below.ok() && below.problem().exit == ExitCode::kUnauthorised;
-    if (!below.ok() && !assumes) return below.problem();
+    const bool assumes = !below && below.error().exit == ExitCode::kUnauthorised;
+    if (!below && !assumes) return below.error();
     for (const std::string& key : options.unset) {
       drop(key);
       if (assumes) {
@@ -189,20 +187,17 @@ Result<ChangedSettings> change_settings(AdminClient& client, WireCluster* broker
                    name_of(target));
   std::string note;
   const auto before = settings_of(client, nullptr, target, note);
-  if (!before.ok()) {
-    Problem problem = before.problem();
+  if (!before) {
+    Problem problem = before.error();
     problem.tried = tried;
     return problem;
   }
   // Only the broker can tell whether it can open a store.
-  if (auto problem = reaches_node && needs_broker(*brokers, target, options)
-                         ? alter_at_broker(*brokers, target, options, tried)
-                         : alter_at_controller(client, target, options, tried)) {
-    return *std::move(problem);
-  }
-  const auto after = settings_after(client, target, options, before.value());
-  if (!after.ok()) return after.problem();
-  std::vector<SettingChange> changes = changes_of(target, options, before.value(), after.value());
+  TRY(reaches_node && needs_broker(*brokers, target, options)
+          ? alter_at_broker(*brokers, target, options, tried)
+          : alter_at_controller(client, target, options, tried));
+  TRY_ASSIGN(const auto after, settings_after(client, target, options, before.value()));
+  std::vector<SettingChange> changes = changes_of(target, options, before.value(), after);
   const bool is_exact =
       options.unset.empty() && std::ranges::none_of(changes, &SettingChange::before_assumed);
   return ChangedSettings{std::move(changes), is_exact ? "" : note};

@@ -31,12 +31,12 @@ struct TargetNames {
 };
 
 // Sets `options.targets`, and requires between `min` and `max` of them.
-std::optional<Problem> parse_targets(const TargetNames& names, size_t min, size_t max,
-                                     ConfigOptions& options);
+Result<void> parse_targets(const TargetNames& names, size_t min, size_t max,
+                           ConfigOptions& options);
 // Expands the short name "advertised".
 std::string full_key(std::string name);
 // Requires at least one change, and expands short names.
-std::optional<Problem> check_config_changes(ConfigOptions& options);
+Result<void> check_config_changes(ConfigOptions& options);
 
 struct SettingChange {
   std::string of;  // name_of() the target

@@ -6,12 +6,11 @@
 
 namespace barnabas::client {
 
-std::optional<Problem> complete_redrive_options(ShareContext& shares, RedriveOptions& options) {
+Result<void> complete_redrive_options(ShareContext& shares, RedriveOptions& options) {
   const std::string tried = absl::StrCat("redrive the dead letters of share group ", options.group);
   if (options.dead_letter_topic.empty()) {
-    const auto settings = shares.admin.settings(options.group);
-    if (!settings.ok()) return settings.problem();
-    for (const ConfigValue& setting : settings.value()) {
+    TRY_ASSIGN(const auto settings, shares.admin.settings(options.group));
+    for (const ConfigValue& setting : settings) {
       if (setting.key == metadata::kDeadLetterTopicKey) {
         options.dead_letter_topic = setting.value.value_or("");
       }
@@ -22,10 +21,9 @@ std::optional<Problem> complete_redrive_options(ShareContext& shares, RedriveOpt
                    absl::StrCat(metadata::kDeadLetterTopicKey, " is not set for it"),
                    "name the topic with --from"};
   }
-  const auto offsets = shares.offsets(options.group);
-  if (!offsets.ok()) return offsets.problem();
-  for (const auto& [id, partition] : offsets.value()) options.allowed_origins.insert(id.topic);
-  return std::nullopt;
+  TRY_ASSIGN(const auto offsets, shares.offsets(options.group));
+  for (const auto& [id, partition] : offsets) options.allowed_origins.insert(id.topic);
+  return {};
 }
 
 Json redrive_json(const RedriveOptions& options, const RedriveReport& report) {

@@ -10,7 +10,7 @@
 namespace barnabas::client {
 
 // Fills in the dead letter topic, unless it is given, and the group's topics.
-std::optional<Problem> complete_redrive_options(ShareContext& shares, RedriveOptions& options);
+Result<void> complete_redrive_options(ShareContext& shares, RedriveOptions& options);
 Json redrive_json(const RedriveOptions& options, const RedriveReport& report);
 
 }  // namespace barnabas::client

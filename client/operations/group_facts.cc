@@ -36,13 +36,13 @@ void add_untouched(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
   std::set<std::string> topics;
   for (const GroupFacts& group : groups) {
     for (const PartitionLag& lag : group.partitions) {
-      if (lag.code == 0) topics.insert(lag.partition.topic);
+      if (lag.code == ErrorCode::kNone) topics.insert(lag.partition.topic);
     }
   }
   if (topics.empty()) return;
   // A topic that cannot be looked up has just failed in add_ends() too, and is marked there.
   auto known = brokers.partitions(topics);
-  if (!known.ok()) return;
+  if (!known) return;
   for (GroupFacts& group : groups) {
     std::map<std::string, std::set<int32_t>> listed;
     for (const PartitionLag& lag : group.partitions) {
@@ -59,23 +59,22 @@ void add_untouched(ClusterPort& brokers, std::vector<GroupFacts>& groups) {
 // Where the first unread record would be.
 int64_t unread_from(const PartitionLag& lag) { return std::max(lag.committed, lag.start); }
 
-std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups,
-                                std::vector<PartitionLag> GroupFacts::* list) {
+Result<void> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& groups,
+                      std::vector<PartitionLag> GroupFacts::* list) {
   std::set<TopicPartition> partitions;
   for (const GroupFacts& group : groups) {
     for (const PartitionLag& lag : group.*list) partitions.insert(lag.partition);
   }
-  if (partitions.empty()) return std::nullopt;
-  auto end = brokers.offsets_at(partitions, kAtEnd);
-  if (!end.ok()) return end.problem();
-  auto start = brokers.offsets_at(partitions, kAtStart);
-  if (!start.ok()) return start.problem();
+  if (partitions.empty()) return {};
+  TRY_ASSIGN(auto end, brokers.offsets_at(partitions, kAtEnd));
+  TRY_ASSIGN(auto start, brokers.offsets_at(partitions, kAtStart));
   for (GroupFacts& group : groups) {
     for (PartitionLag& lag : group.*list) {
-      const OffsetAnswer& last = end.value()[lag.partition];
-      const OffsetAnswer& first = start.value()[lag.partition];
-      if (lag.code == 0) lag.code = last.code != 0 ? last.code : first.code;
-      if (last.code != 0 || first.code != 0) continue;
+      const OffsetAnswer& last = end[lag.partition];
+      const OffsetAnswer& first = start[lag.partition];
+      if (lag.code == ErrorCode::kNone)
+        lag.code = last.code != ErrorCode::kNone ? last.code : first.code;
+      if (last.code != ErrorCode::kNone || first.code != ErrorCode::kNone) continue;
       lag.start = first.offset;
       lag.end = last.offset;
       if (lag.committed < 0) continue;
@@ -83,16 +82,15 @@ std::optional<Problem> add_ends(ClusterPort& brokers, std::vector<GroupFacts>& g
       if (lag.lag == 0) lag.lag_ms = 0;
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
                                               const std::vector<std::string>& names) {
   if (!names.empty()) return names;
-  auto listed = brokers.list_groups();
-  if (!listed.ok()) return listed.problem();
+  TRY_ASSIGN(auto listed, brokers.list_groups());
   std::vector<std::string> out;
-  for (const GroupListing& group : listed.value()) {
+  for (const GroupListing& group : listed) {
     if (group.type != "share") out.push_back(group.id);
   }
   std::sort(out.begin(), out.end());
@@ -101,21 +99,19 @@ Result<std::vector<std::string>> names_or_all(ClusterPort& brokers,
 
 }  // namespace
 
-std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
-                                int64_t now_ms) {
+Result<void> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups, int64_t now_ms) {
   std::map<TopicPartition, std::set<int64_t>> asked;
   for (const GroupFacts& group : groups) {
     for (const PartitionLag& lag : group.partitions) {
       if (lag.lag > 0) asked[lag.partition].insert(unread_from(lag));
     }
   }
-  if (asked.empty()) return std::nullopt;
-  auto times = brokers.record_times(std::move(asked));
-  if (!times.ok()) return times.problem();
+  if (asked.empty()) return {};
+  TRY_ASSIGN(auto times, brokers.record_times(std::move(asked)));
   for (GroupFacts& group : groups) {
     for (PartitionLag& lag : group.partitions) {
       if (lag.lag <= 0) continue;
-      const auto& [by_offset, hidden] = times.value()[lag.partition];
+      const auto& [by_offset, hidden] = times[lag.partition];
       // Most consumers do not commit past the marker that follows its last record.
       lag.lag = hidden.visible(unread_from(lag), lag.end);
       if (lag.lag == 0) {
@@ -126,7 +122,7 @@ std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& g
       if (time != by_offset.end()) lag.lag_ms = std::max<int64_t>(0, now_ms - time->second);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 int64_t GroupFacts::lag() const {
@@ -141,7 +137,7 @@ std::vector<std::string> GroupFacts::unknown_partitions() const {
   std::vector<std::string> out;
   for (const auto* list : {&partitions, &untouched}) {
     for (const PartitionLag& one : *list) {
-      if (one.code != 0) out.push_back(name_of_partition(one));
+      if (one.code != ErrorCode::kNone) out.push_back(name_of_partition(one));
     }
   }
   return out;
@@ -170,7 +166,7 @@ int64_t GroupFacts::uncommitted_records() const {
 bool GroupFacts::is_lower_bound(const std::string& topic) const {
   const auto is_open = [&](const PartitionLag& one) {
     return (topic.empty() || one.partition.topic == topic) &&
-           (one.code != 0 || one.has_uncommitted_records());
+           (one.code != ErrorCode::kNone || one.has_uncommitted_records());
   };
   return std::ranges::any_of(partitions, is_open) || std::ranges::any_of(untouched, is_open);
 }
@@ -189,39 +185,37 @@ int64_t GroupFacts::lag_ms() const {
 Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
                                                const std::vector<std::string>& names) {
   std::vector<GroupFacts> groups;
-  auto wanted = names_or_all(brokers, names);
-  if (!wanted.ok()) return wanted.problem();
-  if (wanted.value().empty()) return groups;
-  auto views = brokers.describe_groups(wanted.value());
-  if (!views.ok()) return views.problem();
+  TRY_ASSIGN(auto wanted, names_or_all(brokers, names));
+  if (wanted.empty()) return groups;
+  TRY_ASSIGN(auto views, brokers.describe_groups(wanted));
   std::set<std::string> described;
-  groups.reserve(views.value().size());
-  for (GroupView& view : views.value()) {
+  groups.reserve(views.size());
+  for (GroupView& view : views) {
     GroupFacts& group = groups.emplace_back();
     group.view = std::move(view);
     // Older brokers call a group that does not exist dead.
-    if (group.view.code == 0 && group.view.state == "Dead" && group.view.members.empty()) {
+    if (group.view.code == ErrorCode::kNone && group.view.state == "Dead" &&
+        group.view.members.empty()) {
       group.view.code = kGroupIdNotFound;
     }
-    if (group.view.code == 0) described.insert(described.end(), group.view.id);
+    if (group.view.code == ErrorCode::kNone) described.insert(described.end(), group.view.id);
   }
-  auto committed = brokers.committed_by_group(described);
-  if (!committed.ok()) return committed.problem();
+  TRY_ASSIGN(auto committed, brokers.committed_by_group(described));
   for (GroupFacts& group : groups) {
-    if (group.view.code != 0) continue;
-    group.partitions = partitions_of(group.view, committed.value()[group.view.id]);
+    if (group.view.code != ErrorCode::kNone) continue;
+    group.partitions = partitions_of(group.view, committed[group.view.id]);
   }
-  if (auto problem = add_ends(brokers, groups, &GroupFacts::partitions)) return *problem;
+  TRY(add_ends(brokers, groups, &GroupFacts::partitions));
   add_untouched(brokers, groups);
-  if (auto problem = add_ends(brokers, groups, &GroupFacts::untouched)) return *problem;
+  TRY(add_ends(brokers, groups, &GroupFacts::untouched));
   return groups;
 }
 
 Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<std::string>& names,
                                        int64_t now_ms) {
   auto groups = gather_offsets(brokers, names);
-  if (!groups.ok()) return groups;
-  if (auto problem = add_ages(brokers, groups.value(), now_ms)) return *problem;
+  if (!groups) return groups;
+  TRY(add_ages(brokers, groups.value(), now_ms));
   return groups;
 }
 

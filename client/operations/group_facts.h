@@ -12,7 +12,7 @@
 
 namespace barnabas::client {
 
-inline constexpr int kGroupIdNotFound = static_cast<int>(kafka::ErrorCode::kGroupIdNotFound);
+inline constexpr ErrorCode kGroupIdNotFound = ErrorCode::kGroupIdNotFound;
 
 inline constexpr int64_t kUnknown = -1;
 
@@ -24,8 +24,8 @@ struct PartitionLag {
   int64_t lag = kUnknown;     // records that can still be read and have not been
   int64_t lag_ms = kUnknown;  // age of the first of them; 0 without any
   std::string metadata;
-  std::string member;  // that reads it now; empty: nobody
-  int code = 0;        // why its offsets are not known
+  std::string member;                 // that reads it now; empty: nobody
+  ErrorCode code = ErrorCode::kNone;  // why its offsets are not known
 
   // The group may have read any number of these records, or skipped them.
   bool has_uncommitted_records() const { return committed < 0 && end > start; }
@@ -55,7 +55,6 @@ Result<std::vector<GroupFacts>> gather(ClusterPort& brokers, const std::vector<s
 // The two steps of gather(). The second reads records: one fetch for each partition with a lag.
 Result<std::vector<GroupFacts>> gather_offsets(ClusterPort& brokers,
                                                const std::vector<std::string>& names);
-std::optional<Problem> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups,
-                                int64_t now_ms);
+Result<void> add_ages(ClusterPort& brokers, std::vector<GroupFacts>& groups, int64_t now_ms);
 
 }  // namespace barnabas::client

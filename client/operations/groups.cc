@@ -11,17 +11,15 @@
 namespace barnabas::client {
 namespace {
 
-constexpr int kNonEmptyGroup = static_cast<int>(kafka::ErrorCode::kNonEmptyGroup);
-
 // Why a group cannot be set, if it has members.
-std::optional<Problem> has_members(const GroupView& group, const std::string& tried) {
-  if (group.members.empty() || group.code != 0) return std::nullopt;
+Result<void> check_no_members(const GroupView& group, const std::string& tried) {
+  if (group.members.empty() || group.code != ErrorCode::kNone) return {};
   const std::string who =
       absl::StrJoin(group.members, ", ", [](std::string* out, const GroupMember& member) {
         absl::StrAppend(out, member.client_id, " (", member.host, ")");
       });
   Problem problem =
-      problem_of(kNonEmptyGroup,
+      problem_of(ErrorCode::kNonEmptyGroup,
                  absl::StrCat("group ", group.id, " is ", group.state, " with ",
                               counted(std::ssize(group.members), "member", "members"), ": ", who),
                  tried, group.id);
@@ -33,29 +31,26 @@ std::optional<Problem> has_members(const GroupView& group, const std::string& tr
 
 Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& options) {
   const std::string tried = absl::StrCat("set the offsets of group ", options.group);
-  auto described = brokers.describe_groups({options.group});
-  if (!described.ok()) return described.problem();
-  const GroupView& group = described.value().front();
-  if (group.code != 0 && group.code != kGroupIdNotFound) {
+  TRY_ASSIGN(auto described, brokers.describe_groups({options.group}));
+  const GroupView& group = described.front();
+  if (group.code != ErrorCode::kNone && group.code != kGroupIdNotFound) {
     return problem_of(group.code, group.message, tried, options.group);
   }
-  const auto refusal = has_members(group, tried);
-  if (refusal.has_value() && options.execute) return *refusal;
+  const auto result = check_no_members(group, tried);
+  if (!result && options.execute) return result.error();
 
   auto committed = brokers.committed(options.group);
   std::map<TopicPartition, int64_t> from;
-  if (committed.ok()) {
+  if (committed) {
     for (const auto& [one, offset] : committed.value()) from[one] = offset.offset;
-  } else if (committed.problem().exit != ExitCode::kNotFound) {
-    return committed.problem();
+  } else if (committed.error().exit != ExitCode::kNotFound) {
+    return committed.error();
   }
   std::set<TopicPartition> wanted;
   if (options.topics.empty()) {
     for (const auto& [one, offset] : from) wanted.insert(one);
   } else {
-    auto expanded = expand(brokers, options.topics, tried);
-    if (!expanded.ok()) return expanded.problem();
-    wanted = std::move(expanded.value());
+    TRY_ASSIGN(wanted, expand(brokers, options.topics, tried));
   }
   if (wanted.empty()) {
     return Problem{
@@ -63,34 +58,32 @@ Result<OffsetChanges> seek_group(ClusterPort& brokers, const GroupSeekOptions& o
         "without --topic the group's committed partitions are used, and it has none yet",
         absl::StrCat("barnabas group seek ", shell_quote(options.group), " --topic NAME --to ...")};
   }
-  auto plan = places_of(brokers, wanted, options.to, from);
-  if (!plan.ok()) return plan.problem();
+  TRY_ASSIGN(auto plan, places_of(brokers, wanted, options.to, from));
 
   std::map<TopicPartition, int64_t> offsets;
-  for (const auto& [one, place] : plan.value()) {
-    if (place.code == 0) offsets[one] = place.offset;
+  for (const auto& [one, place] : plan) {
+    if (place.code == ErrorCode::kNone) offsets[one] = place.offset;
   }
-  std::map<TopicPartition, int> codes;
+  std::map<TopicPartition, ErrorCode> codes;
   if (options.execute && !offsets.empty()) {
-    auto done = brokers.commit(options.group, offsets);
-    if (!done.ok()) return done.problem();
-    codes = std::move(done.value());
+    TRY_ASSIGN(codes, brokers.commit(options.group, offsets));
   }
   OffsetChanges changes;
-  for (const auto& [one, place] : plan.value()) {
-    const int code = place.code != 0 ? place.code : codes[one];
+  for (const auto& [one, place] : plan) {
+    const ErrorCode code = place.code != ErrorCode::kNone ? place.code : codes[one];
     changes.offsets.push_back({one, from.contains(one) ? from.at(one) : kUnknown, place, code});
-    if (code == 0) continue;
-    changes.offsets.back().problem = problem_of(
+    if (code == ErrorCode::kNone) continue;
+    changes.offsets.back().result = problem_of(
         code, "", absl::StrCat("set group ", options.group, " on ", one.topic, ":", one.partition),
-        code == kNonEmptyGroup ? options.group : one.topic);
+        code == ErrorCode::kNonEmptyGroup ? options.group : one.topic);
   }
   if (!options.execute) {
-    changes.note = refusal.has_value() ? "nothing was changed, and --execute would fail: " +
-                                             escape_text(refusal->came_back)
-                                       : "nothing was changed; --execute does it";
+    changes.note = result.has_value() ? "nothing was changed; --execute does it"
+                                      : "nothing was changed, and --execute would fail: " +
+                                            escape_text(result.error().came_back);
   }
-  if (from.empty() && group.members.empty() && (group.code != 0 || group.state == "Dead")) {
+  if (from.empty() && group.members.empty() &&
+      (group.code != ErrorCode::kNone || group.state == "Dead")) {
     absl::StrAppend(&changes.note, options.execute ? "created" : ", and creates", " group ",
                     escape_text(options.group), ", which did not exist");
   }
@@ -117,13 +110,13 @@ Json offset_changes_json(const GroupSeekOptions& options, const OffsetChanges& c
 
 Result<std::vector<DeletedGroup>> delete_named_groups(ClusterPort& brokers,
                                                       const std::vector<std::string>& names) {
-  auto codes = brokers.delete_groups(names);
-  if (!codes.ok()) return codes.problem();
+  TRY_ASSIGN(auto codes, brokers.delete_groups(names));
   std::vector<DeletedGroup> groups;
   for (const std::string& name : names) {
-    const int code = codes.value()[name];
-    groups.push_back({name, std::nullopt});
-    if (code != 0) groups.back().problem = problem_of(code, "", "delete group " + name, name);
+    const ErrorCode code = codes[name];
+    groups.push_back({name, {}});
+    if (code != ErrorCode::kNone)
+      groups.back().result = problem_of(code, "", "delete group " + name, name);
   }
   return groups;
 }
@@ -148,8 +141,8 @@ std::string partitions_text(const std::vector<TopicPartition>& partitions, const
 
 Json deleted_groups_json(const std::vector<DeletedGroup>& groups) {
   Json rows = Json::array();
-  for (const auto& [name, problem] : groups) {
-    rows.push_back({{"group", name}, {"error_code", problem ? problem->error_code : 0}});
+  for (const auto& [name, result] : groups) {
+    rows.push_back({{"group", name}, {"error_code", result.error_or(Problem{}).error_code}});
   }
   return {{"groups", std::move(rows)}};
 }

@@ -22,8 +22,8 @@ struct OffsetChange {
   TopicPartition partition;
   int64_t from = -1;  // -1: none
   Place to;
-  int code = 0;  // of `to`, or else of the change
-  std::optional<Problem> problem = {};
+  ErrorCode code = ErrorCode::kNone;  // of `to`, or else of the change
+  Result<void> result = {};
 };
 
 struct OffsetChanges {
@@ -45,7 +45,7 @@ std::string partitions_text(const std::vector<TopicPartition>& partitions, const
 
 struct DeletedGroup {
   std::string name;
-  std::optional<Problem> problem;
+  Result<void> result;
 };
 
 Result<std::vector<DeletedGroup>> delete_named_groups(ClusterPort& brokers,

@@ -16,8 +16,8 @@ Problem with_mirror_advice(Problem problem, const std::string& name) {
     problem.cause = cause;
     problem.next = std::move(next);
   };
-  using enum kafka::ErrorCode;
-  switch (static_cast<kafka::ErrorCode>(problem.error_code)) {
+  using enum ErrorCode;
+  switch (problem.error_code) {
     case kResourceNotFound:
       advise("no mirror has this name in this cluster", "barnabas mirror list");
       break;
@@ -55,7 +55,7 @@ Result<proto::AdminAnswer> call_for_mirror(AdminClient& client, proto::AdminRequ
                                            const std::string& name, const std::string& tried,
                                            Milliseconds limit) {
   auto answer = client.call(std::move(request), tried, limit);
-  if (!answer.ok()) return with_mirror_advice(answer.problem(), name);
+  if (!answer) return with_mirror_advice(answer.error(), name);
   return answer;
 }
 
@@ -72,12 +72,11 @@ Result<std::vector<proto::MirrorView>> describe_mirrors(AdminClient& client,
                                                         const std::string& name,
                                                         MirrorDetail detail, Milliseconds limit) {
   const std::string tried = name.empty() ? "list the mirrors" : "describe mirror " + name;
-  auto answer = client.call(describe_mirrors_request(name, detail), tried, limit);
-  if (!answer.ok()) return answer.problem();
-  auto& mirrors = *answer.value().mutable_describe_mirrors()->mutable_mirrors();
+  TRY_ASSIGN(auto answer, client.call(describe_mirrors_request(name, detail), tried, limit));
+  auto& mirrors = *answer.mutable_describe_mirrors()->mutable_mirrors();
   if (!name.empty() && mirrors.empty()) {
     return with_mirror_advice(
-        problem_of(static_cast<int>(kafka::ErrorCode::kResourceNotFound),
+        problem_of(ErrorCode::kResourceNotFound,
                    absl::StrCat("Mirror '", name, "' does not exist."), tried, ""),
         name);
   }

@@ -9,11 +9,7 @@
 namespace barnabas::client {
 namespace {
 
-constexpr int kUnsupportedVersionCode = static_cast<int>(kafka::ErrorCode::kUnsupportedVersion);
-constexpr int kInvalidAssignmentCode =
-    static_cast<int>(kafka::ErrorCode::kInvalidReplicaAssignment);
-constexpr int kNoReassignmentCode = static_cast<int>(kafka::ErrorCode::kNoReassignmentInProgress);
-constexpr int kBusyCode = static_cast<int>(kafka::ErrorCode::kThrottlingQuotaExceeded);
+constexpr ErrorCode kBusyCode = ErrorCode::kThrottlingQuotaExceeded;
 constexpr size_t kMovesPerRequest = 2000;
 constexpr size_t kRefusalsShown = 10;
 constexpr Milliseconds kLongestCall{30'000};
@@ -27,9 +23,9 @@ Result<proto::AdminAnswer> MoveRequests::call_when_ready(const proto::AdminReque
   const Milliseconds start = patience_.now();
   for (;;) {
     auto answer = client_.call(request, tried, limit);
-    if (answer.ok()) return answer;
-    Problem problem = answer.problem();
-    if (problem.error_code == kUnsupportedVersionCode) {
+    if (answer) return answer;
+    Problem problem = answer.error();
+    if (problem.error_code == ErrorCode::kUnsupportedVersion) {
       problem.exit = ExitCode::kPrecondition;
       problem.cause = "an upgrade is not finalized";
       problem.next = "barnabas upgrade status";
@@ -49,9 +45,8 @@ Result<proto::ListReassignmentsAnswer> MoveRequests::list(
     const proto::ListReassignmentsRequest& request) const {
   proto::AdminRequest admin;
   *admin.mutable_list_reassignments() = request;
-  const auto answer = call_when_ready(admin, "list partition moves");
-  if (!answer.ok()) return answer.problem();
-  return answer.value().list_reassignments();
+  TRY_ASSIGN(const auto answer, call_when_ready(admin, "list partition moves"));
+  return answer.list_reassignments();
 }
 
 SubmittedMoves MoveRequests::submit(std::vector<proto::Reassignment> moves,
@@ -66,23 +61,23 @@ SubmittedMoves MoveRequests::submit(std::vector<proto::Reassignment> moves,
       *alter.add_partitions() = moves[i];
     }
     const auto answer = call_when_ready(request, "move partitions");
-    if (!answer.ok()) {
-      out.problems.push_back(answer.problem());
+    if (!answer) {
+      out.problems.push_back(answer.error());
       break;
     }
     int accepted = alter.partitions_size();
     for (const auto& refused : answer.value().alter_reassignments().refused()) {
       // The move has ended since it was listed.
-      if (refused.error().code() == kNoReassignmentCode) continue;
+      if (error_of(refused) == ErrorCode::kNoReassignmentInProgress) continue;
       --accepted;
       if (out.problems.size() == kRefusalsShown) {
         ++out.unshown;
         continue;
       }
-      Problem problem = problem_of(refused.error().code(), refused.error().message(),
+      Problem problem = problem_of(error_of(refused), refused.error().message(),
                                    absl::StrCat("move ", refused.topic(), ":", refused.partition()),
                                    refused.topic());
-      if (problem.error_code == kInvalidAssignmentCode) {
+      if (problem.error_code == ErrorCode::kInvalidReplicaAssignment) {
         problem.cause =
             "replicas need distinct, registered brokers that are not being decommissioned";
         problem.next = "barnabas node list";

@@ -20,11 +20,10 @@ Result<std::vector<proto::PartitionView>> chosen_partitions(const MoveRequests& 
   proto::AdminRequest request;
   request.mutable_describe_topics()->add_names(choice.topic);
   request.mutable_describe_topics()->set_partitions(true);
-  const auto answer = requests.call_when_ready(request, tried);
-  if (!answer.ok()) return answer.problem();
-  const proto::TopicView& topic = answer.value().describe_topics().topics(0);
-  if (topic.error().code() != 0) {
-    return problem_of(topic.error().code(), topic.error().message(), tried, choice.topic);
+  TRY_ASSIGN(const auto answer, requests.call_when_ready(request, tried));
+  const proto::TopicView& topic = answer.describe_topics().topics(0);
+  if (error_of(topic) != ErrorCode::kNone) {
+    return problem_of(error_of(topic), topic.error().message(), tried, choice.topic);
   }
   std::vector<proto::PartitionView> out;
   if (choice.partitions.empty()) out.assign(topic.partitions().begin(), topic.partitions().end());
@@ -47,9 +46,8 @@ Result<std::vector<proto::Reassignment>> requested_moves(
   if (options.factor.has_value()) {
     proto::AdminRequest request;
     request.mutable_describe_cluster();
-    const auto cluster = requests.call_when_ready(request, tried);
-    if (!cluster.ok()) return cluster.problem();
-    auto chosen = with_replication_factor(partitions, cluster.value().describe_cluster(),
+    TRY_ASSIGN(const auto cluster, requests.call_when_ready(request, tried));
+    auto chosen = with_replication_factor(partitions, cluster.describe_cluster(),
                                           static_cast<size_t>(*options.factor));
     if (!chosen.has_value()) {
       return Problem{ExitCode::kPrecondition, tried,
@@ -84,45 +82,41 @@ proto::ListReassignmentsRequest PartitionMoveOptions::filter() const {
   return request;
 }
 
-std::optional<Problem> parse_move(PartitionMoveOptions& options) {
+Result<void> parse_move(PartitionMoveOptions& options) {
   const bool given[] = {options.to.has_value(), options.factor.has_value(), options.cancel};
   if (absl::c_count(given, true) != 1) {
     return usage_problem("exactly one of --to, --replication-factor and --cancel is needed",
                          "each of them determines the replicas",
                          "barnabas partition move orders:0 --to 4,5,6");
   }
-  if (auto problem = parse_choice(options.word, options.choice)) return problem;
-  return options.to.has_value() ? parse_broker_ids({*options.to}, options.brokers) : std::nullopt;
+  TRY(parse_choice(options.word, options.choice));
+  return options.to.has_value() ? parse_broker_ids({*options.to}, options.brokers) : Result<void>();
 }
 
 Result<SubmittedMoves> move_partitions(const MoveRequests& requests,
                                        const PartitionMoveOptions& options) {
-  const auto partitions = chosen_partitions(requests, options.choice, options.tried());
-  if (!partitions.ok()) return partitions.problem();
+  TRY_ASSIGN(const auto partitions, chosen_partitions(requests, options.choice, options.tried()));
   if (options.cancel) {
-    const auto list = requests.list(options.filter());
-    if (!list.ok()) return list.problem();
-    return requests.submit(resubmissions(list.value(), /*cancel=*/true), {});
+    TRY_ASSIGN(const auto list, requests.list(options.filter()));
+    return requests.submit(resubmissions(list, /*cancel=*/true), {});
   }
-  auto moves = requested_moves(requests, options, partitions.value(), options.tried());
-  if (!moves.ok()) return moves.problem();
-  return requests.submit(std::move(moves.value()), options.throttle);
+  TRY_ASSIGN(auto moves, requested_moves(requests, options, partitions, options.tried()));
+  return requests.submit(std::move(moves), options.throttle);
 }
 
-std::optional<Problem> check_arrival(const MoveRequests& requests, const TopicChoice& choice,
-                                     const std::vector<proto::Reassignment>& moves,
-                                     const std::string& tried) {
-  const auto partitions = chosen_partitions(requests, choice, tried);
-  if (!partitions.ok()) return partitions.problem();
-  for (size_t i = 0; i < std::min(moves.size(), partitions.value().size()); ++i) {
-    const auto& replicas = partitions.value()[i].replicas();
+Result<void> check_arrival(const MoveRequests& requests, const TopicChoice& choice,
+                           const std::vector<proto::Reassignment>& moves,
+                           const std::string& tried) {
+  TRY_ASSIGN(const auto partitions, chosen_partitions(requests, choice, tried));
+  for (size_t i = 0; i < std::min(moves.size(), partitions.size()); ++i) {
+    const auto& replicas = partitions[i].replicas();
     if (absl::c_equal(replicas, moves[i].replicas())) continue;
     return Problem{ExitCode::kFailed, tried,
                    absl::StrCat("partition ", moves[i].partition(), " is on brokers ",
                                 absl::StrJoin(replicas, ",")),
                    "its move was cancelled or replaced", "repeat the command"};
   }
-  return std::nullopt;
+  return {};
 }
 
 Json moves_json(const std::string& topic, size_t count, const char* state) {
@@ -132,9 +126,8 @@ Json moves_json(const std::string& topic, size_t count, const char* state) {
 Result<proto::PlanBalanceAnswer> plan_balance(const MoveRequests& requests) {
   proto::AdminRequest request;
   request.mutable_plan_balance();
-  auto answer = requests.call_when_ready(request, "plan a balance");
-  if (!answer.ok()) return answer.problem();
-  return std::move(*answer.value().mutable_plan_balance());
+  TRY_ASSIGN(auto answer, requests.call_when_ready(request, "plan a balance"));
+  return std::move(*answer.mutable_plan_balance());
 }
 
 std::string in_progress_note(const proto::PlanBalanceAnswer& plan) {
@@ -160,26 +153,23 @@ Result<SubmittedMoves> start_balance(const MoveRequests& requests,
                                      const proto::PlanBalanceAnswer& plan,
                                      std::optional<int64_t> throttle) {
   if (throttle.has_value() && plan.moves_in_progress() > 0) {
-    const auto list = requests.list({});
-    if (!list.ok()) return list.problem();
-    SubmittedMoves throttled =
-        requests.submit(resubmissions(list.value(), /*cancel=*/false), throttle);
+    TRY_ASSIGN(const auto list, requests.list({}));
+    SubmittedMoves throttled = requests.submit(resubmissions(list, /*cancel=*/false), throttle);
     if (!throttled.problems.empty()) return throttled;
   }
   return requests.submit({plan.moves().begin(), plan.moves().end()}, throttle);
 }
 
 Result<SubmittedMoves> cancel_all_moves(const MoveRequests& requests) {
-  const auto list = requests.list({});
-  if (!list.ok()) return list.problem();
-  if (!list.value().decommissioning().empty()) {
-    const int32_t broker = list.value().decommissioning(0).broker();
+  TRY_ASSIGN(const auto list, requests.list({}));
+  if (!list.decommissioning().empty()) {
+    const int32_t broker = list.decommissioning(0).broker();
     return Problem{ExitCode::kPrecondition, "cancel the moves",
                    absl::StrCat("broker ", broker, " is being decommissioned"),
                    "the controller would plan its moves again",
                    absl::StrCat("barnabas node decommission ", broker, " --cancel")};
   }
-  return requests.submit(resubmissions(list.value(), /*cancel=*/true), {});
+  return requests.submit(resubmissions(list, /*cancel=*/true), {});
 }
 
 Json cancelled_json(const SubmittedMoves& cancelled) {

@@ -26,13 +26,12 @@ struct PartitionMoveOptions {
   proto::ListReassignmentsRequest filter() const;
 };
 
-std::optional<Problem> parse_move(PartitionMoveOptions& options);
+Result<void> parse_move(PartitionMoveOptions& options);
 Result<SubmittedMoves> move_partitions(const MoveRequests& requests,
                                        const PartitionMoveOptions& options);
 // For moves that have ended, which may also be because they were cancelled or replaced.
-std::optional<Problem> check_arrival(const MoveRequests& requests, const TopicChoice& choice,
-                                     const std::vector<proto::Reassignment>& moves,
-                                     const std::string& tried);
+Result<void> check_arrival(const MoveRequests& requests, const TopicChoice& choice,
+                           const std::vector<proto::Reassignment>& moves, const std::string& tried);
 Json moves_json(const std::string& topic, size_t count, const char* state);
 
 inline constexpr const char* kBalanceStarted =

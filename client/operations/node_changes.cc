@@ -15,7 +15,7 @@ constexpr int8_t kLoggerResource = 8;
 
 Result<Connection*> link_to_node(WireCluster& brokers, const ConfigTarget& node,
                                  const std::string& tried) {
-  if (auto problem = brokers.pool().refresh({}, tried)) return *std::move(problem);
+  TRY(brokers.pool().refresh({}, tried));
   int32_t id = 0;
   return brokers.pool().node(absl::SimpleAtoi(node.name, &id) ? id : -1, tried);
 }
@@ -24,11 +24,10 @@ Result<Connection*> link_to_node(WireCluster& brokers, const ConfigTarget& node,
 
 Result<std::vector<Setting>> log_levels(WireCluster& brokers, const ConfigTarget& node) {
   const std::string tried = "read the log levels of " + name_of(node);
-  const auto values =
-      brokers.configs(link_to_node(brokers, node, tried), kLoggerResource, node.name, tried, "");
-  if (!values.ok()) return values.problem();
+  TRY_ASSIGN(const auto values, brokers.configs(link_to_node(brokers, node, tried), kLoggerResource,
+                                                node.name, tried, ""));
   std::vector<Setting> out;
-  for (const ConfigValue& logger : values.value()) {
+  for (const ConfigValue& logger : values) {
     out.push_back({logger.key, logger.value.value_or(""), "node"});
   }
   return out;
@@ -41,11 +40,12 @@ bool needs_broker(WireCluster& brokers, const ConfigTarget& node, const ConfigOp
   };
   return std::ranges::any_of(options.changes,
                              [&](const auto& one) { return is_store(one.first); }) ||
-         (std::ranges::any_of(options.unset, is_store) && link_to_node(brokers, node, "").ok());
+         (std::ranges::any_of(options.unset, is_store) &&
+          link_to_node(brokers, node, "").has_value());
 }
 
-std::optional<Problem> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,
-                                       const ConfigOptions& options, const std::string& tried) {
+Result<void> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,
+                             const ConfigOptions& options, const std::string& tried) {
   kafka::IncrementalAlterConfigsRequest request;
   request.validate_only = options.validate_only;
   auto& resource = request.resources.emplace_back();
@@ -60,14 +60,13 @@ std::optional<Problem> alter_at_broker(WireCluster& brokers, const ConfigTarget&
   };
   for (const auto& [key, value] : options.changes) add(key, value);
   for (const std::string& key : options.unset) add(key, std::nullopt);
-  const auto response = brokers.pool().call<kafka::IncrementalAlterConfigsResponse>(
-      link_to_node(brokers, node, tried), request, tried);
-  if (!response.ok()) return response.problem();
-  for (const auto& result : response.value().body.responses) {
-    if (result.error_code == 0) continue;
-    return problem_of(result.error_code, result.error_message.value_or(""), tried, "");
+  TRY_ASSIGN(const auto response, brokers.pool().call<kafka::IncrementalAlterConfigsResponse>(
+                                      link_to_node(brokers, node, tried), request, tried));
+  for (const auto& result : response.body.responses) {
+    if (error_of(result) == ErrorCode::kNone) continue;
+    return problem_of(error_of(result), result.error_message.value_or(""), tried, "");
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::client

@@ -16,7 +16,7 @@ Result<std::vector<Setting>> log_levels(WireCluster& brokers, const ConfigTarget
 // or trust store. A value can be removed without the broker, if that cannot be reached.
 bool needs_broker(WireCluster& brokers, const ConfigTarget& node, const ConfigOptions& options);
 // Sends the changes to the broker `node`.
-std::optional<Problem> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,
-                                       const ConfigOptions& options, const std::string& tried);
+Result<void> alter_at_broker(WireCluster& brokers, const ConfigTarget& node,
+                             const ConfigOptions& options, const std::string& tried);
 
 }  // namespace barnabas::client

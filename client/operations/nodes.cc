@@ -9,9 +9,8 @@ Result<int32_t> drain_broker(AdminClient& client, int32_t broker, bool undo,
   proto::AdminRequest request;
   request.mutable_drain_broker()->set_broker(broker);
   request.mutable_drain_broker()->set_undo(undo);
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  return answer.value().drain_broker().still_leading();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), tried));
+  return answer.drain_broker().still_leading();
 }
 
 Result<proto::DecommissionBrokersAnswer> decommission_brokers(
@@ -20,9 +19,9 @@ Result<proto::DecommissionBrokersAnswer> decommission_brokers(
   proto::AdminRequest request;
   *request.mutable_decommission_brokers() = asked;
   const auto response = requests.call_when_ready(request, tried);
-  if (response.ok()) return response.value().decommission_brokers();
-  Problem problem = response.problem();
-  if (problem.error_code == static_cast<int>(kafka::ErrorCode::kInvalidReplicaAssignment)) {
+  if (response) return response.value().decommission_brokers();
+  Problem problem = response.error();
+  if (problem.error_code == ErrorCode::kInvalidReplicaAssignment) {
     problem.exit = ExitCode::kPrecondition;
     problem.cause = "each replica needs a leader to copy from, and a running broker with room";
     problem.next =

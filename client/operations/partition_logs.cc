@@ -22,23 +22,23 @@ PartitionLogs look_at_logs(ClusterPort& brokers, const std::set<TopicPartition>&
   if (partitions.empty()) return found;
   const auto take = [&](const Result<std::map<TopicPartition, OffsetAnswer>>& answer,
                         int64_t PartitionLog::* where) {
-    if (!answer.ok()) {
-      found.missing = answer.problem().came_back;
+    if (!answer) {
+      found.missing = answer.error().came_back;
       return;
     }
     for (const auto& [one, offset] : answer.value()) {
-      if (offset.code == 0) found.logs[one].*where = offset.offset;
+      if (offset.code == ErrorCode::kNone) found.logs[one].*where = offset.offset;
     }
   };
   const auto first = brokers.offsets_at(partitions, kAtStart);
   take(first, &PartitionLog::start);
-  if (!first.ok()) return found;  // nobody answers: no use in asking on
+  if (!first) return found;  // nobody answers: no use in asking on
   take(brokers.offsets_at(partitions, kAtEnd), &PartitionLog::end);
   if (!tiered.empty()) take(brokers.offsets_at(tiered, kAtLocalStart), &PartitionLog::local_start);
   if (!with_sizes) return found;
   auto disks = brokers.log_dirs(topics);
-  if (!disks.ok()) {
-    found.missing = disks.problem().came_back;
+  if (!disks) {
+    found.missing = disks.error().came_back;
     return found;
   }
   for (const ReplicaOnDisk& replica : disks.value().replicas) {

@@ -13,11 +13,10 @@ Result<std::set<TopicPartition>> expand(ClusterPort& brokers,
                                         const std::string& tried) {
   std::set<std::string> topics;
   for (const TopicChoice& choice : choices) topics.insert(choice.topic);
-  auto known = brokers.partitions(topics);
-  if (!known.ok()) return known.problem();
+  TRY_ASSIGN(auto known, brokers.partitions(topics));
   std::set<TopicPartition> out;
   for (const TopicChoice& choice : choices) {
-    const std::vector<int32_t>& all = known.value()[choice.topic];
+    const std::vector<int32_t>& all = known[choice.topic];
     for (const int32_t partition : choice.partitions.empty() ? all : choice.partitions) {
       if (std::find(all.begin(), all.end(), partition) == all.end()) {
         return Problem{ExitCode::kNotFound, tried,
@@ -35,24 +34,21 @@ Result<std::map<TopicPartition, Place>> places_of(ClusterPort& brokers,
                                                   const std::set<TopicPartition>& partitions,
                                                   const Position& position,
                                                   const std::map<TopicPartition, int64_t>& now_at) {
-  auto start = brokers.offsets_at(partitions, kAtStart);
-  if (!start.ok()) return start.problem();
-  auto end = brokers.offsets_at(partitions, kAtEnd);
-  if (!end.ok()) return end.problem();
+  TRY_ASSIGN(auto start, brokers.offsets_at(partitions, kAtStart));
+  TRY_ASSIGN(auto end, brokers.offsets_at(partitions, kAtEnd));
   std::map<TopicPartition, OffsetAnswer> at_time;
   if (position.kind == Position::Kind::kTime) {
-    auto found = brokers.offsets_at(partitions, position.value);
-    if (!found.ok()) return found.problem();
-    at_time = std::move(found.value());
+    TRY_ASSIGN(at_time, brokers.offsets_at(partitions, position.value));
   }
   std::map<TopicPartition, Place> out;
   for (const TopicPartition& one : partitions) {
-    const OffsetAnswer& first = start.value()[one];
-    const OffsetAnswer& last = end.value()[one];
+    const OffsetAnswer& first = start[one];
+    const OffsetAnswer& last = end[one];
     Place& place = out[one];
-    place.code = first.code != 0 ? first.code : last.code;
-    if (place.code == 0 && position.kind == Position::Kind::kTime) place.code = at_time[one].code;
-    if (place.code != 0) continue;
+    place.code = first.code != ErrorCode::kNone ? first.code : last.code;
+    if (place.code == ErrorCode::kNone && position.kind == Position::Kind::kTime)
+      place.code = at_time[one].code;
+    if (place.code != ErrorCode::kNone) continue;
     place.start = first.offset;
     place.end = last.offset;
     KnownOffsets known{.start = place.start, .end = place.end};

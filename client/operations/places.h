@@ -20,7 +20,7 @@ struct Place {
   int64_t offset = -1;  // never outside of start..end
   int64_t start = -1;
   int64_t end = -1;
-  int code = 0;  // why none of this is known
+  ErrorCode code = ErrorCode::kNone;  // why none of this is known
 };
 
 // Where `position` is in each partition. `now_at` is what a shift counts from; a partition that is

@@ -13,12 +13,12 @@ Problem quota_misuse(std::string what) {
           "barnabas quota set --user alice producer_byte_rate=1048576"};
 }
 
-std::optional<Problem> check_quota_entity(const proto::EntityQuotas& change) {
-  if (!change.entity().empty()) return std::nullopt;
+Result<void> check_quota_entity(const proto::EntityQuotas& change) {
+  if (!change.entity().empty()) return {};
   return quota_misuse("give --user, --client, --ip or one of their --default forms");
 }
 
-std::optional<Problem> add_quota_limits(const KeyValues& limits, proto::EntityQuotas& change) {
+Result<void> add_quota_limits(const KeyValues& limits, proto::EntityQuotas& change) {
   if (limits.empty()) return quota_misuse("give at least one KEY=NUMBER");
   for (const auto& [key, text] : limits) {
     double value = 0;
@@ -29,7 +29,7 @@ std::optional<Problem> add_quota_limits(const KeyValues& limits, proto::EntityQu
     quota.set_key(key);
     quota.set_value(value);
   }
-  return std::nullopt;
+  return {};
 }
 
 void add_quota_removals(const std::vector<std::string>& keys, proto::EntityQuotas& change) {
@@ -41,25 +41,23 @@ void add_quota_removals(const std::vector<std::string>& keys, proto::EntityQuota
   }
 }
 
-std::optional<Problem> change_quotas(AdminClient& client, const proto::EntityQuotas& change) {
+Result<void> change_quotas(AdminClient& client, const proto::EntityQuotas& change) {
   proto::AdminRequest request;
   *request.mutable_alter_quotas()->add_entities() = change;
-  const auto answer = client.call(std::move(request), "change a quota");
-  if (!answer.ok()) return answer.problem();
-  for (const proto::AlteredQuotas& altered : answer.value().alter_quotas().entities()) {
-    if (altered.error().code() != 0) {
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), "change a quota"));
+  for (const proto::AlteredQuotas& altered : answer.alter_quotas().entities()) {
+    if (error_of(altered) != ErrorCode::kNone) {
       return quota_misuse(altered.error().message());
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<proto::DescribeQuotasAnswer> describe_quotas(AdminClient& client) {
   proto::AdminRequest request;
   request.mutable_describe_quotas();
-  const auto answer = client.call(std::move(request), "list quotas");
-  if (!answer.ok()) return answer.problem();
-  return answer.value().describe_quotas();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), "list quotas"));
+  return answer.describe_quotas();
 }
 
 }  // namespace barnabas::client

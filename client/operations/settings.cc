@@ -28,21 +28,19 @@ Result<std::vector<Values>> ask_configs(
     resource.set_type(type);
     resource.set_name(name);
   }
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), tried));
   std::vector<Values> out;
-  for (const proto::DescribedResource& resource : answer.value().describe_configs().resources()) {
+  for (const proto::DescribedResource& resource : answer.describe_configs().resources()) {
     // The resources after the first one only supply its defaults.
-    if (!out.empty() && exit_of(resource.error().code()) == ExitCode::kUnauthorised) {
+    if (!out.empty() && exit_of(error_of(resource)) == ExitCode::kUnauthorised) {
       note = "the cluster's own defaults are not shown: that needs DescribeConfigs on the cluster";
-    } else if (resource.type() == kFiles && resource.error().code() != 0) {
+    } else if (resource.type() == kFiles && error_of(resource) != ErrorCode::kNone) {
       // Controllers know the nodes' files only after the upgrade is finalized.
       note =
           "values in the brokers' files are not shown until `barnabas upgrade finalize`; "
           "`barnabas config get --node ID` shows those of one broker";
-    } else if (resource.error().code() != 0) {
-      return problem_of(resource.error().code(), resource.error().message(), tried,
-                        resource.name());
+    } else if (error_of(resource) != ErrorCode::kNone) {
+      return problem_of(error_of(resource), resource.error().message(), tried, resource.name());
     }
     Values& values = out.emplace_back();
     for (const proto::ConfigEntry& entry : resource.entries()) {
@@ -188,46 +186,42 @@ Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* broke
   if (target.kind == ConfigTarget::Kind::kTopic || target.kind == ConfigTarget::Kind::kGroup) {
     const int32_t type = target.kind == ConfigTarget::Kind::kTopic ? kTopic : kGroup;
     std::string unread;
-    auto values =
-        ask_configs(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}}, tried, unread);
-    if (!values.ok()) return values.problem();
+    TRY_ASSIGN(auto values, ask_configs(client, {{type, target.name}, {kBroker, ""}, {kFiles, ""}},
+                                        tried, unread));
     if (!unread.empty()) note = unread;
-    return of_topic_or_group(target, values.value()[0], values.value()[1], values.value()[2],
-                             unread.empty());
+    return of_topic_or_group(target, values[0], values[1], values[2], unread.empty());
   }
   if (target.kind == ConfigTarget::Kind::kCluster) {
-    auto values = ask_configs(client, {{kBroker, ""}, {kFiles, ""}}, tried, note);
-    if (!values.ok()) return values.problem();
-    return of_brokers({}, values.value()[0], values.value()[1]);
+    TRY_ASSIGN(auto values, ask_configs(client, {{kBroker, ""}, {kFiles, ""}}, tried, note));
+    return of_brokers({}, values[0], values[1]);
   }
   if (brokers != nullptr) {
     auto told = brokers->node_config(std::atoi(target.name.c_str()));
-    if (told.ok()) return settings_from_broker(target, told.value());
+    if (told) return settings_from_broker(target, told.value());
     note = absl::StrCat("the properties file of ", name_of(target),
-                        " is not shown: ", told.problem().came_back);
+                        " is not shown: ", told.error().came_back);
   }
-  auto values = ask_configs(client, {{kBroker, target.name}, {kBroker, ""}, {kFiles, target.name}},
-                            tried, note);
-  if (!values.ok()) return values.problem();
-  return of_brokers(values.value()[0], values.value()[1], values.value()[2]);
+  TRY_ASSIGN(auto values,
+             ask_configs(client, {{kBroker, target.name}, {kBroker, ""}, {kFiles, target.name}},
+                         tried, note));
+  return of_brokers(values[0], values[1], values[2]);
 }
 
 Result<std::vector<Setting>> settings_below(AdminClient& client, const ConfigTarget& target) {
   const std::string node = target.kind == ConfigTarget::Kind::kNode ? target.name : "";
   std::string unread;
-  auto below = ask_configs(client, {{kBroker, ""}, {kFiles, node}},
-                           "read the settings of the cluster", unread);
-  if (!below.ok()) return below.problem();
-  const Values& cluster = below.value()[0];
-  const Values& files = below.value()[1];
+  TRY_ASSIGN(auto below, ask_configs(client, {{kBroker, ""}, {kFiles, node}},
+                                     "read the settings of the cluster", unread));
+  const Values& cluster = below[0];
+  const Values& files = below[1];
   if (target.kind == ConfigTarget::Kind::kCluster) return of_brokers({}, {}, files);
   return target.kind == ConfigTarget::Kind::kNode
              ? of_brokers({}, cluster, files)
              : of_topic_or_group(target, {}, cluster, files, unread.empty());
 }
 
-std::optional<Problem> hidden_configs(AdminClient& client,
-                                      const std::vector<const proto::TopicView*>& topics) {
+Result<void> check_configs_visible(AdminClient& client,
+                                   const std::vector<const proto::TopicView*>& topics) {
   constexpr int kTopicsPerRequest = 1000;
   for (auto topic = topics.begin(); topic != topics.end();) {
     proto::AdminRequest request;
@@ -239,15 +233,14 @@ std::optional<Problem> hidden_configs(AdminClient& client,
       resource.set_name((*topic)->name());
     }
     if (resources.empty()) break;
-    const auto answer = client.call(std::move(request), "read the configs of topics");
-    if (!answer.ok()) return answer.problem();
-    for (const proto::DescribedResource& one : answer.value().describe_configs().resources()) {
-      if (exit_of(one.error().code()) != ExitCode::kUnauthorised) continue;
-      return problem_of(one.error().code(), one.error().message(),
+    TRY_ASSIGN(const auto answer, client.call(std::move(request), "read the configs of topics"));
+    for (const proto::DescribedResource& one : answer.describe_configs().resources()) {
+      if (exit_of(error_of(one)) != ExitCode::kUnauthorised) continue;
+      return problem_of(error_of(one), one.error().message(),
                         "read the configs of topic " + one.name(), one.name());
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<std::vector<Setting>> chosen(const std::vector<Setting>& all,

@@ -41,10 +41,10 @@ std::string name_of(const ConfigTarget& target);
 // controllers know is shown, and `note` says so.
 Result<std::vector<Setting>> settings_of(AdminClient& client, ClusterPort* brokers,
                                          const ConfigTarget& target, std::string& note);
-// DescribeTopics silently leaves out the configs that the caller may not read. Returns the refusal
-// for the first such topic, or the failure of the request.
-std::optional<Problem> hidden_configs(AdminClient& client,
-                                      const std::vector<const proto::TopicView*>& topics);
+// DescribeTopics silently leaves out the configs that the caller may not read. Fails with the
+// refusal for the first such topic, or with the failure of the request.
+Result<void> check_configs_visible(AdminClient& client,
+                                   const std::vector<const proto::TopicView*>& topics);
 // Converts a broker's response to DescribeConfigs.
 std::vector<Setting> settings_from_broker(const ConfigTarget& target,
                                           const std::vector<ConfigValue>& values);

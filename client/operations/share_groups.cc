@@ -17,34 +17,33 @@ ShareContext::ShareContext(AdminClient& controllers, const ConnectionSettings& c
               [&controllers] { return find_brokers(controllers); }) {}
 
 Result<ShareGroupView> ShareContext::describe(const std::string& group, const std::string& tried) {
-  auto views = admin.describe({group});
-  if (!views.ok()) return views.problem();
-  ShareGroupView& view = views.value().front();
-  if (view.code == 0) return std::move(view);
+  TRY_ASSIGN(auto views, admin.describe({group}));
+  ShareGroupView& view = views.front();
+  if (view.code == ErrorCode::kNone) return std::move(view);
   // The broker does not name the topic that it denies.
-  const bool by_topic = view.code == static_cast<int>(kafka::ErrorCode::kTopicAuthorizationFailed);
+  const bool by_topic = view.code == ErrorCode::kTopicAuthorizationFailed;
   return share_problem(problem_of(view.code, view.message, tried, by_topic ? "TOPIC" : group),
                        group);
 }
 
 Result<ShareOffsets> ShareContext::offsets(const std::string& group) {
   auto found = admin.offsets({group});
-  if (!found.ok()) return share_problem(found.problem(), group);
+  if (!found) return share_problem(found.error(), group);
   return std::move(found.value()[group]);
 }
 
 Problem share_problem(Problem problem, const std::string& group) {
-  switch (static_cast<kafka::ErrorCode>(problem.error_code)) {
-    case kafka::ErrorCode::kGroupIdNotFound:
+  switch (problem.error_code) {
+    case ErrorCode::kGroupIdNotFound:
       problem.cause = "no share group has this id, or a consumer group uses it";
       problem.next = "barnabas share list";
       break;
-    case kafka::ErrorCode::kNonEmptyGroup:
+    case ErrorCode::kNonEmptyGroup:
       problem.cause = "the group has members";
       problem.next =
           absl::StrCat("stop them; barnabas share describe ", shell_quote(group), " lists them");
       break;
-    case kafka::ErrorCode::kUnsupportedVersion:
+    case ErrorCode::kUnsupportedVersion:
       problem.cause = "the cluster has not enabled share groups";
       problem.next = "barnabas upgrade status";
       break;
@@ -56,18 +55,15 @@ Problem share_problem(Problem problem, const std::string& group) {
 
 Result<OffsetChanges> reset_share_group(ShareContext& shares, const GroupSeekOptions& options) {
   const std::string tried = absl::StrCat("reset share group ", options.group);
-  const auto offsets = shares.offsets(options.group);
-  if (!offsets.ok()) return offsets.problem();
+  TRY_ASSIGN(const auto offsets, shares.offsets(options.group));
   std::set<TopicPartition> wanted;
   std::map<TopicPartition, int64_t> from;
-  for (const auto& [id, partition] : offsets.value()) {
+  for (const auto& [id, partition] : offsets) {
     wanted.insert(id);
     if (partition.start_offset >= 0) from[id] = partition.start_offset;
   }
   if (!options.topics.empty()) {
-    auto expanded = expand(shares.cluster, options.topics, tried);
-    if (!expanded.ok()) return expanded.problem();
-    wanted = std::move(expanded.value());
+    TRY_ASSIGN(wanted, expand(shares.cluster, options.topics, tried));
   }
   if (wanted.empty()) {
     return Problem{ExitCode::kNotFound, tried,
@@ -76,30 +72,29 @@ Result<OffsetChanges> reset_share_group(ShareContext& shares, const GroupSeekOpt
                    absl::StrCat("barnabas share reset ", shell_quote(options.group),
                                 " --topic NAME --to ...")};
   }
-  auto plan = places_of(shares.cluster, wanted, options.to, from);
-  if (!plan.ok()) return plan.problem();
+  TRY_ASSIGN(auto plan, places_of(shares.cluster, wanted, options.to, from));
   std::map<TopicPartition, int64_t> starts;
-  for (auto& [id, place] : plan.value()) {
+  for (auto& [id, place] : plan) {
     // A shift must not count from the end because the start offset could not be read.
-    const auto known = offsets.value().find(id);
-    if (options.to.kind == Position::Kind::kShift && known != offsets.value().end() &&
-        known->second.code != 0) {
+    const auto known = offsets.find(id);
+    if (options.to.kind == Position::Kind::kShift && known != offsets.end() &&
+        known->second.code != ErrorCode::kNone) {
       place = {.code = known->second.code};
     }
-    if (place.code == 0) starts[id] = place.offset;
+    if (place.code == ErrorCode::kNone) starts[id] = place.offset;
   }
   std::map<TopicPartition, ShareError> errors;
   if (options.execute && !starts.empty()) {
     auto done = shares.admin.reset(options.group, starts);
-    if (!done.ok()) return share_problem(done.problem(), options.group);
+    if (!done) return share_problem(done.error(), options.group);
     errors = std::move(done.value());
   }
   OffsetChanges changes;
-  for (const auto& [id, place] : plan.value()) {
-    const int code = place.code != 0 ? place.code : errors[id].code;
+  for (const auto& [id, place] : plan) {
+    const ErrorCode code = place.code != ErrorCode::kNone ? place.code : errors[id].code;
     changes.offsets.push_back({id, from.contains(id) ? from.at(id) : -1, place, code});
-    if (code == 0) continue;
-    changes.offsets.back().problem =
+    if (code == ErrorCode::kNone) continue;
+    changes.offsets.back().result =
         problem_of(code, errors[id].message,
                    absl::StrCat(tried, " on ", id.topic, ":", id.partition), id.topic);
   }
@@ -111,14 +106,13 @@ Result<OffsetChanges> reset_share_group(ShareContext& shares, const GroupSeekOpt
   return changes;
 }
 
-std::optional<Problem> delete_share_group(ShareContext& shares, const std::string& group) {
+Result<void> delete_share_group(ShareContext& shares, const std::string& group) {
   const std::string tried = absl::StrCat("delete share group ", group);
   // DeleteGroups would also delete a consumer group with this id.
-  if (const auto view = shares.describe(group, tried); !view.ok()) return view.problem();
-  auto codes = shares.cluster.delete_groups({group});
-  if (!codes.ok()) return codes.problem();
-  const int code = codes.value()[group];
-  if (code == 0) return std::nullopt;
+  TRY(shares.describe(group, tried));
+  TRY_ASSIGN(auto codes, shares.cluster.delete_groups({group}));
+  const ErrorCode code = codes[group];
+  if (code == ErrorCode::kNone) return {};
   return share_problem(problem_of(code, "", tried, group), group);
 }
 

@@ -29,7 +29,7 @@ Problem share_problem(Problem problem, const std::string& group);
 
 Result<OffsetChanges> reset_share_group(ShareContext& shares, const GroupSeekOptions& options);
 
-std::optional<Problem> delete_share_group(ShareContext& shares, const std::string& group);
+Result<void> delete_share_group(ShareContext& shares, const std::string& group);
 // `topics` are those whose offsets were deleted, unless the whole group was.
 Json deleted_share_json(const std::string& group, bool whole,
                         const std::vector<std::string>& topics);

@@ -20,19 +20,17 @@ Result<std::vector<proto::TopicView>> tiered_topics(AdminClient& client,
                                                     const std::vector<std::string>& names) {
   std::vector<proto::TopicView> out;
   if (names.empty()) {
-    const auto problem =
-        for_each_topic(client, /*partitions=*/true, [&](const proto::TopicView& topic) {
-          if (is_tiered(topic)) out.push_back(topic);
-        });
-    if (problem.has_value()) return *problem;
+    TRY(for_each_topic(client, /*partitions=*/true, [&](const proto::TopicView& topic) {
+      if (is_tiered(topic)) out.push_back(topic);
+    }));
     return out;
   }
-  auto answer = client.describe_topics(names, /*partitions=*/true, with_topics("describe", names));
-  if (!answer.ok()) return answer.problem();
-  for (proto::TopicView& topic : *answer.value().mutable_topics()) {
+  TRY_ASSIGN(auto answer,
+             client.describe_topics(names, /*partitions=*/true, with_topics("describe", names)));
+  for (proto::TopicView& topic : *answer.mutable_topics()) {
     const std::string tried = "describe the tier of topic " + topic.name();
-    if (topic.error().code() != 0) {
-      return problem_of(topic.error().code(), topic.error().message(), tried, topic.name());
+    if (error_of(topic) != ErrorCode::kNone) {
+      return problem_of(error_of(topic), topic.error().message(), tried, topic.name());
     }
     if (!is_tiered(topic)) {
       return Problem{
@@ -83,10 +81,9 @@ bool Retention::frees_local_disk() const {
 }
 
 Result<Retention> default_retention(AdminClient& client) {
-  const auto settings = settings_below(client, {ConfigTarget::Kind::kTopic, ""});
-  if (!settings.ok()) return settings.problem();
+  TRY_ASSIGN(const auto settings, settings_below(client, {ConfigTarget::Kind::kTopic, ""}));
   Retention out;
-  for (const Setting& setting : settings.value()) out.set(setting.key, setting.value);
+  for (const Setting& setting : settings) out.set(setting.key, setting.value);
   return out;
 }
 

@@ -38,23 +38,23 @@ proto::AdminRequest create_topics_request(const TopicCreateOptions& options) {
 // only for the port.
 bool lacks_starting_broker(AdminClient& client, const proto::CreateTopicsAnswer& answer) {
   const auto lacks_leader = [](const proto::CreatedTopic& topic) {
-    const auto error = static_cast<kafka::ErrorCode>(topic.error().code());
-    return (error == kafka::ErrorCode::kInvalidReplicationFactor ||
-            error == kafka::ErrorCode::kInvalidReplicaAssignment) &&
+    const auto error = error_of(topic);
+    return (error == ErrorCode::kInvalidReplicationFactor ||
+            error == ErrorCode::kInvalidReplicaAssignment) &&
            absl::StrContains(topic.error().message(), "fenced");
   };
   if (answer.topics().empty() || !std::ranges::all_of(answer.topics(), lacks_leader)) return false;
   const auto cluster = client.describe_cluster("list the brokers");
-  return cluster.ok() && std::ranges::any_of(cluster.value().brokers(), [](const auto& broker) {
+  return cluster.has_value() &&
+         std::ranges::any_of(cluster.value().brokers(), [](const auto& broker) {
            return broker.state() == "starting" || broker.state() == "running";
          });
 }
 
 template <class Topic>
-std::optional<Problem> problem_with(const char* action, const Topic& topic) {
-  if (topic.error().code() == 0) return std::nullopt;
-  return problem_of(topic.error().code(), topic.error().message(), action + topic.name(),
-                    topic.name());
+Result<void> check_action(const char* action, const Topic& topic) {
+  if (error_of(topic) == ErrorCode::kNone) return {};
+  return problem_of(error_of(topic), topic.error().message(), action + topic.name(), topic.name());
 }
 
 }  // namespace
@@ -69,10 +69,9 @@ Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
   constexpr Milliseconds kStartingBrokerPause{50};
   const Milliseconds until = client.patience().now() + kStartingBrokerWait;
   for (;; client.patience().wait(kStartingBrokerPause)) {
-    const auto answer =
-        client.call(create_topics_request(options), with_topics("create", options.names));
-    if (!answer.ok()) return answer.problem();
-    const proto::CreateTopicsAnswer& created = answer.value().create_topics();
+    TRY_ASSIGN(const auto answer,
+               client.call(create_topics_request(options), with_topics("create", options.names)));
+    const proto::CreateTopicsAnswer& created = answer.create_topics();
     if (client.patience().now() >= until || !lacks_starting_broker(client, created)) return created;
   }
 }
@@ -84,13 +83,12 @@ Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
   for (const std::string& name : names) {
     request.mutable_delete_topics()->add_topics()->set_name(name);
   }
-  const auto answer = client.call(std::move(request), with_topics("delete", names));
-  if (!answer.ok()) return answer.problem();
-  return answer.value().delete_topics();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), with_topics("delete", names)));
+  return answer.delete_topics();
 }
 
-std::optional<Problem> check_partition_count(const AddPartitionsOptions& options) {
-  if ((options.total < 0) != (options.more < 0)) return std::nullopt;
+Result<void> check_partition_count(const AddPartitionsOptions& options) {
+  if ((options.total < 0) != (options.more < 0)) return {};
   return usage_problem("exactly one of --partitions and --add is needed",
                        "--partitions is the new total, and --add the increase",
                        "barnabas topic add-partitions NAME --add 3");
@@ -98,11 +96,10 @@ std::optional<Problem> check_partition_count(const AddPartitionsOptions& options
 
 Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options) {
   const std::string tried = absl::StrCat("add partitions to ", options.name);
-  const auto found = client.describe_topics({options.name}, /*partitions=*/false, tried);
-  if (!found.ok()) return found.problem();
-  const auto& topics = found.value().topics();
-  if (!topics.empty() && topics[0].error().code() != 0) {
-    return problem_of(topics[0].error().code(), topics[0].error().message(), tried, options.name);
+  TRY_ASSIGN(const auto found, client.describe_topics({options.name}, /*partitions=*/false, tried));
+  const auto& topics = found.topics();
+  if (!topics.empty() && error_of(topics[0]) != ErrorCode::kNone) {
+    return problem_of(error_of(topics[0]), topics[0].error().message(), tried, options.name);
   }
   const int32_t before = topics.empty() ? 0 : topics[0].partition_count();
   if (options.more > INT32_MAX - before) {
@@ -118,37 +115,35 @@ Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsO
   create.set_validate_only(options.validate_only);
   create.add_topics()->set_name(options.name);
   create.mutable_topics(0)->set_count(total);
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  return AddedPartitions{answer.value().create_partitions(), before, total};
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), tried));
+  return AddedPartitions{answer.create_partitions(), before, total};
 }
 
-std::optional<Problem> for_each_topic(AdminClient& client, bool partitions,
-                                      absl::FunctionRef<void(const proto::TopicView&)> visit) {
+Result<void> for_each_topic(AdminClient& client, bool partitions,
+                            absl::FunctionRef<void(const proto::TopicView&)> visit) {
   constexpr int32_t kTopicsPerPage = 1000;
   proto::AdminRequest request;
   proto::DescribeTopicsRequest& next = *request.mutable_describe_topics();
   next.set_page_size(kTopicsPerPage);
   next.set_partitions(partitions);
   do {
-    const auto answer = client.call(request, "list topics");
-    if (!answer.ok()) return answer.problem();
-    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) visit(topic);
-    next.set_page_token(answer.value().describe_topics().next_page_token());
+    TRY_ASSIGN(const auto answer, client.call(request, "list topics"));
+    for (const proto::TopicView& topic : answer.describe_topics().topics()) visit(topic);
+    next.set_page_token(answer.describe_topics().next_page_token());
   } while (!next.page_token().empty());
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> topic_problem(const proto::CreatedTopic& topic) {
-  return problem_with("create topic ", topic);
+Result<void> check_topic(const proto::CreatedTopic& topic) {
+  return check_action("create topic ", topic);
 }
 
-std::optional<Problem> topic_problem(const proto::DeletedTopic& topic) {
-  return problem_with("delete topic ", topic);
+Result<void> check_topic(const proto::DeletedTopic& topic) {
+  return check_action("delete topic ", topic);
 }
 
-std::optional<Problem> topic_problem(const proto::CreatedPartitions& topic) {
-  return problem_with("add partitions to ", topic);
+Result<void> check_topic(const proto::CreatedPartitions& topic) {
+  return check_action("add partitions to ", topic);
 }
 
 }  // namespace barnabas::client

@@ -40,16 +40,16 @@ Result<proto::CreateTopicsAnswer> create_topics(AdminClient& client,
                                                 const TopicCreateOptions& options);
 Result<proto::DeleteTopicsAnswer> delete_topics(AdminClient& client,
                                                 const std::vector<std::string>& names, bool purge);
-std::optional<Problem> check_partition_count(const AddPartitionsOptions& options);
+Result<void> check_partition_count(const AddPartitionsOptions& options);
 Result<AddedPartitions> add_partitions(AdminClient& client, const AddPartitionsOptions& options);
 
 // Describes all topics, a page at a time.
-std::optional<Problem> for_each_topic(AdminClient& client, bool partitions,
-                                      absl::FunctionRef<void(const proto::TopicView&)> visit);
+Result<void> for_each_topic(AdminClient& client, bool partitions,
+                            absl::FunctionRef<void(const proto::TopicView&)> visit);
 
-std::optional<Problem> topic_problem(const proto::CreatedTopic& topic);
-std::optional<Problem> topic_problem(const proto::DeletedTopic& topic);
-std::optional<Problem> topic_problem(const proto::CreatedPartitions& topic);
+Result<void> check_topic(const proto::CreatedTopic& topic);
+Result<void> check_topic(const proto::DeletedTopic& topic);
+Result<void> check_topic(const proto::CreatedPartitions& topic);
 
 // "create topic a", "create topics a, b"
 std::string with_topics(const char* verb, const std::vector<std::string>& names);

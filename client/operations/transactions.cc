@@ -13,10 +13,9 @@ namespace {
 
 Result<AbortResult> abort_by_id(TransactionPort& port, const std::string& id) {
   const std::string tried = absl::StrCat("abort the transaction of ", id);
-  auto described = port.describe({id});
-  if (!described.ok()) return described.problem();
-  const TransactionView& view = described.value()[id];
-  if (view.code != 0) return problem_of(view.code, view.message, tried, id);
+  TRY_ASSIGN(auto described, port.describe({id}));
+  const TransactionView& view = described[id];
+  if (view.code != ErrorCode::kNone) return problem_of(view.code, view.message, tried, id);
   if (view.state == "PrepareCommit") {
     return Problem{ExitCode::kPrecondition, tried, "it is in state PrepareCommit",
                    "the commit is decided; it completes once all its partitions take writes",
@@ -26,7 +25,7 @@ Result<AbortResult> abort_by_id(TransactionPort& port, const std::string& id) {
     return AbortResult{view.producer_id, false,
                        absl::StrCat("nothing to abort: ", id, " is in state ", view.state)};
   }
-  if (const auto problem = port.fence(id, view.timeout_ms)) return *problem;
+  TRY(port.fence(id, view.timeout_ms));
   return AbortResult{
       view.producer_id, true,
       absl::StrCat("fenced the producer of ", id, " and aborted its uncommitted records")};
@@ -37,9 +36,8 @@ Result<AbortResult> abort_hanging(TransactionPort& port, const TopicPartition& p
   const std::string what =
       absl::StrCat("transaction at offset ", start_offset, " of ", partition_text(partition));
   const std::string tried = "abort the " + what;
-  const auto found = find_open_transactions(port, {partition});
-  if (!found.ok()) return found.problem();
-  const auto& [open, unchecked] = found.value();
+  TRY_ASSIGN(const auto found, find_open_transactions(port, {partition}));
+  const auto& [open, unchecked] = found;
   if (!unchecked.empty()) {
     return problem_of(unchecked.begin()->second, "", tried, partition.topic);
   }
@@ -55,9 +53,7 @@ Result<AbortResult> abort_hanging(TransactionPort& port, const TopicPartition& p
                    "its coordinator may still commit it in the other partitions",
                    abort_command(*wanted)};
   }
-  if (const auto problem = port.write_abort_marker(partition, wanted->producer)) {
-    return *problem;
-  }
+  TRY(port.write_abort_marker(partition, wanted->producer));
   return AbortResult{wanted->producer.id, true, "aborted the hanging " + what};
 }
 
@@ -81,8 +77,8 @@ std::string abort_command(const OpenTransaction& transaction) {
                       " --start-offset ", transaction.producer.transaction_start);
 }
 
-std::optional<Problem> transaction_problem(const std::string& id, const TransactionView& view) {
-  if (view.code == 0) return std::nullopt;
+Result<void> check_transaction(const std::string& id, const TransactionView& view) {
+  if (view.code == ErrorCode::kNone) return {};
   return problem_of(view.code, view.message, "describe transactional id " + id, id);
 }
 
@@ -97,7 +93,7 @@ Json transaction_summary_json(const TransactionView& view, int64_t now_ms) {
 Json transactions_json(const std::map<std::string, TransactionView>& views, int64_t now_ms) {
   std::vector<Json> rows;
   for (const auto& [id, view] : views) {
-    if (view.code != 0) continue;
+    if (view.code != ErrorCode::kNone) continue;
     Json& row = rows.emplace_back(transaction_summary_json(view, now_ms));
     row["producer_epoch"] = view.producer_epoch;
     row["timeout_ms"] = view.timeout_ms;
@@ -110,19 +106,18 @@ Json transactions_json(const std::map<std::string, TransactionView>& views, int6
 Result<FoundTransactions> find_hanging(ClusterPort& brokers, const FindHangingOptions& options) {
   const std::string tried = "look for hanging transactions";
   TransactionPort& port = brokers.transactions();
-  const auto partitions = options.topics.empty() ? port.partitions(std::nullopt, std::nullopt)
-                                                 : expand(brokers, options.topics, tried);
-  if (!partitions.ok()) return partitions.problem();
-  auto found = find_open_transactions(port, partitions.value());
-  if (!found.ok()) return found.problem();
-  auto& [open, unchecked] = found.value();
+  TRY_ASSIGN(const auto partitions, options.topics.empty()
+                                        ? port.partitions(std::nullopt, std::nullopt)
+                                        : expand(brokers, options.topics, tried));
+  TRY_ASSIGN(auto found, find_open_transactions(port, partitions));
+  auto& [open, unchecked] = found;
   if (!options.all) std::erase_if(open, std::not_fn(&OpenTransaction::hanging));
   std::vector<Problem> problems;
   for (const auto& [partition, code] : unchecked) {
     problems.push_back(problem_of(code, "", absl::StrCat(tried, " in ", partition_text(partition)),
                                   partition.topic));
   }
-  const auto checked = static_cast<int64_t>(partitions.value().size() - unchecked.size());
+  const auto checked = static_cast<int64_t>(partitions.size() - unchecked.size());
   return FoundTransactions{std::move(open), checked, std::move(problems)};
 }
 
@@ -141,13 +136,11 @@ Json found_transactions_json(const FoundTransactions& found) {
   return {{"partitions", found.checked}, {"transactions", std::move(rows)}};
 }
 
-std::optional<Problem> parse_abort(const std::string& topic, TxnAbortOptions& options) {
+Result<void> parse_abort(const std::string& topic, TxnAbortOptions& options) {
   const bool has_offset = options.start_offset >= 0;
-  if (options.id.has_value() && topic.empty() && !has_offset) return std::nullopt;
+  if (options.id.has_value() && topic.empty() && !has_offset) return {};
   TopicChoice choice;
-  if (!topic.empty()) {
-    if (auto problem = parse_choice(topic, choice)) return problem;
-  }
+  if (!topic.empty()) TRY(parse_choice(topic, choice));
   if (options.id.has_value() || choice.partitions.size() != 1 || !has_offset) {
     return usage_problem("the arguments do not name one transaction",
                          "give a transactional id, or one partition and a start offset",
@@ -155,7 +148,7 @@ std::optional<Problem> parse_abort(const std::string& topic, TxnAbortOptions& op
                          "TOPIC:PARTITION --start-offset OFFSET");
   }
   options.partition = {choice.topic, choice.partitions.front()};
-  return std::nullopt;
+  return {};
 }
 
 Result<AbortResult> abort_transaction(TransactionPort& port, const TxnAbortOptions& options) {

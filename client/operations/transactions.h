@@ -19,7 +19,7 @@ int64_t open_ms(const TransactionView& view, int64_t now_ms);
 // The command that ends the transaction without tearing it.
 std::string abort_command(const OpenTransaction& transaction);
 
-std::optional<Problem> transaction_problem(const std::string& id, const TransactionView& view);
+Result<void> check_transaction(const std::string& id, const TransactionView& view);
 Json transaction_summary_json(const TransactionView& view, int64_t now_ms);
 // Leaves out the ids that have a problem.
 Json transactions_json(const std::map<std::string, TransactionView>& views, int64_t now_ms);
@@ -51,7 +51,7 @@ struct AbortResult {
 };
 
 // Requires an id, or else a start offset and one partition in `topic`, which it parses.
-std::optional<Problem> parse_abort(const std::string& topic, TxnAbortOptions& options);
+Result<void> parse_abort(const std::string& topic, TxnAbortOptions& options);
 // Never aborts a part of a transaction that its coordinator may still commit.
 Result<AbortResult> abort_transaction(TransactionPort& port, const TxnAbortOptions& options);
 Json abort_json(const TxnAbortOptions& options, const AbortResult& result);

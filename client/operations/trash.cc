@@ -38,38 +38,35 @@ Problem with_trash_advice(Problem problem, const std::string& name) {
 Result<proto::ListDeletedTopicsAnswer> list_deleted_topics(AdminClient& client) {
   proto::AdminRequest request;
   request.mutable_list_deleted_topics();
-  const auto answer = client.call(std::move(request), "list deleted topics");
-  if (!answer.ok()) return answer.problem();
-  return answer.value().list_deleted_topics();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), "list deleted topics"));
+  return answer.list_deleted_topics();
 }
 
 Result<proto::UndeleteTopicAnswer> undelete_topic(AdminClient& client,
                                                   const UndeleteOptions& options) {
-  const Result<std::string> id = deleted_topic_id(options.id);
-  if (!id.ok()) return id.problem();
+  TRY_ASSIGN(const std::string id, deleted_topic_id(options.id));
   proto::AdminRequest request;
   proto::UndeleteTopicRequest& undelete = *request.mutable_undelete_topic();
   undelete.set_name(options.name);
   undelete.set_new_name(options.new_name);
-  undelete.set_id(id.value());
+  undelete.set_id(id);
   undelete.set_replace(options.replace);
   const auto answer = client.call(std::move(request), "undelete topic " + options.name);
-  if (!answer.ok()) return with_trash_advice(answer.problem(), options.name);
+  if (!answer) return with_trash_advice(answer.error(), options.name);
   return answer.value().undelete_topic();
 }
 
 Result<proto::DeleteTopicsAnswer> purge_topics(AdminClient& client, const PurgeOptions& options) {
-  const Result<std::string> id = deleted_topic_id(options.id);
-  if (!id.ok()) return id.problem();
+  TRY_ASSIGN(const std::string id, deleted_topic_id(options.id));
   proto::AdminRequest request;
   for (const std::string& name : options.names) {
     proto::TopicName& topic = *request.mutable_purge_topics()->add_topics();
     topic.set_name(name);
-    topic.set_id(id.value());
+    topic.set_id(id);
   }
-  const auto answer = client.call(std::move(request), with_topics("purge", options.names));
-  if (!answer.ok()) return answer.problem();
-  return answer.value().purge_topics();
+  TRY_ASSIGN(const auto answer,
+             client.call(std::move(request), with_topics("purge", options.names)));
+  return answer.purge_topics();
 }
 
 std::string replacement_loss(const std::string& name) {
@@ -88,11 +85,11 @@ std::string undelete_warning(const proto::UndeleteTopicAnswer& topic) {
                       topic.name(), " --unclean");
 }
 
-std::optional<Problem> purge_problem(const proto::DeletedTopic& topic) {
-  std::optional<Problem> problem = topic_problem(topic);
-  if (!problem.has_value()) return std::nullopt;
-  problem->tried = "purge topic " + topic.name();
-  return with_trash_advice(*std::move(problem), topic.name());
+Result<void> check_purged(const proto::DeletedTopic& topic) {
+  Result<void> result = check_topic(topic);
+  if (result) return {};
+  result.error().tried = "purge topic " + topic.name();
+  return with_trash_advice(std::move(result).error(), topic.name());
 }
 
 }  // namespace barnabas::client

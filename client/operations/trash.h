@@ -31,6 +31,6 @@ Result<proto::DeleteTopicsAnswer> purge_topics(AdminClient& client, const PurgeO
 std::string replacement_loss(const std::string& name);
 // Empty if every partition is back.
 std::string undelete_warning(const proto::UndeleteTopicAnswer& topic);
-std::optional<Problem> purge_problem(const proto::DeletedTopic& topic);
+Result<void> check_purged(const proto::DeletedTopic& topic);
 
 }  // namespace barnabas::client

@@ -23,21 +23,19 @@ Problem with_timeout_cause(Problem problem, const std::string& topic) {
 Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const TopicChoice& choice,
                                                  const Position& position, bool dry_run) {
   const std::string tried = absl::StrCat("trim ", choice.topic);
-  auto wanted = expand(brokers, {choice}, tried);
-  if (!wanted.ok()) return wanted.problem();
-  auto found = places_of(brokers, wanted.value(), position, {});
-  if (!found.ok()) return found.problem();
-  std::map<TopicPartition, Place>& places = found.value();
+  TRY_ASSIGN(auto wanted, expand(brokers, {choice}, tried));
+  TRY_ASSIGN(auto found, places_of(brokers, wanted, position, {}));
+  std::map<TopicPartition, Place>& places = found;
   std::map<TopicPartition, int64_t> before;
   for (const auto& [one, place] : places) {
     // Also if the leader starts there: an earlier trim may have timed out, waiting for the others.
-    if (place.code == 0 && place.offset >= place.start && place.offset > 0)
+    if (place.code == ErrorCode::kNone && place.offset >= place.start && place.offset > 0)
       before[one] = place.offset;
   }
   std::map<TopicPartition, OffsetAnswer> done;
   if (!dry_run && !before.empty()) {
     auto deleted = brokers.delete_records(before);
-    if (!deleted.ok()) return with_timeout_cause(deleted.problem(), choice.topic);
+    if (!deleted) return with_timeout_cause(deleted.error(), choice.topic);
     done = std::move(deleted.value());
   }
   std::vector<TrimmedPartition> trimmed;
@@ -46,15 +44,15 @@ Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const Top
       place.code = answer->second.code;
       place.offset = answer->second.offset;
     }
-    trimmed.push_back({one.partition, place, std::nullopt});
-    if (place.code == 0) continue;
-    trimmed.back().problem = with_timeout_cause(
+    trimmed.push_back({one.partition, place, {}});
+    if (place.code == ErrorCode::kNone) continue;
+    trimmed.back().result = with_timeout_cause(
         problem_of(place.code, "", absl::StrCat(tried, ":", one.partition), one.topic), one.topic);
-    if (place.code != static_cast<int>(kafka::ErrorCode::kPolicyViolation)) continue;
+    if (place.code != ErrorCode::kPolicyViolation) continue;
     // DeleteRecords has no field for the broker's reason.
-    trimmed.back().problem->cause =
+    trimmed.back().result.error().cause =
         "a mirror copies the topic, or its cleanup.policy does not include delete";
-    trimmed.back().problem->next =
+    trimmed.back().result.error().next =
         "barnabas mirror status; barnabas topic describe " + shell_quote(one.topic);
   }
   return trimmed;
@@ -63,8 +61,8 @@ Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const Top
 Json trimmed_json(const std::string& topic, const std::vector<TrimmedPartition>& trimmed,
                   bool dry_run) {
   std::vector<Json> rows;
-  for (const auto& [partition, place, problem] : trimmed) {
-    if (problem.has_value()) continue;
+  for (const auto& [partition, place, result] : trimmed) {
+    if (!result) continue;
     rows.push_back(packed(Json{{"topic", topic},
                                {"partition", partition},
                                {"start", place.start},

@@ -13,7 +13,7 @@ namespace barnabas::client {
 struct TrimmedPartition {
   int32_t partition = 0;
   Place place;  // `offset` is the new start, and `start` the old one
-  std::optional<Problem> problem;
+  Result<void> result;
 };
 
 Result<std::vector<TrimmedPartition>> trim_topic(ClusterPort& brokers, const TopicChoice& choice,

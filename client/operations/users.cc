@@ -12,16 +12,16 @@
 namespace barnabas::client {
 namespace {
 
-constexpr int kNoSuchUserCode = static_cast<int>(kafka::ErrorCode::kResourceNotFound);
-constexpr int kUserExistsCode = static_cast<int>(kafka::ErrorCode::kDuplicateResource);
+constexpr ErrorCode kNoSuchUserCode = ErrorCode::kResourceNotFound;
+constexpr ErrorCode kUserExistsCode = ErrorCode::kDuplicateResource;
 
 Problem user_problem(const proto::Error& error, const std::string& tried, const std::string& name) {
-  Problem problem = problem_of(error.code(), error.message(), tried, "");
-  if (error.code() == kNoSuchUserCode) {
+  Problem problem = problem_of(error_of(error), error.message(), tried, "");
+  if (error_of(error) == kNoSuchUserCode) {
     problem.exit = ExitCode::kNotFound;
     problem.cause = "the name is misspelt, or the user is defined in a JAAS line";
     problem.next = "barnabas user list";
-  } else if (error.code() == kUserExistsCode) {
+  } else if (error_of(error) == kUserExistsCode) {
     problem.exit = ExitCode::kExists;
     problem.cause = "the user was added before";
     problem.next = "barnabas user passwd " + shell_quote(name);
@@ -29,22 +29,20 @@ Problem user_problem(const proto::Error& error, const std::string& tried, const 
   return problem;
 }
 
-std::optional<Problem> alter_user(AdminClient& client, proto::UserChange change,
-                                  const std::string& tried) {
+Result<void> alter_user(AdminClient& client, proto::UserChange change, const std::string& tried) {
   const std::string name = change.name();
   proto::AdminRequest request;
   *request.mutable_alter_users()->add_users() = std::move(change);
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::AlteredUser& user : answer.value().alter_users().users()) {
-    if (user.error().code() != 0) return user_problem(user.error(), tried, name);
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), tried));
+  for (const proto::AlteredUser& user : answer.alter_users().users()) {
+    if (error_of(user) != ErrorCode::kNone) return user_problem(user.error(), tried, name);
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
 
-std::optional<Problem> check_user_argument(const std::string& name, bool is_new) {
+Result<void> check_user_argument(const std::string& name, bool is_new) {
   if (const absl::Status status = sasl::check_user_name(name); !status.ok()) {
     return usage_problem(std::string(status.message()), "a user name is printable text",
                          "barnabas user list");
@@ -54,18 +52,18 @@ std::optional<Problem> check_user_argument(const std::string& name, bool is_new)
                          "ACLs name the user alice as User:alice, but this command takes alice",
                          "barnabas user add alice");
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> check_password_size(const std::string& password) {
+Result<void> check_password_size(const std::string& password) {
   if (password.empty() || password.size() > sasl::kMaxPasswordBytes) {
     return usage_problem(absl::StrCat("a password has 1 to ", sasl::kMaxPasswordBytes, " bytes"),
                          "there is no default password", "use --generate for a random one");
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> set_password(AdminClient& client, const NewPassword& options, bool is_new) {
+Result<void> set_password(AdminClient& client, const NewPassword& options, bool is_new) {
   std::vector<ScramHash> hashes;
   for (ScramHash hash : sasl::kScramHashes) {
     if (options.mechanism.empty() || options.mechanism == sasl::name_of(hash))
@@ -83,7 +81,7 @@ Result<std::string> delete_user(AdminClient& client, const std::string& name) {
   change.set_name(name);
   change.set_remove_others(true);
   change.set_precondition(proto::UserChange::MUST_EXIST);
-  if (auto problem = alter_user(client, std::move(change), "delete user " + name)) return *problem;
+  TRY(alter_user(client, std::move(change), "delete user " + name));
   return "deleted user " + name + "; its ACLs remain";
 }
 

@@ -17,10 +17,10 @@ struct NewPassword {
   int32_t iterations = sasl::kMinIterations;
 };
 
-std::optional<Problem> check_user_argument(const std::string& name, bool is_new);
-std::optional<Problem> check_password_size(const std::string& password);
+Result<void> check_user_argument(const std::string& name, bool is_new);
+Result<void> check_password_size(const std::string& password);
 
-std::optional<Problem> set_password(AdminClient& client, const NewPassword& options, bool is_new);
+Result<void> set_password(AdminClient& client, const NewPassword& options, bool is_new);
 // Returns a note for the caller.
 Result<std::string> delete_user(AdminClient& client, const std::string& name);
 

@@ -54,29 +54,25 @@ absl::Status read_items(const Json& file, const char* key, RegistryArchive& arch
 
 Result<RegistryArchive> read_registry(RegistryClient& registry,
                                       const std::vector<std::string>& more_scopes) {
-  const auto subjects = list_subjects(registry, Deleted::kShow);
-  if (!subjects.ok()) return subjects.problem();
-  const auto contexts = list_contexts(registry);
-  if (!contexts.ok()) return contexts.problem();
+  TRY_ASSIGN(const auto subjects, list_subjects(registry, Deleted::kShow));
+  TRY_ASSIGN(const auto contexts, list_contexts(registry));
   std::set<std::string> scopes = {"", kGlobalScope};
-  for (const auto* names : {&subjects.value(), &contexts.value(), &more_scopes}) {
+  for (const auto* names : {&subjects, &contexts, &more_scopes}) {
     scopes.insert(names->begin(), names->end());
   }
   RegistryArchive archive;
   for (const std::string& scope : scopes) {
-    const auto own = get_settings(registry, scope, Inherited::kNo);
-    if (!own.ok()) return own.problem();
-    if (own.value().config.is_null() && own.value().mode.empty()) continue;
-    archive.settings[scope] = own.value();
+    TRY_ASSIGN(const auto own, get_settings(registry, scope, Inherited::kNo));
+    if (own.config.is_null() && own.mode.empty()) continue;
+    archive.settings[scope] = own;
   }
   size_t bytes = 0;
-  for (const std::string& subject : subjects.value()) {
+  for (const std::string& subject : subjects) {
     const auto own = archive.settings.find(subject);
-    auto versions = own != archive.settings.end() && !own->second.alias().empty()
-                        ? list_aliased_versions(registry, subject)
-                        : list_versions(registry, subject, Deleted::kShow);
-    if (!versions.ok()) return versions.problem();
-    for (SchemaVersion& version : versions.value()) {
+    TRY_ASSIGN(auto versions, own != archive.settings.end() && !own->second.alias().empty()
+                                  ? list_aliased_versions(registry, subject)
+                                  : list_versions(registry, subject, Deleted::kShow));
+    for (SchemaVersion& version : versions) {
       bytes += json_text(schema_version_json(version)).size();
       archive.versions.push_back(std::move(version));
     }

@@ -84,16 +84,15 @@ Result<std::vector<SchemaBreak>> explain_breaks(RegistryClient& registry,
       settings.validates_new_schemas() ? schema::Strictness::kNew : schema::Strictness::kStored;
   if (strictness == schema::Strictness::kNew && !numbers.empty()) {
     const auto latest = fetch(candidate.subject, numbers.back());
-    if (latest.ok()) strictness = strictness_after(latest.value(), fetch);
+    if (latest) strictness = strictness_after(latest.value(), fetch);
   }
-  const auto newer = load_named(candidate, fetch, strictness);
-  if (!newer.ok()) return newer.problem();
+  TRY_ASSIGN(const auto newer, load_named(candidate, fetch, strictness));
   std::vector<SchemaBreak> breaks;
   for (; !numbers.empty() && breaks.empty(); numbers.pop_back()) {
     const auto stored = fetch(candidate.subject, numbers.back());
-    const auto older = stored.ok() ? load_named(stored.value(), fetch) : stored.problem();
-    if (!older.ok()) break;  // the registry's own messages remain
-    breaks = find_breaks(older.value(), newer.value(), level);
+    const auto older = stored.has_value() ? load_named(stored.value(), fetch) : stored.error();
+    if (!older) break;  // the registry's own messages remain
+    breaks = find_breaks(older.value(), newer, level);
     if (!level.ends_with("_TRANSITIVE")) break;
   }
   return breaks;
@@ -147,31 +146,29 @@ Json breaks_json(const std::vector<SchemaBreak>& breaks) {
 
 schema::Strictness strictness_after(const SchemaVersion& older, const FetchVersion& fetch) {
   using enum schema::Strictness;
-  return load_schema(older, fetch, kNew).ok() ? kNew : kStored;
+  return load_schema(older, fetch, kNew).has_value() ? kNew : kStored;
 }
 
 Result<NamedSchema> load_named(const SchemaVersion& version, const FetchVersion& fetch,
                                schema::Strictness strictness) {
   const bool is_stored = version.version > 0;
-  const auto loaded =
-      load_schema(version, fetch, is_stored ? schema::Strictness::kStored : strictness);
-  if (!loaded.ok()) return loaded.problem();
+  TRY_ASSIGN(const auto loaded,
+             load_schema(version, fetch, is_stored ? schema::Strictness::kStored : strictness));
   return NamedSchema{is_stored ? absl::StrCat("version ", version.version) : "the new schema",
-                     loaded.value().parsed};
+                     loaded.parsed};
 }
 
 Result<SchemaChanges> compare_versions(SchemaVersion older, SchemaVersion newer,
                                        const FetchVersion& fetch) {
-  const auto before = load_named(older, fetch);
-  if (!before.ok()) return before.problem();
-  const auto after = newer.version > 0 ? load_named(newer, fetch)
-                                       : load_named(newer, fetch, strictness_after(older, fetch));
-  if (!after.ok()) return after.problem();
+  TRY_ASSIGN(const auto before, load_named(older, fetch));
+  TRY_ASSIGN(const auto after, newer.version > 0
+                                   ? load_named(newer, fetch)
+                                   : load_named(newer, fetch, strictness_after(older, fetch)));
   // Printed alike, the two differ in no comment or spelling that a registry would drop.
-  older.text = before.value().parsed->text();
-  newer.text = after.value().parsed->text();
+  older.text = before.parsed->text();
+  newer.text = after.parsed->text();
   return SchemaChanges{diff_lines(compared_text(older), compared_text(newer)),
-                       find_breaks(before.value(), after.value(), "FULL")};
+                       find_breaks(before, after, "FULL")};
 }
 
 Json changes_json(const SchemaChanges& changes) {
@@ -182,26 +179,21 @@ Json changes_json(const SchemaChanges& changes) {
 
 Result<CheckOutcome> check_candidate(RegistryClient& registry, const SchemaVersion& candidate,
                                      std::optional<int32_t> version, bool normalize) {
-  const auto settings = get_settings(registry, candidate.subject, Inherited::kYes);
-  if (!settings.ok()) return settings.problem();
-  CheckOutcome outcome{settings.value().level()};
+  TRY_ASSIGN(const auto settings, get_settings(registry, candidate.subject, Inherited::kYes));
+  CheckOutcome outcome{settings.level()};
 
   auto numbers = list_version_numbers(registry, candidate.subject, Deleted::kHide);
   const bool names_number = version.value_or(kLatestVersion) != kLatestVersion;
-  if (!numbers.ok()) {
-    if (names_number || numbers.problem().exit != ExitCode::kNotFound) return numbers.problem();
+  if (!numbers) {
+    if (names_number || numbers.error().exit != ExitCode::kNotFound) return numbers.error();
     outcome.is_first = true;
     numbers = std::vector<int32_t>();
   } else {
-    const auto verdict = test_compatibility(registry, candidate, version, normalize);
-    if (!verdict.ok()) return verdict.problem();
-    outcome.verdict = verdict.value();
+    TRY_ASSIGN(outcome.verdict, test_compatibility(registry, candidate, version, normalize));
     if (outcome.verdict.is_compatible) return outcome;
     if (version.has_value()) numbers = std::vector{*version};
   }
-  auto breaks = explain_breaks(registry, candidate, numbers.value(), settings.value());
-  if (!breaks.ok()) return breaks.problem();
-  outcome.breaks = std::move(breaks.value());
+  TRY_ASSIGN(outcome.breaks, explain_breaks(registry, candidate, numbers.value(), settings));
   return outcome;
 }
 

@@ -33,7 +33,7 @@ absl::StatusOr<std::optional<web::Url>> announced_url(const ConnectionSettings& 
 
 bool are_announced(const std::vector<web::Url>& urls, const DiscoverRegistries& discover) {
   const auto announced = discover(SIZE_MAX);
-  return announced.ok() && std::ranges::all_of(urls, [&](const web::Url& url) {
+  return announced.has_value() && std::ranges::all_of(urls, [&](const web::Url& url) {
            return std::ranges::any_of(announced.value(), [&](const web::Url& own) {
              return own.secure == url.secure &&
                     absl::EqualsIgnoreCase(own.authority, url.authority);
@@ -55,7 +55,7 @@ bool is_no_registry(const Problem& problem) { return problem.came_back == no_reg
 Result<std::vector<web::Url>> discover_registries(BrokerPool& pool,
                                                   const ConnectionSettings& cluster,
                                                   size_t enough) {
-  if (auto problem = pool.refresh({}, kFindRegistry)) return *std::move(problem);
+  TRY(pool.refresh({}, kFindRegistry));
   const std::vector<Node> nodes = pool.nodes();
   std::vector<web::Url> urls;
   absl::Status failure;
@@ -77,10 +77,9 @@ Result<RegistryRoute> route_to_registry(const RegistrySettings& settings,
   std::vector<web::Url> urls = settings.urls;
   bool is_own = urls.empty();
   if (is_own) {
-    auto found = discover(kFailoverServers);
-    if (!found.ok()) return found.problem();
-    if (found.value().empty()) return no_registry();
-    urls = std::move(found.value());
+    TRY_ASSIGN(auto found, discover(kFailoverServers));
+    if (found.empty()) return no_registry();
+    urls = std::move(found);
   } else if (cluster.protocol != SecurityProtocol::kPlaintext || !cluster.tls.truststore.empty()) {
     is_own = are_announced(urls, discover);
   }
@@ -120,23 +119,24 @@ Result<RegistryClient> connect_registry(const RegistrySettings& settings,
   // A registry does not name its cluster. If the brokers of a profile or the environment belong to
   // another cluster than the typed controllers, its registry probably does too.
   if (settings.may_be_another_clusters) {
-    if (auto problem = pool.refresh({}, "check the registry of a profile or the environment")) {
-      problem->next = kNameBrokersAndRegistry;
-      return *std::move(problem);
+    if (auto result = pool.refresh({}, "check the registry of a profile or the environment");
+        !result) {
+      result.error().next = kNameBrokersAndRegistry;
+      return std::move(result).error();
     }
   }
-  auto route = route_to_registry(
-      settings, cluster, [&](size_t enough) { return discover_registries(pool, cluster, enough); });
-  if (!route.ok()) return route.problem();
-  auto http = web::make_curl_client({.tls = route.value().tls});
+  TRY_ASSIGN(auto route, route_to_registry(settings, cluster, [&](size_t enough) {
+               return discover_registries(pool, cluster, enough);
+             }));
+  auto http = web::make_curl_client({.tls = route.tls});
   if (!http.ok()) {
     return Problem{ExitCode::kFailed, "start the schema registry's client",
                    std::string(http.status().message()),
                    "libcurl is not installed, or a TLS store cannot be read",
                    "install libcurl4, or correct the ssl.* settings"};
   }
-  return RegistryClient(*std::move(http), std::move(route.value().servers),
-                        std::move(route.value().login), std::move(timing));
+  return RegistryClient(*std::move(http), std::move(route.servers), std::move(route.login),
+                        std::move(timing));
 }
 
 }  // namespace barnabas::client

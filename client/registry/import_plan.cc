@@ -103,7 +103,7 @@ class ImportPlanner {
     }
     if (a.text == b.text) return true;
     const auto left = load(a), right = load(b);
-    return left.ok() && right.ok() &&
+    return left.has_value() && right.has_value() &&
            left.value().parsed->normalized_text() == right.value().parsed->normalized_text();
   }
 
@@ -120,10 +120,10 @@ class ImportPlanner {
                absl::StrCat("its id ", version.id, " belongs to another schema, ", holder->name()));
     } else if (stored == nullptr) {
       const auto loaded = load(version);
-      if (loaded.ok()) return;
+      if (loaded) return;
       unreadable_.insert(&version);
       if (!version.deleted && !takes_unreadable_)
-        conflict(version.name(), loaded.problem().came_back);
+        conflict(version.name(), loaded.error().came_back);
     }
   }
 
@@ -214,21 +214,20 @@ ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& pre
   return ImportPlanner(wanted, present, takes_unreadable).plan();
 }
 
-std::optional<Problem> run_import_step(RegistryClient& registry, const ImportStep& step) {
+Result<void> run_import_step(RegistryClient& registry, const ImportStep& step) {
   using enum ImportStep::Kind;
   if (step.kind == kConfig) return set_config(registry, step.scope, step.settings.config);
   if (step.kind == kAdd) {
-    const auto added =
-        register_version(registry, *step.version, /*normalize=*/false, step.is_unchecked);
-    if (!added.ok()) return added.problem();
-    if (added.value().id == step.version->id) return std::nullopt;
+    TRY_ASSIGN(const auto added,
+               register_version(registry, *step.version, /*normalize=*/false, step.is_unchecked));
+    if (added.id == step.version->id) return {};
     return Problem{ExitCode::kFailed, "import " + step.version->name(),
-                   absl::StrCat("it got id ", added.value().id, " instead of ", step.version->id),
+                   absl::StrCat("it got id ", added.id, " instead of ", step.version->id),
                    "the registry ignores IMPORT mode", "import into another registry"};
   }
   if (step.kind == kDelete) {
-    const auto deleted = delete_versions(registry, {step.scope, step.version->version}, false);
-    return deleted.ok() ? std::nullopt : std::optional(deleted.problem());
+    TRY(delete_versions(registry, {step.scope, step.version->version}, false));
+    return {};
   }
   return set_mode(registry, step.scope, step.settings.mode, /*force=*/true);
 }

@@ -36,6 +36,6 @@ struct ImportPlan {
 // is not: deletions can leave it without its references.
 ImportPlan plan_import(const RegistryArchive& wanted, const RegistryArchive& present,
                        bool takes_unreadable = false);
-std::optional<Problem> run_import_step(RegistryClient& registry, const ImportStep& step);
+Result<void> run_import_step(RegistryClient& registry, const ImportStep& step);
 
 }  // namespace barnabas::client

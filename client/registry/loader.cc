@@ -38,7 +38,7 @@ class ReferenceWalk {
     std::vector<schema::Reference> references;
     for (const SchemaReference& reference : version.references) {
       auto target = follow(version, reference, depth);
-      if (!target.ok()) return target;
+      if (!target) return target;
       if (target.value()->type() != version.type) {
         return unusable_schema(version, "the reference " + reference.name + " has another type");
       }
@@ -56,10 +56,9 @@ class ReferenceWalk {
     const auto [entry, is_new] = seen_.try_emplace({subject, reference.version});
     if (entry->second != nullptr) return entry->second;
     if (!is_new) return unusable_schema(from, "the references form a cycle");
-    const auto target = fetch_(subject, reference.version);
-    if (!target.ok()) return target.problem();
-    auto parsed = parse(target.value(), schema::Strictness::kStored, depth + 1);
-    if (parsed.ok()) entry->second = parsed.value();
+    TRY_ASSIGN(const auto target, fetch_(subject, reference.version));
+    auto parsed = parse(target, schema::Strictness::kStored, depth + 1);
+    if (parsed) entry->second = parsed.value();
     return parsed;
   }
 
@@ -73,9 +72,8 @@ class ReferenceWalk {
 Result<LoadedSchema> load_schema(const SchemaVersion& version, const FetchVersion& fetch,
                                  schema::Strictness strictness) {
   ReferenceWalk walk(fetch);
-  const auto parsed = walk.parse(version, strictness, 0);
-  if (!parsed.ok()) return parsed.problem();
-  return LoadedSchema{parsed.value(), walk.bytes()};
+  TRY_ASSIGN(const auto parsed, walk.parse(version, strictness, 0));
+  return LoadedSchema{parsed, walk.bytes()};
 }
 
 FetchVersion versions_of(RegistryClient& registry) {

@@ -73,9 +73,9 @@ Result<schema::SchemaPtr> SchemaDecoder::find(std::string_view topic, const Fram
   const auto version = field.guid.empty() ? get_by_id(registry_, field.id, subject, topic)
                                           : get_by_guid(registry_, field.guid);
   const auto loaded =
-      version.ok() ? load_schema(version.value(), versions_of(registry_)) : version.problem();
-  if (!loaded.ok()) {
-    const Problem& problem = loaded.problem();
+      version.has_value() ? load_schema(version.value(), versions_of(registry_)) : version.error();
+  if (!loaded) {
+    const Problem& problem = loaded.error();
     if (problem.exit == ExitCode::kUnreachable || problem.exit == ExitCode::kTimedOut) {
       outage_ = {problem, registry_.now() + kRegistryOutagePause};
     } else {
@@ -93,10 +93,9 @@ Result<schema::SchemaPtr> SchemaDecoder::find(std::string_view topic, const Fram
 
 Result<std::string> SchemaDecoder::decode(std::string_view topic, const FramedField& field,
                                           Instant deadline) {
-  const auto found = find(topic, field, deadline);
-  if (!found.ok()) return found.problem();
-  const std::string joined = joined_payload(*found.value(), field);
-  auto json = found.value()->to_json(joined.empty() ? field.payload : joined);
+  TRY_ASSIGN(const auto found, find(topic, field, deadline));
+  const std::string joined = joined_payload(*found, field);
+  auto json = found->to_json(joined.empty() ? field.payload : joined);
   if (json.ok()) return *std::move(json);
   return undecodable(
       absl::StrCat("it does not match ", schema_label(field), ": ", json.status().message()));
@@ -104,9 +103,8 @@ Result<std::string> SchemaDecoder::decode(std::string_view topic, const FramedFi
 
 Result<absl::Status> SchemaDecoder::validate(std::string_view topic, const FramedField& field,
                                              Instant deadline) {
-  const auto found = find(topic, field, deadline);
-  if (!found.ok()) return found.problem();
-  const schema::Schema& parsed = *found.value();
+  TRY_ASSIGN(const auto found, find(topic, field, deadline));
+  const schema::Schema& parsed = *found;
   if (parsed.type() == schema::SchemaType::kJson && field.payload.size() > kMaxValidatedJsonBytes) {
     return absl::ResourceExhaustedError(
         absl::StrCat("the JSON is longer than ", kMaxValidatedJsonBytes, " bytes"));
@@ -117,22 +115,21 @@ Result<absl::Status> SchemaDecoder::validate(std::string_view topic, const Frame
 
 Result<SchemaEncoder> SchemaEncoder::create(RegistryClient& registry, const VersionName& name,
                                             std::string message) {
-  const auto version = get_version(registry, name.subject, name.version.value_or(kLatestVersion));
-  if (!version.ok()) return version.problem();
+  TRY_ASSIGN(const auto version,
+             get_version(registry, name.subject, name.version.value_or(kLatestVersion)));
   SchemaEncoder encoder;
-  encoder.name_ = version.value().name();
-  if (!message.empty() && version.value().type != schema::SchemaType::kProtobuf) {
+  encoder.name_ = version.name();
+  if (!message.empty() && version.type != schema::SchemaType::kProtobuf) {
     return Problem{ExitCode::kUsage, "select the message " + message,
                    encoder.name_ + " is not a Protobuf schema", "only Protobuf has messages",
                    "repeat the command without the message"};
   }
-  const auto loaded = load_schema(version.value(), versions_of(registry));
-  if (!loaded.ok()) return loaded.problem();
-  encoder.schema_ = loaded.value().parsed;
+  TRY_ASSIGN(const auto loaded, load_schema(version, versions_of(registry)));
+  encoder.schema_ = loaded.parsed;
   encoder.message_ = std::move(message);
   encoder.prefix_ = '\0';
   for (const int shift : {24, 16, 8, 0}) {
-    encoder.prefix_ += static_cast<char>(version.value().id >> shift);
+    encoder.prefix_ += static_cast<char>(version.id >> shift);
   }
   return encoder;
 }

@@ -26,7 +26,7 @@ class RecordCodecTest : public testing::Test {
   // The JSON, or the error.
   std::string decode(const FramedField& field) {
     const auto json = decoder.decode("t", field);
-    return json.ok() ? json.value() : json.problem().came_back;
+    return json.has_value() ? json.value() : json.error().came_back;
   }
 
   FakeRegistryServer server;

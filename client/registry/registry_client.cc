@@ -45,7 +45,7 @@ Problem not_a_registry(const std::string& tried, std::string came_back, int stat
           .came_back = std::move(came_back),
           .cause = "the URL has a wrong port or path, or the server lacks this part of the API",
           .next = "--registry URL (or BARNABAS_REGISTRY)",
-          .error_code = status};
+          .registry_code = status};
 }
 
 Problem refusal_of(const web::Response& response, const std::string& url,
@@ -54,9 +54,9 @@ Problem refusal_of(const web::Response& response, const std::string& url,
       not_a_registry(tried, absl::StrCat("HTTP ", response.status, " from ", url), response.status);
   const Json body = parse_document(response.body).value_or(Json());
   if (body.contains("error_code") && body["error_code"].is_number_integer()) {
-    problem.error_code = body["error_code"].get<int>();
+    problem.registry_code = body["error_code"].get<int>();
     const bool has_message = body.contains("message") && body["message"].is_string();
-    problem.came_back = absl::StrCat(problem.error_code, ": ",
+    problem.came_back = absl::StrCat(problem.registry_code, ": ",
                                      has_message ? body["message"].get<std::string>() : "");
   }
   if (response.status >= 500) {
@@ -64,11 +64,13 @@ Problem refusal_of(const web::Response& response, const std::string& url,
     problem.cause = "the registry is loading or overloaded, or its topic has no leader";
     problem.next = "try again later; barnabas status";
   }
-  if (problem.error_code == 404) return problem;  // of the path, not of a subject
+  if (problem.registry_code == 404) return problem;  // of the path, not of a subject
   for (const RegistryAdvice& advice : kRegistryAdvice) {
-    if (advice.code != problem.error_code && advice.code != response.status) continue;
-    return {advice.exit, tried, problem.came_back, advice.cause,
-            advice.next, "",    problem.error_code};
+    if (advice.code != problem.registry_code && advice.code != response.status) continue;
+    problem.exit = advice.exit;
+    problem.cause = advice.cause;
+    problem.next = advice.next;
+    break;
   }
   return problem;
 }
@@ -140,7 +142,7 @@ Result<Json> RegistryClient::call(const char* method, const std::string& path,
       request.time_limit = std::max<Duration>((deadline - now()) / (left > 1 ? 2 : 1), kRetryPause);
       const absl::StatusOr<web::Response> response = send(request);
       if (!response.ok()) {
-        if (problem.error_code == 0) problem = no_response(response.status(), url(), tried);
+        if (problem.registry_code == 0) problem = no_response(response.status(), url(), tried);
         if (!absl::IsUnavailable(response.status())) return problem;
       } else if (response->status / 100 == 2) {
         absl::StatusOr<Json> json = parse_document(response->body.empty() ? "{}" : response->body);

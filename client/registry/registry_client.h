@@ -50,8 +50,8 @@ class RegistryClient {
   RegistryClient(std::shared_ptr<web::Client> http, std::vector<RegistryServer> servers,
                  RegistryLogin login, RegistryTiming timing);
 
-  // `path` is encoded, and may have a query. A problem has the registry's error code, such as
-  // 40401, or else the HTTP status, or 0 without a response.
+  // `path` is encoded, and may have a query. A problem's `registry_code` is the registry's error
+  // code, such as 40401, or else the HTTP status, or 0 without a response.
   Result<Json> call(const char* method, const std::string& path, const std::string& tried,
                     const Json& body = nullptr);
 

@@ -30,9 +30,9 @@ TEST(RegistryClient, RetriesABusyServerUntilTheTimeoutButNotARefusedConnection) 
   server.given("GET a/busy", 500, R"({"error_code":50004,"message":"no leader"})");
   server.given("GET a/down", 0, "");
   RegistryClient registry = server.client();
-  EXPECT_EQ(registry.call("GET", "/down", "").problem().exit, ExitCode::kUnreachable);
+  EXPECT_EQ(registry.call("GET", "/down", "").error().exit, ExitCode::kUnreachable);
   EXPECT_EQ(server.requests.size(), 1U);
-  const Problem busy = registry.call("GET", "/busy", "").problem();
+  const Problem busy = registry.call("GET", "/busy", "").error();
   EXPECT_EQ(busy.exit, ExitCode::kTimedOut);
   EXPECT_EQ(busy.came_back, "50004: no leader");
   EXPECT_EQ(server.requests.size(), 11U);
@@ -44,7 +44,7 @@ TEST(RegistryClient, MapsErrorsToExitCodes) {
   for (const auto& [code, exit] : std::map<int, int>{
            {40101, 5}, {40301, 5}, {40401, 3}, {404, 1}, {409, 10}, {42201, 1}, {42205, 8}}) {
     server.given("GET a/x", code < 1000 ? code : code / 100, json_text({{"error_code", code}}));
-    EXPECT_EQ(static_cast<int>(registry.call("GET", "/x", "").problem().exit), exit) << code;
+    EXPECT_EQ(static_cast<int>(registry.call("GET", "/x", "").error().exit), exit) << code;
   }
 }
 
@@ -55,8 +55,8 @@ TEST(RegistryClient, RejectsResponsesOfOtherServers) {
        std::vector<std::string>{"<html>", "{}", "[1]", R"({"schema":7})", std::string(9999, '[')}) {
     server.given("GET a/subjects", 200, body);
     server.given("GET a/subjects/s/versions/latest", 200, body);
-    EXPECT_FALSE(list_subjects(registry, Deleted::kHide).ok());
-    EXPECT_FALSE(get_version(registry, "s", kLatestVersion).ok());
+    EXPECT_FALSE(list_subjects(registry, Deleted::kHide).has_value());
+    EXPECT_FALSE(get_version(registry, "s", kLatestVersion).has_value());
   }
 }
 
@@ -66,7 +66,8 @@ TEST(RegistryClient, GetsANewTokenOnlyAfterA401) {
   server.given("GET a/expired", 401, "");
   int tokens = 0;
   RegistryClient registry = server.client({"a"}, [&] { return std::to_string(++tokens); });
-  for (const char* path : {"/ok", "/ok", "/expired"}) registry.call("GET", path, "");
+  for (const char* path : {"/ok", "/ok", "/expired"})
+    static_cast<void>(registry.call("GET", path, ""));
   EXPECT_THAT(server.logins, ElementsAre("1", "1", "1", "2"));
 }
 
@@ -77,7 +78,7 @@ TEST(RegistryRequests, EncodeSubjectsAndResolveLatestBeforeDeleting) {
   server.given("DELETE a/subjects/a%2Fb/versions/4", 404, R"({"error_code":40406})");
   server.given("DELETE a/subjects/a%2Fb/versions/4?permanent=true", 200, "4");
   EXPECT_THAT(delete_versions(registry, {"a/b", kLatestVersion}, true).value(), ElementsAre(4));
-  set_mode(registry, ".", "", false);
+  static_cast<void>(set_mode(registry, ".", "", false));
   EXPECT_EQ(server.requests.back(), "DELETE a/mode/%2E");
 }
 
@@ -104,9 +105,9 @@ TEST(RegistrySettings, ReadsListsAndKeepsSecretsOutOfErrors) {
   EXPECT_EQ(settings.value().urls.at(1).text(), "https://b");
   EXPECT_EQ(settings.value().authorization, "Basic dTpw");
   EXPECT_EQ(settings.value().tls->truststore.location, "ca.pem");
-  EXPECT_THAT(to_json(read_registry_settings("http://u:hunter2@a", {}).problem()),
+  EXPECT_THAT(to_json(read_registry_settings("http://u:hunter2@a", {}).error()),
               Not(HasSubstr("hunter2")));
-  EXPECT_THAT(to_json(read_registry_settings("", {{"basic.auth.user.info", "hunter2"}}).problem()),
+  EXPECT_THAT(to_json(read_registry_settings("", {{"basic.auth.user.info", "hunter2"}}).error()),
               Not(HasSubstr("hunter2")));
 }
 

@@ -38,7 +38,7 @@ std::string scope_text(const std::string& scope) { return scope.empty() ? "the r
 
 // The thing does not exist, or the server lacks the whole endpoint.
 bool is_absent(const Problem& problem) {
-  return problem.exit == ExitCode::kNotFound || problem.error_code == 404;
+  return problem.exit == ExitCode::kNotFound || problem.registry_code == 404;
 }
 
 std::string string_field(const Json& object, const char* key) {
@@ -52,7 +52,7 @@ Problem unexpected_response(const std::string& tried, const std::string& detail)
 
 template <class Item>
 Result<std::vector<Item>> sorted_list(const Result<Json>& response, const std::string& tried) {
-  if (!response.ok()) return response.problem();
+  if (!response) return response.error();
   if (!response.value().is_array()) return unexpected_response(tried, "it is not a list");
   std::vector<Item> items;
   for (const Json& item : response.value()) {
@@ -66,7 +66,7 @@ Result<std::vector<Item>> sorted_list(const Result<Json>& response, const std::s
 }
 
 Result<SchemaVersion> version_in(const Result<Json>& response, const std::string& tried) {
-  if (!response.ok()) return response.problem();
+  if (!response) return response.error();
   auto version = read_schema_version(response.value());
   if (!version.ok()) return unexpected_response(tried, std::string(version.status().message()));
   return *std::move(version);
@@ -79,11 +79,11 @@ Json submission_json(const SchemaVersion& version) {
   return body;
 }
 
-std::optional<Problem> problem_in(const Result<Json>& response, bool may_be_absent) {
-  if (response.ok() || (may_be_absent && response.problem().exit == ExitCode::kNotFound)) {
-    return std::nullopt;
+Result<void> check_response(const Result<Json>& response, bool may_be_absent) {
+  if (response || (may_be_absent && response.error().exit == ExitCode::kNotFound)) {
+    return {};
   }
-  return response.problem();
+  return response.error();
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ Result<std::vector<std::string>> list_subjects(RegistryClient& registry, Deleted
 Result<std::vector<std::string>> list_contexts(RegistryClient& registry) {
   const std::string tried = "list contexts";
   auto names = sorted_list<std::string>(registry.call("GET", "/contexts", tried), tried);
-  if (!names.ok()) return is_absent(names.problem()) ? std::vector<std::string>() : names;
+  if (!names) return is_absent(names.error()) ? std::vector<std::string>() : names;
   std::erase(names.value(), ".");
   for (std::string& name : names.value()) name = absl::StrCat(":", name, ":");
   return names;
@@ -113,16 +113,15 @@ Result<std::vector<int32_t>> list_version_numbers(RegistryClient& registry,
 Result<std::vector<SchemaVersion>> list_versions(RegistryClient& registry,
                                                  const std::string& subject, Deleted deleted) {
   const auto numbers = list_version_numbers(registry, subject, deleted);
-  if (!numbers.ok()) return numbers.problem();
+  if (!numbers) return numbers.error();
   const auto live =
       deleted == Deleted::kHide ? numbers : list_version_numbers(registry, subject, Deleted::kHide);
-  if (!live.ok() && live.problem().exit != ExitCode::kNotFound) return live.problem();
+  if (!live && live.error().exit != ExitCode::kNotFound) return live.error();
   std::vector<SchemaVersion> versions;
   for (const int32_t number : numbers.value()) {
-    auto version = get_version(registry, subject, number);
-    if (!version.ok()) return version.problem();
-    version.value().deleted = !live.ok() || !std::ranges::binary_search(live.value(), number);
-    versions.push_back(std::move(version.value()));
+    TRY_ASSIGN(auto version, get_version(registry, subject, number));
+    version.deleted = !live || !std::ranges::binary_search(live.value(), number);
+    versions.push_back(std::move(version));
   }
   return versions;
 }
@@ -130,14 +129,14 @@ Result<std::vector<SchemaVersion>> list_versions(RegistryClient& registry,
 Result<std::vector<SchemaVersion>> list_aliased_versions(RegistryClient& registry,
                                                          const std::string& subject) {
   const std::string tried = "list the versions of " + subject;
-  const auto listed = registry.call(
-      "GET", "/schemas?deleted=true&subjectPrefix=" + web::percent_encode(subject), tried);
-  if (!listed.ok()) return listed.problem();
+  TRY_ASSIGN(
+      const auto listed,
+      registry.call("GET", "/schemas?deleted=true&subjectPrefix=" + web::percent_encode(subject),
+                    tried));
   std::vector<SchemaVersion> versions;
-  for (const Json& item : listed.value()) {
-    auto version = version_in(item, tried);
-    if (!version.ok()) return version.problem();
-    if (version.value().subject == subject) versions.push_back(std::move(version.value()));
+  for (const Json& item : listed) {
+    TRY_ASSIGN(auto version, version_in(item, tried));
+    if (version.subject == subject) versions.push_back(std::move(version));
   }
   return versions;
 }
@@ -159,7 +158,7 @@ Result<SchemaVersion> get_by_id(RegistryClient& registry, int32_t id, const std:
   const std::string path = absl::StrCat("/schemas/ids/", id, "?referenceFormat=qualified",
                                         id_context_query(subject, topic));
   auto version = version_in(registry.call("GET", path, tried), tried);
-  if (version.ok()) version.value().id = id;
+  if (version) version.value().id = id;
   return version;
 }
 
@@ -181,21 +180,21 @@ Result<std::vector<std::string>> subjects_of_id(RegistryClient& registry, int32_
 Result<std::vector<std::string>> subjects_of_guid(RegistryClient& registry,
                                                   const std::string& guid) {
   const std::string tried = "list the subjects of schema " + guid;
-  const auto ids = registry.call("GET", "/schemas/guids" + path_segment(guid) + "/ids", tried);
-  if (!ids.ok()) return ids.problem();
-  if (ids.value().size() > kMaxContextsOfGuid) {
+  TRY_ASSIGN(const auto ids,
+             registry.call("GET", "/schemas/guids" + path_segment(guid) + "/ids", tried));
+  if (ids.size() > kMaxContextsOfGuid) {
     return Problem{ExitCode::kFailed, tried,
                    absl::StrCat("more than ", kMaxContextsOfGuid, " contexts have it"), "", ""};
   }
   std::vector<std::string> all;
-  for (const Json& entry : ids.value()) {
+  for (const Json& entry : ids) {
     if (!entry.contains("id") || !entry["id"].is_number_integer()) {
       return unexpected_response(tried, "an item has no id");
     }
     const std::string context = string_field(entry, "context");
     auto subjects = subjects_of_id(registry, entry["id"].get<int32_t>(),
                                    context.size() > 1 ? ":" + context + ":" : "", "");
-    if (!subjects.ok()) return subjects;
+    if (!subjects) return subjects;
     all.insert(all.end(), subjects.value().begin(), subjects.value().end());
   }
   return all;
@@ -208,10 +207,10 @@ Result<SchemaVersion> register_version(RegistryClient& registry, SchemaVersion v
   const Json body = submission_json(version);
   auto response = registry.call("POST", version_path(version.subject, {}) + query, tried, body);
   // Older registries return only the id.
-  if (response.ok() && version.version == 0 && !response.value().contains("version")) {
+  if (response && version.version == 0 && !response.value().contains("version")) {
     response = registry.call("POST", subject_path(version.subject) + query, tried, body);
   }
-  if (!response.ok()) return response.problem();
+  if (!response) return response.error();
   if (!response.value().contains("id")) return unexpected_response(tried, "it has no id");
   Json stored = schema_version_json(version);
   for (const char* key : {"id", "version", "guid"}) {
@@ -225,9 +224,7 @@ Result<Verdict> test_compatibility(RegistryClient& registry, const SchemaVersion
   const std::string tried = "check a schema against " + candidate.subject;
   const std::string path = absl::StrCat("/compatibility", version_path(candidate.subject, version),
                                         "?verbose=true", normalize ? "&normalize=true" : "");
-  const auto response = registry.call("POST", path, tried, submission_json(candidate));
-  if (!response.ok()) return response.problem();
-  const Json& json = response.value();
+  TRY_ASSIGN(const Json json, registry.call("POST", path, tried, submission_json(candidate)));
   if (!json.contains("is_compatible") || !json["is_compatible"].is_boolean()) {
     return unexpected_response(tried, "it has no verdict");
   }
@@ -244,18 +241,19 @@ Result<std::vector<int32_t>> delete_versions(RegistryClient& registry, const Ver
   // A repeated request for "latest" would delete another version.
   if (number == kLatestVersion) {
     const auto numbers = list_version_numbers(registry, name.subject, Deleted::kHide);
-    if (!numbers.ok() || numbers.value().empty()) return numbers;
+    if (!numbers || numbers.value().empty()) return numbers;
     number = numbers.value().back();
   }
   const std::string tried =
       absl::StrCat("delete ", name.subject, number ? absl::StrCat(":", *number) : "");
   const std::string path = number ? version_path(name.subject, number) : subject_path(name.subject);
   auto response = registry.call("DELETE", path, tried);
-  const int code = response.ok() ? 0 : response.problem().error_code;
-  if (permanent && (response.ok() || code == kSubjectSoftDeleted || code == kVersionSoftDeleted)) {
+  const int code = response.has_value() ? 0 : response.error().registry_code;
+  if (permanent &&
+      (response.has_value() || code == kSubjectSoftDeleted || code == kVersionSoftDeleted)) {
     response = registry.call("DELETE", path + "?permanent=true", tried);
   }
-  if (response.ok() && number.has_value()) return std::vector{*number};
+  if (response && number.has_value()) return std::vector{*number};
   return sorted_list<int32_t>(response, tried);
 }
 
@@ -275,33 +273,33 @@ Result<ScopeSettings> get_settings(RegistryClient& registry, const std::string& 
   ScopeSettings settings;
   const auto config = registry.call("GET", "/config" + rest, tried);
   // Every registry has a config of its own, so its absence shows a wrong URL.
-  if (!config.ok() && (scope.empty() || !is_absent(config.problem()))) return config.problem();
-  if (config.ok() && config.value().is_object()) settings.config = config.value();
+  if (!config && (scope.empty() || !is_absent(config.error()))) return config.error();
+  if (config && config.value().is_object()) settings.config = config.value();
   const auto mode = registry.call("GET", "/mode" + rest, tried);
-  if (!mode.ok() && !is_absent(mode.problem())) return mode.problem();
-  if (mode.ok()) settings.mode = string_field(mode.value(), "mode");
+  if (!mode && !is_absent(mode.error())) return mode.error();
+  if (mode) settings.mode = string_field(mode.value(), "mode");
   return settings;
 }
 
-std::optional<Problem> set_config(RegistryClient& registry, const std::string& scope, Json config) {
+Result<void> set_config(RegistryClient& registry, const std::string& scope, Json config) {
   // The level has another name in requests than in responses.
   if (config.contains("compatibilityLevel")) {
     const Json level = config["compatibilityLevel"];
     config.erase("compatibilityLevel");
     config["compatibility"] = level;
   }
-  return problem_in(
+  return check_response(
       registry.call(config.is_null() ? "DELETE" : "PUT", "/config" + path_segment(scope),
                     "change the config of " + scope_text(scope), config),
       config.is_null());
 }
 
-std::optional<Problem> set_mode(RegistryClient& registry, const std::string& scope,
-                                const std::string& mode, bool force) {
+Result<void> set_mode(RegistryClient& registry, const std::string& scope, const std::string& mode,
+                      bool force) {
   const std::string tried = "change the mode of " + scope_text(scope);
   const std::string path = "/mode" + path_segment(scope);
-  if (mode.empty()) return problem_in(registry.call("DELETE", path, tried), true);
-  return problem_in(
+  if (mode.empty()) return check_response(registry.call("DELETE", path, tried), true);
+  return check_response(
       registry.call("PUT", force ? path + "?force=true" : path, tried, {{"mode", mode}}), false);
 }
 

@@ -72,9 +72,9 @@ enum class Inherited { kNo, kYes };
 Result<ScopeSettings> get_settings(RegistryClient& registry, const std::string& scope,
                                    Inherited inherited);
 // Sets the fields that `config` has. Null removes the scope's config.
-std::optional<Problem> set_config(RegistryClient& registry, const std::string& scope, Json config);
+Result<void> set_config(RegistryClient& registry, const std::string& scope, Json config);
 // An empty mode removes the scope's own. `force` allows IMPORT in a scope that has schemas.
-std::optional<Problem> set_mode(RegistryClient& registry, const std::string& scope,
-                                const std::string& mode, bool force);
+Result<void> set_mode(RegistryClient& registry, const std::string& scope, const std::string& mode,
+                      bool force);
 
 }  // namespace barnabas::client

@@ -62,9 +62,7 @@ Result<RegistrySettings> read_registry_settings(
       settings.tls = std::move(tls);
     }
   }
-  auto parsed = parse_registry_urls(urls.empty() ? listed : urls);
-  if (!parsed.ok()) return parsed.problem();
-  settings.urls = std::move(parsed.value());
+  TRY_ASSIGN(settings.urls, parse_registry_urls(urls.empty() ? listed : urls));
   return settings;
 }
 

@@ -32,8 +32,8 @@ Result<std::optional<SchemaVersion>> TopicSchemas::latest(std::string_view topic
   const std::string subject = topic_subject(topic, part);
   return cached_lookup(latest_, subject, registry_.now() < deadline, [&]() -> Result<Found> {
     const auto found = get_version(registry_, subject, kLatestVersion);
-    if (!found.ok() && found.problem().exit == ExitCode::kNotFound) return Found();
-    if (!found.ok()) return found.problem();
+    if (!found && found.error().exit == ExitCode::kNotFound) return Found();
+    if (!found) return found.error();
     const SchemaVersion& all = found.value();
     return Found({all.subject, all.version, all.id, all.guid, all.type});
   });
@@ -45,11 +45,11 @@ Result<bool> TopicSchemas::is_in_subject(std::string_view topic, const FramedFie
   const std::string subject = topic_subject(topic, field.part);
   const std::string key = absl::StrCat(subject, " ", schema_label(field));
   return cached_lookup(is_in_subject_, key, registry_.now() < deadline, [&]() -> Result<bool> {
-    const auto subjects = field.guid.empty() ? subjects_of_id(registry_, field.id, subject, topic)
-                                             : subjects_of_guid(registry_, field.guid);
-    if (!subjects.ok()) return subjects.problem();
+    TRY_ASSIGN(const auto subjects, field.guid.empty()
+                                        ? subjects_of_id(registry_, field.id, subject, topic)
+                                        : subjects_of_guid(registry_, field.guid));
     // With an alias, `newest` has another subject than the topic's.
-    return std::ranges::any_of(subjects.value(), [&](const std::string& name) {
+    return std::ranges::any_of(subjects, [&](const std::string& name) {
       return without_context(name) == without_context(newest.subject);
     });
   });
@@ -57,19 +57,19 @@ Result<bool> TopicSchemas::is_in_subject(std::string_view topic, const FramedFie
 
 SchemaFit TopicSchemas::check(std::string_view topic, const FramedField& field, Instant deadline) {
   const Result<absl::Status> validity = decoder_.validate(topic, field, deadline);
-  if (!validity.ok() && validity.problem().exit != ExitCode::kNotFound) {
-    return {.unchecked = validity.problem().came_back};
+  if (!validity && validity.error().exit != ExitCode::kNotFound) {
+    return {.unchecked = validity.error().came_back};
   }
   const auto found = latest(topic, field.part, deadline);
-  if (!found.ok()) return {.unchecked = found.problem().came_back};
+  if (!found) return {.unchecked = found.error().came_back};
   const std::optional<SchemaVersion>& newest = found.value();
   // Other binary data, above all a number in a key, can look like a schema id.
-  if (!newest.has_value() && (field.part == RecordPart::kKey || !validity.ok())) return {};
+  if (!newest.has_value() && (field.part == RecordPart::kKey || !validity)) return {};
   const std::string label = schema_label(field);
-  if (!validity.ok()) return {.misfit = "the registry does not have " + label};
+  if (!validity) return {.misfit = "the registry does not have " + label};
   if (newest.has_value()) {
     const Result<bool> is_own = is_in_subject(topic, field, *newest, deadline);
-    if (!is_own.ok()) return {.unchecked = is_own.problem().came_back};
+    if (!is_own) return {.unchecked = is_own.error().came_back};
     if (!is_own.value()) return {.misfit = label + " is not a version of " + newest->subject};
   }
   const absl::Status& status = validity.value();
@@ -88,12 +88,11 @@ void TopicSchemas::forget() {
 Result<SchemaEncoder> encoder_for_topic(RegistryClient& registry, std::string_view topic,
                                         RecordPart part, const VersionName& name,
                                         std::string message) {
-  const auto found = get_version(registry, name.subject, name.version.value_or(kLatestVersion));
-  if (!found.ok()) return found.problem();
-  const SchemaVersion& version = found.value();
+  TRY_ASSIGN(const SchemaVersion version,
+             get_version(registry, name.subject, name.version.value_or(kLatestVersion)));
   const auto read = get_by_id(registry, version.id, topic_subject(topic, part), topic);
-  if (!read.ok() && read.problem().exit != ExitCode::kNotFound) return read.problem();
-  if (!read.ok() || read.value().text != version.text) {
+  if (!read && read.error().exit != ExitCode::kNotFound) return read.error();
+  if (!read || read.value().text != version.text) {
     return Problem{
         ExitCode::kPrecondition, "encode with " + version.name(),
         absl::StrCat("in topic ", std::string(topic), ", the id ", version.id,

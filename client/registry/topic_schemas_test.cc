@@ -106,7 +106,7 @@ TEST_F(TopicSchemasTest, AnIdThatNamesAnotherSchemaInTheTopicIsNotWritten) {
   given_latest(number);
   EXPECT_EQ(*encoder().value().encode("1"), "\0\0\0\0\7\2"s);
   given_id({.subject = ":.staging:t-value", .id = 7, .text = R"("string")"});
-  EXPECT_EQ(encoder().problem().came_back, "in topic t, the id 7 does not name this schema");
+  EXPECT_EQ(encoder().error().came_back, "in topic t, the id 7 does not name this schema");
 }
 
 }  // namespace

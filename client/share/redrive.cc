@@ -32,9 +32,8 @@ size_t bytes_of(const StoredRecord& record) {
 }
 
 // Sending the same records again would not help.
-bool refuses_content(int code) {
-  using enum kafka::ErrorCode;
-  const auto error = static_cast<kafka::ErrorCode>(code);
+bool refuses_content(ErrorCode error) {
+  using enum ErrorCode;
   return error == kInvalidRecord || error == kMessageTooLarge || error == kRecordListTooLarge;
 }
 
@@ -46,7 +45,7 @@ class Redrive {
         report_(report),
         tried_(absl::StrCat("redrive the dead letters of share group ", options.group)) {}
 
-  std::optional<Problem> run();
+  Result<void> run();
 
  private:
   struct Outgoing {
@@ -54,18 +53,17 @@ class Redrive {
     size_t bytes = 0;
   };
 
-  std::optional<Problem> drain(const TopicPartition& partition, int64_t from, int64_t end);
-  std::optional<Problem> take(StoredRecord record);
+  Result<void> drain(const TopicPartition& partition, int64_t from, int64_t end);
+  Result<void> take(StoredRecord record);
   Result<std::optional<StoredRecord>> read_original(const DeadLetter& letter);
   // Empty if the offset is not in the log.
   Result<DecodedBatches> read(const TopicPartition& partition, int64_t offset, int32_t max_bytes);
-  std::optional<Problem> send(const TopicPartition& target, Outgoing& outgoing);
+  Result<void> send(const TopicPartition& target, Outgoing& outgoing);
   // Sends a refused batch again in halves, and skips a refused record.
-  std::optional<Problem> send_or_split(const TopicPartition& target,
-                                       std::span<const StoredRecord> records);
+  Result<void> send_or_split(const TopicPartition& target, std::span<const StoredRecord> records);
   // The error code, and in `message` the broker's text for it.
-  Result<int> produce(const TopicPartition& target, std::span<const StoredRecord> records,
-                      std::string& message);
+  Result<ErrorCode> produce(const TopicPartition& target, std::span<const StoredRecord> records,
+                            std::string& message);
 
   WireCluster& cluster_;
   const RedriveOptions& options_;
@@ -83,12 +81,12 @@ class Redrive {
 
 Result<DecodedBatches> Redrive::read(const TopicPartition& partition, int64_t offset,
                                      int32_t max_bytes) {
-  const auto fetched = fetch_from_leader(cluster_.pool(), partition, offset, max_bytes, tried_);
-  if (!fetched.ok()) return fetched.problem();
-  const int code = fetched.value().code;
-  if (code == static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange)) return DecodedBatches();
-  if (code != 0) return problem_of(code, "", tried_, partition.topic);
-  auto decoded = decode_batches(fetched.value().batches);
+  TRY_ASSIGN(const auto fetched,
+             fetch_from_leader(cluster_.pool(), partition, offset, max_bytes, tried_));
+  const ErrorCode code = fetched.code;
+  if (code == ErrorCode::kOffsetOutOfRange) return DecodedBatches();
+  if (code != ErrorCode::kNone) return problem_of(code, "", tried_, partition.topic);
+  auto decoded = decode_batches(fetched.batches);
   if (decoded.ok()) return *std::move(decoded);
   return Problem{ExitCode::kFailed, tried_, std::string(decoded.status().message()),
                  "the log is damaged", absl::StrCat("barnabas verify ", partition.topic)};
@@ -97,10 +95,9 @@ Result<DecodedBatches> Redrive::read(const TopicPartition& partition, int64_t of
 Result<std::optional<StoredRecord>> Redrive::read_original(const DeadLetter& letter) {
   if (cached_origin_ != letter.origin || cached_.empty() ||
       letter.offset < cached_.front().offset || letter.offset > cached_.back().offset) {
-    auto batches = read(letter.origin, letter.offset, kSmallFetchBytes);
-    if (!batches.ok()) return batches.problem();
+    TRY_ASSIGN(auto batches, read(letter.origin, letter.offset, kSmallFetchBytes));
     cached_origin_ = letter.origin;
-    cached_ = std::move(batches.value().records);
+    cached_ = std::move(batches.records);
   }
   const auto found = std::ranges::lower_bound(cached_, letter.offset, {}, &StoredRecord::offset);
   if (found == cached_.end() || found->offset != letter.offset ||
@@ -110,8 +107,8 @@ Result<std::optional<StoredRecord>> Redrive::read_original(const DeadLetter& let
   return std::optional(*found);
 }
 
-Result<int> Redrive::produce(const TopicPartition& target, std::span<const StoredRecord> records,
-                             std::string& message) {
+Result<ErrorCode> Redrive::produce(const TopicPartition& target,
+                                   std::span<const StoredRecord> records, std::string& message) {
   size_t bytes = 0;
   for (const StoredRecord& record : records) bytes += bytes_of(record);
   kafka::BatchBuilder builder(
@@ -130,69 +127,68 @@ Result<int> Redrive::produce(const TopicPartition& target, std::span<const Store
   auto& partition = topic.partition_data.emplace_back();
   partition.index = target.partition;
   partition.records = Buffer::own(builder.finish());
-  return cluster_.pool().ask_leader(target, tried_, [&](Connection& leader) -> absl::StatusOr<int> {
-    const auto response =
-        leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(), kProduceByName);
-    if (!response.ok()) return response.status();
-    const auto& topics = response->body.responses;
-    if (topics.empty() || topics[0].partition_responses.empty()) {
-      return absl::DataLossError("the Produce response names no partition");
-    }
-    const auto& result = topics[0].partition_responses[0];
-    message = result.error_message.value_or("");
-    return result.error_code;
-  });
+  return cluster_.pool().ask_leader(
+      target, tried_, [&](Connection& leader) -> absl::StatusOr<ErrorCode> {
+        ASSIGN_OR_RETURN(const auto response,
+                         leader.call<kafka::ProduceResponse>(request, cluster_.pool().deadline(),
+                                                             kProduceByName));
+        const auto& topics = response.body.responses;
+        if (topics.empty() || topics[0].partition_responses.empty()) {
+          return absl::DataLossError("the Produce response names no partition");
+        }
+        const auto& result = topics[0].partition_responses[0];
+        message = result.error_message.value_or("");
+        return error_of(result);
+      });
 }
 
-std::optional<Problem> Redrive::send_or_split(const TopicPartition& target,
-                                              std::span<const StoredRecord> records) {
+Result<void> Redrive::send_or_split(const TopicPartition& target,
+                                    std::span<const StoredRecord> records) {
   std::string message;
-  const Result<int> code = options_.execute ? produce(target, records, message) : 0;
-  if (!code.ok()) return code.problem();
-  if (code.value() == 0) {
+  TRY_ASSIGN(const ErrorCode code,
+             options_.execute ? produce(target, records, message) : ErrorCode::kNone);
+  if (code == ErrorCode::kNone) {
     report_.redriven[target.topic] += std::ssize(records);
-  } else if (!refuses_content(code.value())) {
-    return problem_of(code.value(), message, tried_, target.topic);
+  } else if (!refuses_content(code)) {
+    return problem_of(code, message, tried_, target.topic);
   } else if (const size_t half = records.size() / 2; half > 0) {
-    if (auto problem = send_or_split(target, records.first(half))) return problem;
+    TRY(send_or_split(target, records.first(half)));
     return send_or_split(target, records.subspan(half));
   } else if (report_.refused++ == 0) {
     report_.first_refusal = absl::StrCat("offset ", records.front().offset, " of ", draining_.topic,
-                                         ":", draining_.partition, ": ", code_text(code.value()),
+                                         ":", draining_.partition, ": ", code_text(code),
                                          message.empty() ? "" : ": ", message);
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> Redrive::send(const TopicPartition& target, Outgoing& outgoing) {
+Result<void> Redrive::send(const TopicPartition& target, Outgoing& outgoing) {
   const Outgoing taken = std::exchange(outgoing, {});
-  return taken.records.empty() ? std::nullopt : send_or_split(target, taken.records);
+  return taken.records.empty() ? Result<void>() : send_or_split(target, taken.records);
 }
 
-std::optional<Problem> Redrive::take(StoredRecord record) {
+Result<void> Redrive::take(StoredRecord record) {
   const int64_t letter_offset = record.offset;
   std::optional<DeadLetter> letter = parse_dead_letter(std::move(record));
   if (!letter.has_value() || letter->group != options_.group) {
     ++report_.unrelated;
-    return std::nullopt;
+    return {};
   }
   const bool needs_origin = !letter->copy.has_value() || options_.target_topic.empty();
   if (needs_origin && !options_.allowed_origins.contains(letter->origin.topic)) {
     ++report_.unknown_origin;
-    return std::nullopt;
+    return {};
   }
   if (!seen_[letter->origin].emplace(letter->offset, letter->timestamp_ms).second) {
     ++report_.duplicates;
-    return std::nullopt;
+    return {};
   }
   if (!letter->copy.has_value()) {
-    auto original = read_original(*letter);
-    if (!original.ok()) return original.problem();
-    letter->copy = std::move(original.value());
+    TRY_ASSIGN(letter->copy, read_original(*letter));
   }
   if (!letter->copy.has_value()) {
     ++report_.missing;
-    return std::nullopt;
+    return {};
   }
   const TopicPartition target =
       options_.target_topic.empty()
@@ -200,83 +196,73 @@ std::optional<Problem> Redrive::take(StoredRecord record) {
           : TopicPartition{options_.target_topic, letter->origin.partition % target_partitions_};
   Outgoing& outgoing = outgoing_[target];
   const size_t bytes = bytes_of(*letter->copy);
-  if (outgoing.bytes + bytes > kRedriveBatchBytes) {
-    if (auto problem = send(target, outgoing)) return problem;
-  }
+  if (outgoing.bytes + bytes > kRedriveBatchBytes) TRY(send(target, outgoing));
   outgoing.bytes += bytes;
   letter->copy->offset = letter_offset;
   outgoing.records.push_back(*std::move(letter->copy));
   ++taken_;
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> Redrive::drain(const TopicPartition& partition, int64_t from, int64_t end) {
+Result<void> Redrive::drain(const TopicPartition& partition, int64_t from, int64_t end) {
   draining_ = partition;
   while (from < end && taken_ < options_.max_records &&
          std::chrono::steady_clock::now() < options_.until) {
-    auto batches = read(partition, from, kLargeFetchBytes);
-    if (!batches.ok()) return batches.problem();
-    if (batches.value().next_offset <= from) {
+    TRY_ASSIGN(auto batches, read(partition, from, kLargeFetchBytes));
+    if (batches.next_offset <= from) {
       return Problem{ExitCode::kFailed, tried_,
                      absl::StrCat("offset ", from, " of ", partition.topic, ":",
                                   partition.partition, " cannot be read"),
                      "retention has just deleted it", "run the command again"};
     }
-    int64_t next = std::min(end, batches.value().next_offset);
-    for (StoredRecord& record : batches.value().records) {
+    int64_t next = std::min(end, batches.next_offset);
+    for (StoredRecord& record : batches.records) {
       if (record.offset < from || record.offset >= end) continue;
       if (taken_ == options_.max_records) {
         next = record.offset;
         break;
       }
-      if (auto problem = take(std::move(record))) return problem;
+      TRY(take(std::move(record)));
     }
     for (auto& [target, outgoing] : outgoing_) {
-      if (auto problem = send(target, outgoing)) return problem;
+      TRY(send(target, outgoing));
     }
     from = next;
     if (!options_.execute) continue;
     const std::string group = redrive_group(options_.group);
-    auto codes = cluster_.commit(group, {{partition, from}});
-    if (!codes.ok()) return codes.problem();
-    if (const int code = codes.value()[partition]; code != 0) {
+    TRY_ASSIGN(auto codes, cluster_.commit(group, {{partition, from}}));
+    if (const ErrorCode code = codes[partition]; code != ErrorCode::kNone) {
       return problem_of(code, "", absl::StrCat("commit the progress as group ", group), group);
     }
   }
   report_.unfinished |= from < end;
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> Redrive::run() {
+Result<void> Redrive::run() {
   std::set<std::string> topics = {options_.dead_letter_topic};
   if (!options_.target_topic.empty()) topics.insert(options_.target_topic);
-  auto partitions = cluster_.partitions(topics);
-  if (!partitions.ok()) return partitions.problem();
-  target_partitions_ =
-      std::max(1, static_cast<int32_t>(partitions.value()[options_.target_topic].size()));
+  TRY_ASSIGN(auto partitions, cluster_.partitions(topics));
+  target_partitions_ = std::max(1, static_cast<int32_t>(partitions[options_.target_topic].size()));
   std::map<TopicPartition, int64_t> at_start, at_end;
-  for (const int32_t index : partitions.value()[options_.dead_letter_topic]) {
+  for (const int32_t index : partitions[options_.dead_letter_topic]) {
     at_start[{options_.dead_letter_topic, index}] = kAtStart;
     at_end[{options_.dead_letter_topic, index}] = kAtEnd;
   }
   // Read before the ends, so that a valid position is never beyond its end.
-  auto committed = cluster_.committed(redrive_group(options_.group));
-  if (!committed.ok()) return committed.problem();
-  auto starts = cluster_.offsets(at_start);
-  if (!starts.ok()) return starts.problem();
-  auto ends = cluster_.offsets(at_end);
-  if (!ends.ok()) return ends.problem();
-  for (const auto& [partition, end] : ends.value()) {
-    const OffsetAnswer& start = starts.value()[partition];
-    if (const int code = start.code != 0 ? start.code : end.code; code != 0) {
+  TRY_ASSIGN(auto committed, cluster_.committed(redrive_group(options_.group)));
+  TRY_ASSIGN(auto starts, cluster_.offsets(at_start));
+  TRY_ASSIGN(auto ends, cluster_.offsets(at_end));
+  for (const auto& [partition, end] : ends) {
+    const OffsetAnswer& start = starts[partition];
+    if (const ErrorCode code = start.code != ErrorCode::kNone ? start.code : end.code;
+        code != ErrorCode::kNone) {
       return problem_of(code, "", tried_, partition.topic);
     }
-    const int64_t position = options_.from_start ? -1 : committed.value()[partition].offset;
-    if (auto problem = drain(partition, std::max(start.offset, position), end.offset)) {
-      return problem;
-    }
+    const int64_t position = options_.from_start ? -1 : committed[partition].offset;
+    TRY(drain(partition, std::max(start.offset, position), end.offset));
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -316,7 +302,7 @@ std::optional<DeadLetter> parse_dead_letter(StoredRecord record) {
 
 RedriveReport redrive(WireCluster& cluster, const RedriveOptions& options) {
   RedriveReport report;
-  report.problem = Redrive(cluster, options, report).run();
+  report.result = Redrive(cluster, options, report).run();
   return report;
 }
 

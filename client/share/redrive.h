@@ -50,10 +50,10 @@ struct RedriveReport {
   int64_t duplicates = 0;  // further dead letters of a record that this run has sent
   int64_t missing = 0;     // not copied, and no longer in the origin
   int64_t unknown_origin = 0;
-  int64_t refused = 0;                  // by the target, as invalid or too large
-  std::string first_refusal = {};       // the place of that dead letter, and the broker's reason
-  bool unfinished = false;              // it reached `max_records` or `until` before the end
-  std::optional<Problem> problem = {};  // why it stopped early
+  int64_t refused = 0;             // by the target, as invalid or too large
+  std::string first_refusal = {};  // the place of that dead letter, and the broker's reason
+  bool unfinished = false;         // it reached `max_records` or `until` before the end
+  Result<void> result = {};        // why it stopped early
 };
 
 // Reads up to the offsets at which the dead letter topic ends now.

@@ -23,7 +23,7 @@ std::string message_of(const std::optional<std::string_view>& message) {
 ShareGroupView share_view_of(const kafka::ShareGroupDescribeResponse::DescribedGroup& group,
                              const Node& coordinator) {
   ShareGroupView view{.id = std::string(group.group_id),
-                      .code = group.error_code,
+                      .code = error_of(group),
                       .message = message_of(group.error_message),
                       .state = std::string(group.group_state),
                       .epoch = group.group_epoch,
@@ -56,7 +56,7 @@ ShareOffsets share_offsets_of(
     for (const auto& partition : topic.partitions) {
       const kafka::ShareStatus status = kafka::read_share_status(partition.unknown_tags);
       out[{std::string(topic.topic_name), partition.partition_index}] = {
-          .code = partition.error_code,
+          .code = error_of(partition),
           .message = message_of(partition.error_message),
           .start_offset = partition.start_offset,
           .leader_epoch = partition.leader_epoch,
@@ -73,13 +73,12 @@ ShareOffsets share_offsets_of(
 
 // Sends `request` to the group's coordinator, and passes a response without an error to `take`.
 template <class Response, class Request, class Take>
-std::optional<Problem> change_group(BrokerPool& pool, const std::string& group,
-                                    const std::string& tried, const Request& request, Take take) {
+Result<void> change_group(BrokerPool& pool, const std::string& group, const std::string& tried,
+                          const Request& request, Take take) {
   const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
-    const auto response = link.call<Response>(request, pool.deadline());
-    if (!response.ok()) return response.status();
-    if (response->body.error_code == 0) take(response->body);
-    return CoordinatorReply{response->body.error_code, message_of(response->body.error_message)};
+    ASSIGN_OR_RETURN(const auto response, link.call<Response>(request, pool.deadline()));
+    if (error_of(response.body) == ErrorCode::kNone) take(response.body);
+    return CoordinatorReply{error_of(response.body), message_of(response.body.error_message)};
   };
   return pool.ask_coordinator(group, tried, ask);
 }
@@ -88,7 +87,7 @@ std::optional<Problem> change_group(BrokerPool& pool, const std::string& group,
 
 Result<std::vector<GroupListing>> ShareAdmin::list() {
   auto groups = cluster_.list_groups();
-  if (!groups.ok()) return groups;
+  if (!groups) return groups;
   std::erase_if(groups.value(), [](const GroupListing& group) {
     return !absl::EqualsIgnoreCase(group.type, "share");
   });
@@ -99,26 +98,24 @@ Result<std::vector<GroupListing>> ShareAdmin::list() {
 Result<std::vector<ShareGroupView>> ShareAdmin::describe(const std::vector<std::string>& names) {
   BrokerPool& pool = cluster_.pool();
   std::map<std::string, ShareGroupView> found;
-  const auto problem = pool.ask_coordinators(
+  TRY(pool.ask_coordinators(
       {names.begin(), names.end()}, "describe share groups",
       [&](Connection& link, const Node& node,
           const GroupNames& groups) -> absl::StatusOr<GroupNames> {
         kafka::ShareGroupDescribeRequest request;
         request.group_ids.assign(groups.begin(), groups.end());
-        const auto response =
-            link.call<kafka::ShareGroupDescribeResponse>(request, pool.deadline());
-        if (!response.ok()) return response.status();
+        ASSIGN_OR_RETURN(const auto response,
+                         link.call<kafka::ShareGroupDescribeResponse>(request, pool.deadline()));
         GroupNames again;
-        for (const auto& group : response->body.groups) {
-          if (is_transient_error(group.error_code)) again.emplace(group.group_id);
+        for (const auto& group : response.body.groups) {
+          if (is_transient_error(error_of(group))) again.emplace(group.group_id);
           found[std::string(group.group_id)] = share_view_of(group, node);
         }
         return again;
       },
-      [&](const std::string& group, int code, const std::string& message) {
+      [&](const std::string& group, ErrorCode code, const std::string& message) {
         found[group] = {.id = group, .code = code, .message = message};
-      });
-  if (problem.has_value()) return *problem;
+      }));
   std::vector<ShareGroupView> out;
   out.reserve(names.size());
   for (const std::string& name : names) out.push_back(found[name]);
@@ -131,11 +128,11 @@ Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames
   const Deadline until = pool.failover_deadline();
   std::map<std::string, ShareOffsets> found;
   for (const std::string& name : names) found[name] = {};
-  std::optional<Problem> refused;
-  const auto refuse = [&](const std::string& group, int code, const std::string& message) {
-    if (!refused.has_value()) refused = problem_of(code, message, kTried, group);
+  Result<void> accepted;
+  const auto refuse = [&](const std::string& group, ErrorCode code, const std::string& message) {
+    if (accepted) accepted = problem_of(code, message, kTried, group);
   };
-  const auto problem = pool.ask_coordinators(
+  TRY(pool.ask_coordinators(
       names, kTried,
       [&](Connection& link, const Node&, const GroupNames& groups) -> absl::StatusOr<GroupNames> {
         kafka::DescribeShareGroupOffsetsRequest request;
@@ -144,16 +141,15 @@ Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames
           group.group_id = name;
           group.topics.reset();
         }
-        const auto response =
-            link.call<kafka::DescribeShareGroupOffsetsResponse>(request, pool.deadline());
-        if (!response.ok()) return response.status();
+        ASSIGN_OR_RETURN(const auto response, link.call<kafka::DescribeShareGroupOffsetsResponse>(
+                                                  request, pool.deadline()));
         GroupNames again;
-        for (const auto& group : response->body.groups) {
+        for (const auto& group : response.body.groups) {
           const std::string name(group.group_id);
-          if (is_transient_error(group.error_code)) {
+          if (is_transient_error(error_of(group))) {
             again.insert(name);
-          } else if (group.error_code != 0) {
-            refuse(name, group.error_code, message_of(group.error_message));
+          } else if (error_of(group) != ErrorCode::kNone) {
+            refuse(name, error_of(group), message_of(group.error_message));
           } else {
             found[name] = share_offsets_of(group);
             const bool is_moving = std::ranges::any_of(found[name], [](const auto& partition) {
@@ -164,9 +160,8 @@ Result<std::map<std::string, ShareOffsets>> ShareAdmin::offsets(const GroupNames
         }
         return again;
       },
-      refuse);
-  if (problem.has_value()) return *problem;
-  if (refused.has_value()) return *refused;
+      refuse));
+  TRY(accepted);
   return found;
 }
 
@@ -174,7 +169,7 @@ Result<std::vector<ConfigValue>> ShareAdmin::settings(const std::string& group) 
   constexpr int8_t kGroupResource = 32;
   const std::string tried = absl::StrCat("read the settings of group ", group);
   auto found = cluster_.configs(cluster_.pool().any(tried), kGroupResource, group, tried, group);
-  if (found.ok()) std::ranges::sort(found.value(), {}, &ConfigValue::key);
+  if (found) std::ranges::sort(found.value(), {}, &ConfigValue::key);
   return found;
 }
 
@@ -192,17 +187,16 @@ Result<std::map<TopicPartition, ShareError>> ShareAdmin::reset(
     partition.start_offset = offset;
   }
   std::map<TopicPartition, ShareError> errors;
-  const auto problem = change_group<Response>(
+  TRY(change_group<Response>(
       cluster_.pool(), group, absl::StrCat("reset the offsets of share group ", group), request,
       [&](const Response& response) {
         for (const auto& topic : response.responses) {
           for (const auto& partition : topic.partitions) {
             errors[{std::string(topic.topic_name), partition.partition_index}] = {
-                partition.error_code, message_of(partition.error_message)};
+                error_of(partition), message_of(partition.error_message)};
           }
         }
-      });
-  if (problem.has_value()) return *problem;
+      }));
   return errors;
 }
 
@@ -213,15 +207,14 @@ Result<std::map<std::string, ShareError>> ShareAdmin::delete_offsets(
   request.group_id = group;
   for (const std::string& topic : topics) request.topics.emplace_back().topic_name = topic;
   std::map<std::string, ShareError> errors;
-  const auto problem = change_group<Response>(
-      cluster_.pool(), group, absl::StrCat("delete offsets of share group ", group), request,
-      [&](const Response& response) {
-        for (const auto& topic : response.responses) {
-          errors[std::string(topic.topic_name)] = {topic.error_code,
-                                                   message_of(topic.error_message)};
-        }
-      });
-  if (problem.has_value()) return *problem;
+  TRY(change_group<Response>(cluster_.pool(), group,
+                             absl::StrCat("delete offsets of share group ", group), request,
+                             [&](const Response& response) {
+                               for (const auto& topic : response.responses) {
+                                 errors[std::string(topic.topic_name)] = {
+                                     error_of(topic), message_of(topic.error_message)};
+                               }
+                             }));
   return errors;
 }
 

@@ -25,7 +25,7 @@ struct ShareMemberView {
 
 struct ShareGroupView {
   std::string id = {};
-  int code = 0;  // GROUP_ID_NOT_FOUND also if it is another type of group
+  ErrorCode code = ErrorCode::kNone;  // GROUP_ID_NOT_FOUND also if it is another type of group
   std::string message = {};
   std::string state = {};  // "Stable" or "Empty"
   int32_t epoch = 0;
@@ -37,7 +37,7 @@ struct ShareGroupView {
 
 // A group's progress in one partition. -1: not known. Apache Kafka reports only the first five.
 struct SharePartitionView {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string message = {};
   int64_t start_offset = -1;  // every earlier record is done; -1: the group has not fetched yet
   int32_t leader_epoch = -1;
@@ -55,7 +55,7 @@ struct SharePartitionView {
 using ShareOffsets = std::map<TopicPartition, SharePartitionView>;
 
 struct ShareError {
-  int code = 0;
+  ErrorCode code = ErrorCode::kNone;
   std::string message = {};
 };
 

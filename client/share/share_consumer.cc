@@ -13,7 +13,6 @@
 namespace barnabas::client {
 namespace {
 
-using kafka::ErrorCode;
 using std::chrono::steady_clock;
 
 constexpr int32_t kFinalEpoch = -1;  // of a member that leaves, and of a session that closes
@@ -33,9 +32,9 @@ auto& add_partition(Topics& topics, const std::pair<Uuid, int32_t>& id) {
   return partition;
 }
 
-bool is_transient(int16_t code) {
-  return is_transient_error(code) || kafka::is_retriable(static_cast<ErrorCode>(code)) ||
-         static_cast<ErrorCode>(code) == ErrorCode::kFencedStateEpoch;
+bool is_transient(ErrorCode code) {
+  return is_transient_error(code) || kafka::is_retriable(code) ||
+         code == ErrorCode::kFencedStateEpoch;
 }
 
 // Adds the acquired records to `out`. Every acquired offset starts as a gap in `outcomes`.
@@ -43,8 +42,7 @@ absl::Status take_acquired(const kafka::ShareFetchResponse::PartitionData& fetch
                            const TopicPartition& partition,
                            std::map<int64_t, Acknowledgement>& outcomes,
                            std::vector<ShareRecord>& out) {
-  auto decoded = decode_batches(fetched.records.view());
-  if (!decoded.ok()) return decoded.status();
+  ASSIGN_OR_RETURN(auto decoded, decode_batches(fetched.records.view()));
   std::map<int64_t, int16_t> delivery_counts;
   for (const auto& range : fetched.acquired_records) {
     if (range.first_offset < 0 || range.last_offset < range.first_offset ||
@@ -57,7 +55,7 @@ absl::Status take_acquired(const kafka::ShareFetchResponse::PartitionData& fetch
     }
     delivery_counts[range.last_offset] = range.delivery_count;
   }
-  for (StoredRecord& record : decoded->records) {
+  for (StoredRecord& record : decoded.records) {
     const auto outcome = outcomes.find(record.offset);
     if (outcome == outcomes.end()) continue;
     outcome->second = Acknowledgement::kRelease;
@@ -83,7 +81,7 @@ Problem ShareConsumer::drop_connections(const absl::Status& status) {
   return pool_.broken(status, tried_);
 }
 
-std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
+Result<void> ShareConsumer::heartbeat(bool leave) {
   const auto ask = [&](Connection& link) -> absl::StatusOr<CoordinatorReply> {
     kafka::ShareGroupHeartbeatRequest request;
     request.group_id = group_;
@@ -91,11 +89,11 @@ std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
     request.member_epoch = leave ? kFinalEpoch : member_epoch_;
     // With the subscription, the response has the assignment even if an earlier one was lost.
     if (!leave) request.subscribed_topic_names.emplace(topics_.begin(), topics_.end());
-    const auto response = link.call<kafka::ShareGroupHeartbeatResponse>(request, pool_.deadline());
-    if (!response.ok()) return response.status();
-    const auto& body = response->body;
-    const auto error = static_cast<ErrorCode>(body.error_code);
-    if (leave) return CoordinatorReply{.retry = is_transient_error(body.error_code)};
+    ASSIGN_OR_RETURN(const auto response,
+                     link.call<kafka::ShareGroupHeartbeatResponse>(request, pool_.deadline()));
+    const auto& body = response.body;
+    const auto error = error_of(body);
+    if (leave) return CoordinatorReply{.retry = is_transient_error(error_of(body))};
     if (member_epoch_ != 0 &&
         (error == ErrorCode::kUnknownMemberId || error == ErrorCode::kFencedMemberEpoch ||
          error == ErrorCode::kGroupIdNotFound)) {
@@ -103,7 +101,7 @@ std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
       return CoordinatorReply{.retry = true};
     }
     if (error != ErrorCode::kNone) {
-      return CoordinatorReply{body.error_code, std::string(body.error_message.value_or(""))};
+      return CoordinatorReply{error_of(body), std::string(body.error_message.value_or(""))};
     }
     member_epoch_ = body.member_epoch;
     next_heartbeat_ = steady_clock::now() + std::chrono::milliseconds(body.heartbeat_interval_ms);
@@ -119,13 +117,13 @@ std::optional<Problem> ShareConsumer::heartbeat(bool leave) {
   return pool_.ask_coordinator(group_, tried_, ask);
 }
 
-std::optional<Problem> ShareConsumer::find_leaders() {
-  if (const auto link = pool_.any(tried_); !link.ok()) return link.problem();
+Result<void> ShareConsumer::find_leaders() {
+  TRY(pool_.any(tried_));
   by_leader_.clear();
   const auto response = pool_.metadata(topics_);
   if (!response.ok()) {
     drop_connections(response.status());
-    return std::nullopt;  // the next poll tries another broker
+    return {};  // the next poll tries another broker
   }
   size_t found = 0;
   for (const auto& topic : response->body.topics) {
@@ -139,17 +137,13 @@ std::optional<Problem> ShareConsumer::find_leaders() {
   }
   next_metadata_ =
       found == assigned_.size() ? Deadline::max() : steady_clock::now() + kMetadataRetry;
-  return std::nullopt;
+  return {};
 }
 
 Result<std::vector<ShareRecord>> ShareConsumer::poll(int32_t max_records) {
   acquired_.clear();
-  if (steady_clock::now() >= next_heartbeat_) {
-    if (auto problem = heartbeat(/*leave=*/false)) return *problem;
-  }
-  if (steady_clock::now() >= next_metadata_) {
-    if (auto problem = find_leaders()) return *problem;
-  }
+  if (steady_clock::now() >= next_heartbeat_) TRY(heartbeat(/*leave=*/false));
+  if (steady_clock::now() >= next_metadata_) TRY(find_leaders());
   if (by_leader_.empty()) {
     pool_.pause();
     return std::vector<ShareRecord>();
@@ -192,7 +186,7 @@ Result<std::vector<ShareRecord>> ShareConsumer::fetch(int32_t broker,
     pool_.pause();
     return records;
   }
-  if (const int16_t code = response->body.error_code; code != 0) {
+  if (const ErrorCode code = error_of(response->body); code != ErrorCode::kNone) {
     sessions_.erase(broker);
     if (!is_transient(code)) {
       return problem_of(code, response->body.error_message.value_or(""), tried_, group_);
@@ -206,11 +200,11 @@ Result<std::vector<ShareRecord>> ShareConsumer::fetch(int32_t broker,
   for (const auto& topic : response->body.responses) {
     for (const auto& fetched : topic.partitions) {
       const TopicPartition partition{names_[topic.topic_id], fetched.partition_index};
-      if (fetched.error_code != 0 && !is_transient(fetched.error_code)) {
-        return problem_of(fetched.error_code, fetched.error_message.value_or(""), tried_,
+      if (error_of(fetched) != ErrorCode::kNone && !is_transient(error_of(fetched))) {
+        return problem_of(error_of(fetched), fetched.error_message.value_or(""), tried_,
                           partition.topic);
       }
-      has_moved |= fetched.error_code != 0;
+      has_moved |= error_of(fetched) != ErrorCode::kNone;
       if (fetched.acquired_records.empty()) continue;
       const absl::Status status = take_acquired(
           fetched, partition, acquired_[{topic.topic_id, fetched.partition_index}], records);
@@ -227,8 +221,8 @@ Result<std::vector<ShareRecord>> ShareConsumer::fetch(int32_t broker,
   return records;
 }
 
-std::optional<Problem> ShareConsumer::acknowledge(const std::vector<ShareRecord>& records) {
-  if (acquired_.empty()) return std::nullopt;
+Result<void> ShareConsumer::acknowledge(const std::vector<ShareRecord>& records) {
+  if (acquired_.empty()) return {};
   std::map<TopicPartition, Outcomes*> by_name;
   for (auto& [id, outcomes] : acquired_) by_name[{names_[id.first], id.second}] = &outcomes;
   for (const ShareRecord& each : records) {
@@ -253,20 +247,20 @@ std::optional<Problem> ShareConsumer::acknowledge(const std::vector<ShareRecord>
   }
   const auto response = pool_.ask_broker<kafka::ShareAcknowledgeResponse>(last_broker_, request);
   if (!response.ok()) return drop_connections(response.status());
-  if (response->body.error_code != 0) {
+  if (error_of(response->body) != ErrorCode::kNone) {
     sessions_.erase(last_broker_);
-    return problem_of(response->body.error_code, response->body.error_message.value_or(""), tried_,
+    return problem_of(error_of(response->body), response->body.error_message.value_or(""), tried_,
                       group_);
   }
   session.advance();
   for (const auto& topic : response->body.responses) {
     for (const auto& partition : topic.partitions) {
-      if (partition.error_code == 0) continue;
-      return problem_of(partition.error_code, partition.error_message.value_or(""), tried_,
+      if (error_of(partition) == ErrorCode::kNone) continue;
+      return problem_of(error_of(partition), partition.error_message.value_or(""), tried_,
                         names_[topic.topic_id]);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 Result<ShareConsumer::End> ShareConsumer::consume(const Limits& limits,
@@ -274,9 +268,8 @@ Result<ShareConsumer::End> ShareConsumer::consume(const Limits& limits,
   Deadline last_record = steady_clock::now();
   for (int64_t left = limits.max_records; left > 0;) {
     if (callbacks.stopped()) return End::kStopped;
-    auto polled = poll(static_cast<int32_t>(std::min(left, kMaxPollRecords)));
-    if (!polled.ok()) return polled.problem();
-    std::vector<ShareRecord>& records = polled.value();
+    TRY_ASSIGN(std::vector<ShareRecord> records,
+               poll(static_cast<int32_t>(std::min(left, kMaxPollRecords))));
     for (ShareRecord& record : records) {
       if (left == 0 || callbacks.stopped()) break;
       record.outcome = callbacks.process(record);
@@ -286,7 +279,7 @@ Result<ShareConsumer::End> ShareConsumer::consume(const Limits& limits,
     for (ShareRecord& record : records) {
       if (!flushed) record.outcome = Acknowledgement::kRelease;
     }
-    if (const auto problem = acknowledge(records)) callbacks.unconfirmed(*problem);
+    if (const auto result = acknowledge(records); !result) callbacks.unconfirmed(result.error());
     if (!flushed) return End::kStopped;
     const Deadline now = steady_clock::now();
     if (!records.empty()) {
@@ -315,7 +308,7 @@ void ShareConsumer::close() {
     pool_.ask_broker<kafka::ShareAcknowledgeResponse>(broker, request).IgnoreError();
   }
   // If this fails, the member's session times out.
-  if (member_epoch_ != 0) heartbeat(/*leave=*/true);
+  if (member_epoch_ != 0) static_cast<void>(heartbeat(/*leave=*/true));
   member_epoch_ = 0;
 }
 

@@ -68,10 +68,10 @@ class ShareConsumer {
   // Fetches from one broker, which may return more than `max_records`.
   Result<std::vector<ShareRecord>> poll(int32_t max_records);
   // Takes all records of the last poll().
-  std::optional<Problem> acknowledge(const std::vector<ShareRecord>& records);
+  Result<void> acknowledge(const std::vector<ShareRecord>& records);
   void close();
-  std::optional<Problem> heartbeat(bool leave);
-  std::optional<Problem> find_leaders();
+  Result<void> heartbeat(bool leave);
+  Result<void> find_leaders();
   Result<std::vector<ShareRecord>> fetch(int32_t broker, const std::set<PartitionId>& partitions,
                                          int32_t max_records);
   Problem drop_connections(const absl::Status& status);

@@ -34,8 +34,9 @@ void read_held_keys(WireCluster& cluster, ShareOffsets& offsets) {
     if (++reads > kMaxHeldKeysRead) return;
     const auto fetched = fetch_from_leader(cluster.pool(), id, partition.held_offset,
                                            kSmallFetchBytes, "read the key of a record");
-    if (!fetched.ok() && fetched.problem().error_code == 0) return;  // each read would time out
-    if (!fetched.ok()) continue;
+    if (!fetched && fetched.error().error_code == ErrorCode::kNone)
+      return;  // each read would time out
+    if (!fetched) continue;
     const auto decoded = decode_batches(fetched.value().batches);
     if (!decoded.ok()) continue;
     const auto record =
@@ -69,8 +70,8 @@ std::vector<std::string> retention_warnings(WireCluster& cluster,
     const std::string tried = absl::StrCat("read the settings of topic ", topic);
     const auto settings =
         cluster.configs(cluster.pool().any(tried), kTopicResourceType, topic, tried, topic);
-    if (!settings.ok() && settings.problem().error_code == 0) break;
-    if (!settings.ok()) continue;
+    if (!settings && settings.error().error_code == ErrorCode::kNone) break;
+    if (!settings) continue;
     const int64_t retention_ms = setting_number(settings.value(), "retention.ms");
     const bool deletes =
         setting_text(settings.value(), "cleanup.policy").find("delete") != std::string::npos;

@@ -13,14 +13,15 @@ class FakeDisks final : public DiskPort {
   Result<std::vector<int32_t>> running_brokers() override { return std::vector{state.broker}; }
   Result<BrokerDisks> describe(int32_t /*broker*/) override {
     if (before_describe) before_describe();
-    if (problem) return *problem;
+    TRY(result);
     return state;
   }
-  Result<std::map<TopicPartition, int>> move(int32_t /*broker*/, const ReplicaPaths& to) override {
-    std::map<TopicPartition, int> codes;
+  Result<std::map<TopicPartition, ErrorCode>> move(int32_t /*broker*/,
+                                                   const ReplicaPaths& to) override {
+    std::map<TopicPartition, ErrorCode> codes;
     for (const auto& [replica, path] : to) {
       codes[replica] = move_code();
-      if (codes[replica] != 0) continue;
+      if (codes[replica] != ErrorCode::kNone) continue;
       for (LogDirectory& one : state.directories) {
         one.futures.erase(replica);
         if (one.path == path && !one.replicas.contains(replica)) one.futures[replica] = 0;
@@ -28,14 +29,14 @@ class FakeDisks final : public DiskPort {
     }
     return codes;
   }
-  std::optional<Problem> configure(int32_t /*broker*/, const std::string& key,
-                                   const std::optional<std::string>& value) override {
+  Result<void> configure(int32_t /*broker*/, const std::string& key,
+                         const std::optional<std::string>& value) override {
     settings[key] = value;
-    if (key != "cordoned.log.dirs") return std::nullopt;
+    if (key != "cordoned.log.dirs") return {};
     for (LogDirectory& one : state.directories) {
       one.cordoned = value.value_or("").find(one.path) != std::string::npos;
     }
-    return std::nullopt;
+    return {};
   }
 
   void finish_moves() {
@@ -52,8 +53,8 @@ class FakeDisks final : public DiskPort {
   BrokerDisks state;
   std::map<std::string, std::optional<std::string>> settings;
   std::function<void()> before_describe;
-  std::function<int()> move_code = [] { return 0; };
-  std::optional<Problem> problem;
+  std::function<ErrorCode()> move_code = [] { return ErrorCode::kNone; };
+  Result<void> result;
 };
 
 }  // namespace barnabas::client

@@ -14,7 +14,7 @@ class FakeTransactions final : public TransactionPort {
  public:
   Result<std::vector<TransactionListing>> list(const TransactionFilter& filter) override {
     if (on_list) on_list();
-    if (list_problem.has_value()) return *list_problem;
+    TRY(list_result);
     last_filter = filter;
     std::vector<TransactionListing> found;
     for (const auto& [id, view] : ids) {
@@ -29,7 +29,7 @@ class FakeTransactions final : public TransactionPort {
   }
   Result<std::map<std::string, TransactionView>> describe(
       const std::set<std::string>& wanted) override {
-    constexpr int kNotFound = 105;
+    constexpr ErrorCode kNotFound = ErrorCode::kTransactionalIdNotFound;
     std::map<std::string, TransactionView> found;
     for (const std::string& id : wanted) {
       found[id] = ids.contains(id) ? ids[id] : TransactionView{.code = kNotFound};
@@ -51,20 +51,20 @@ class FakeTransactions final : public TransactionPort {
     for (const TopicPartition& partition : wanted) found[partition] = logs[partition];
     return found;
   }
-  std::optional<Problem> fence(const std::string& id, int32_t /*timeout_ms*/) override {
+  Result<void> fence(const std::string& id, int32_t /*timeout_ms*/) override {
     fenced.push_back(id);
-    return std::nullopt;
+    return {};
   }
-  std::optional<Problem> write_abort_marker(const TopicPartition& partition,
-                                            const ProducerView& producer) override {
+  Result<void> write_abort_marker(const TopicPartition& partition,
+                                  const ProducerView& producer) override {
     markers.emplace_back(partition, producer.id);
-    return std::nullopt;
+    return {};
   }
 
   std::map<std::string, TransactionView> ids;
   ProducersByPartition logs;
   std::function<void()> on_list;
-  std::optional<Problem> list_problem;
+  Result<void> list_result;
 
   TransactionFilter last_filter;
   std::vector<std::string> fenced;

@@ -125,7 +125,7 @@ TEST(Credentials, OfTheOperatorAreDropped) {
                                                  {"sasl.username", "admin"},
                                                  {"sasl.password", "secret"},
                                                  {"ssl.keystore.location", "admin.pem"}});
-  ASSERT_TRUE(settings.ok()) << settings.problem().came_back;
+  ASSERT_TRUE(settings.has_value()) << settings.error().came_back;
   EXPECT_EQ(settings.value().sasl.mechanism, sasl::Mechanism::kPlain);
   EXPECT_EQ(settings.value().sasl.username + settings.value().sasl.password, "");
   EXPECT_TRUE(settings.value().tls.keystore.empty());
@@ -137,11 +137,11 @@ TEST(Credentials, RequestsGoOnlyToNodesThatCheckThePassword) {
                                              .controllers = {"controller:9640"},
                                              .controllers_are_guessed = true};
   const auto relayed = without_credentials(addresses, {{"security.protocol", "SASL_PLAINTEXT"}});
-  ASSERT_TRUE(relayed.ok()) << relayed.problem().came_back;
+  ASSERT_TRUE(relayed.has_value()) << relayed.error().came_back;
   EXPECT_TRUE(relayed.value().controllers.empty());
   const auto direct =
       without_credentials(addresses, {{"controller.security.protocol", "SASL_SSL"}});
-  ASSERT_TRUE(direct.ok()) << direct.problem().came_back;
+  ASSERT_TRUE(direct.has_value()) << direct.error().came_back;
   EXPECT_FALSE(direct.value().controllers_are_guessed);
 }
 
@@ -156,7 +156,7 @@ TEST(Credentials, ARejectedLoginCountsAlthoughAnotherBrokerIsDown) {
 TEST(Credentials, SettingsThatCannotIdentifyUsersAreRefused) {
   const auto refusal = [](std::vector<std::pair<std::string, std::string>> properties) {
     const auto settings = without_credentials({}, std::move(properties));
-    return settings.ok() ? "accepted" : settings.problem().came_back;
+    return settings.has_value() ? "accepted" : settings.error().came_back;
   };
   EXPECT_THAT(refusal({{"security.protocol", "SSL"}, {"ssl.keystore.location", "admin.pem"}}),
               HasSubstr("certificate only"));

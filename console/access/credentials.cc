@@ -15,6 +15,7 @@ namespace {
 
 using client::ExitCode;
 using client::Problem;
+using client::Result;
 
 Problem unusable_settings(std::string came_back, std::string cause, std::string next) {
   return {ExitCode::kUsage, "start the console", std::move(came_back), std::move(cause),
@@ -22,7 +23,7 @@ Problem unusable_settings(std::string came_back, std::string cause, std::string 
 }
 
 bool is_cluster_denial(const Problem& problem) {
-  return problem.error_code == static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed);
+  return problem.error_code == kafka::ErrorCode::kClusterAuthorizationFailed;
 }
 
 // choose_relay() always returns a relay for a bootstrap list without controllers.
@@ -87,7 +88,7 @@ client::Result<client::ConnectionSettings> without_credentials(
     use_only_relay(settings);
   }
   if (const auto context = client::tls_context(settings.tls); encrypted && !context.ok()) {
-    return client::tls_problem(context.status(), "start the console").value_or(Problem{});
+    return client::rule_out_tls_error(context.status(), "start the console").error_or(Problem{});
   }
   return settings;
 }
@@ -100,24 +101,24 @@ void pin_route(client::ConnectionSettings& settings, client::Milliseconds timeou
   }
 }
 
-std::optional<Problem> check_login(client::AdminClient& controllers, client::ClusterPort& brokers) {
+Result<void> check_login(client::AdminClient& controllers, client::ClusterPort& brokers) {
   const auto stored = client::read_acls(controllers, {.resource = acl::Resource::kCluster});
-  if (!stored.ok()) {
+  if (!stored) {
     // Only an authenticated user gets as far as the authorizer.
-    if (is_cluster_denial(stored.problem())) return std::nullopt;
-    Problem problem = stored.problem();
+    if (is_cluster_denial(stored.error())) return {};
+    Problem problem = stored.error();
     problem.tried = "log in";
     return problem;
   }
-  if (stored.value().controller.enabled || controllers.relay() != nullptr) return std::nullopt;
+  if (stored.value().controller.enabled || controllers.relay() != nullptr) return {};
   const auto access = client::read_broker_access(controllers, brokers);
-  if (!access.ok() && !is_cluster_denial(access.problem())) return access.problem();
-  if (access.ok() && access.value().empty()) {
+  if (!access && !is_cluster_denial(access.error())) return access.error();
+  if (access.has_value() && access.value().empty()) {
     return Problem{ExitCode::kPrecondition, "log in", "no broker is running",
                    "the console cannot tell whether the brokers enforce ACLs", "barnabas status"};
   }
   const auto enforces = [](const auto& broker) { return broker.second.authorizer.enabled; };
-  if (access.ok() && std::ranges::none_of(access.value(), enforces)) return std::nullopt;
+  if (access.has_value() && std::ranges::none_of(access.value(), enforces)) return {};
   return Problem{ExitCode::kPrecondition, "log in",
                  "the brokers enforce ACLs, but the controllers do not",
                  "every user could change anything through the console",
@@ -126,8 +127,7 @@ std::optional<Problem> check_login(client::AdminClient& controllers, client::Clu
 
 bool is_rejected_login(const Problem& problem) {
   // A broker's rejection has no error_code.
-  const std::string code =
-      client::code_text(static_cast<int>(kafka::ErrorCode::kSaslAuthenticationFailed));
+  const std::string code = client::code_text(kafka::ErrorCode::kSaslAuthenticationFailed);
   if (problem.came_back.starts_with(code)) return problem.exit == ExitCode::kUnauthorised;
   // `exit` is that of the last broker in the bootstrap list, which may be down.
   return problem.came_back.find("the login at ") != std::string::npos &&

@@ -31,8 +31,7 @@ void pin_route(client::ConnectionSettings& settings, client::Milliseconds timeou
 
 // Checks the credentials of these clients. On the direct route, also refuses them if only the
 // brokers enforce ACLs, because every user could then change anything through the controllers.
-std::optional<client::Problem> check_login(client::AdminClient& controllers,
-                                           client::ClusterPort& brokers);
+client::Result<void> check_login(client::AdminClient& controllers, client::ClusterPort& brokers);
 
 // Whether a broker or controller rejected the user name or password.
 bool is_rejected_login(const client::Problem& problem);

@@ -21,16 +21,18 @@ class RegistryLink {
  public:
   RegistryLink(client::Result<client::RegistryClient> connected, Instant now)
       : registry_(std::move(connected)),
-        expires_(now + (registry_.ok() ? kRegistryLinkLifetime : kMissingRegistryLifetime)) {
-    if (!registry_.ok()) return;
+        expires_(now + (registry_.has_value() ? kRegistryLinkLifetime : kMissingRegistryLifetime)) {
+    if (!registry_) return;
     topics_.emplace(registry_.value(), decoder_.emplace(registry_.value(), kSessionSchemaBytes));
   }
   RegistryLink(const RegistryLink&) = delete;
   RegistryLink& operator=(const RegistryLink&) = delete;
 
   bool has_expired(Instant now) const { return now >= expires_; }
-  // Null if the three below can be used.
-  const client::Problem* problem() const { return registry_.ok() ? nullptr : &registry_.problem(); }
+  // The three functions below may be used only if this succeeds.
+  client::Result<void> check() const {
+    return registry_.transform([](const auto&) {});
+  }
   client::RegistryClient& registry() { return registry_.value(); }
   client::SchemaDecoder& decoder() { return *decoder_; }
   client::TopicSchemas& topics() { return *topics_; }

@@ -26,36 +26,35 @@ CommandResponse quota_change(Call& call, CommandOptions& given) {
   read_part("client-id", "--client", "--default-client");
   read_part("ip", "--ip", "--default-ip");
   const auto words = given.list(kSets ? "quotas" : "keys");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_quota_entity(change)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::check_quota_entity(change));
   if (kSets) {
     client::KeyValues limits;
-    if (auto problem = client::parse_pairs("a quota", words, limits)) return *problem;
-    if (auto problem = client::add_quota_limits(limits, change)) return *problem;
+    TRY(client::parse_pairs("a quota", words, limits));
+    TRY(client::add_quota_limits(limits, change));
   } else {
     client::add_quota_removals(words, change);
   }
-  if (auto problem = client::change_quotas(call.controllers, change)) return *problem;
+  TRY(client::change_quotas(call.controllers, change));
   return respond(client::message_json(change));
 }
 
 template <bool kIsNew>
 CommandResponse user_password(Call& call, CommandOptions& given) {
   const client::NewPassword user{given.required_text("name"), given.required_text("--password")};
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_user_argument(user.name, kIsNew)) return *problem;
-  if (auto problem = client::check_password_size(user.password)) return *problem;
-  if (auto problem = client::set_password(call.controllers, user, kIsNew)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::check_user_argument(user.name, kIsNew));
+  TRY(client::check_password_size(user.password));
+  TRY(client::set_password(call.controllers, user, kIsNew));
   return respond({{"name", user.name}});
 }
 
 CommandResponse user_delete(Call& call, CommandOptions& given) {
   const std::string name = given.required_text("name");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_user_argument(name, /*is_new=*/false)) return *problem;
-  const auto note = client::delete_user(call.controllers, name);
-  if (!note.ok()) return note.problem();
-  return respond({{"name", name}}, {note.value()});
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::check_user_argument(name, /*is_new=*/false));
+  TRY_ASSIGN(const auto note, client::delete_user(call.controllers, name));
+  return respond({{"name", name}}, {note});
 }
 
 client::AclFlags read_acl_flags(CommandOptions& given) {
@@ -76,27 +75,25 @@ CommandResponse acl_change(Call& call, CommandOptions& given) {
   change.prefix = given.flag("--prefix");
   change.hosts = given.list("--host");
   change.deny = given.flag("--deny");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::parse_acl_flags(flags, /*needs_principal=*/true));
   const auto parse = kAdds ? client::parse_new_acls : client::parse_removed_acls;
-  if (auto problem = parse(flags, change)) return *problem;
-  const auto changed = kAdds ? client::add_acls(call.controllers, call.brokers, change)
-                             : client::remove_acls(call.controllers, call.brokers, flags, change);
-  if (!changed.ok()) return changed.problem();
-  return respond(client::changed_acls_json(changed.value()), changed.value().notes,
-                 changed.value().problems);
+  TRY(parse(flags, change));
+  TRY_ASSIGN(const auto changed,
+             kAdds ? client::add_acls(call.controllers, call.brokers, change)
+                   : client::remove_acls(call.controllers, call.brokers, flags, change));
+  return respond(client::changed_acls_json(changed), changed.notes, changed.problems);
 }
 
 CommandResponse acl_test(Call& call, CommandOptions& given) {
   client::AclFlags flags = read_acl_flags(given);
   const std::string host = given.text("--host").value_or("");
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  if (auto problem = client::parse_acl_flags(flags, /*needs_principal=*/true)) return *problem;
-  if (auto problem = client::check_one_action(flags)) return *problem;
-  const auto test =
-      client::test_access(call.controllers, call.brokers, flags, host, /*as_node=*/false);
-  if (!test.ok()) return test.problem();
-  return respond(client::access_test_json(test.value()), test.value().notes);
+  TRY(given.begin(/*changes=*/false));
+  TRY(client::parse_acl_flags(flags, /*needs_principal=*/true));
+  TRY(client::check_one_action(flags));
+  TRY_ASSIGN(const auto test,
+             client::test_access(call.controllers, call.brokers, flags, host, /*as_node=*/false));
+  return respond(client::access_test_json(test), test.notes);
 }
 
 constexpr AllowedCommand kAccessCommands[] = {

@@ -20,20 +20,20 @@ TEST(Params, KeepAllBitsOfAnInteger) {
   EXPECT_EQ(params.number("a", 0, 0, INT64_MAX), INT64_MAX);
   EXPECT_EQ(params.number("b", 0, 0, INT64_MAX), 9007199254740993);
   EXPECT_FALSE(params.has("c"));
-  EXPECT_FALSE(params.problem().has_value());
+  EXPECT_TRUE(params.result().has_value());
   EXPECT_EQ(params.number("a", 7, 0, 10), 7);
-  EXPECT_EQ(params.problem()->came_back, "a must be an integer from 0 to 10");
+  EXPECT_EQ(params.result().error().came_back, "a must be an integer from 0 to 10");
 }
 
 TEST(Params, AreOneFlatObject) {
   for (const char* body : {"", "1", "null", "[]", "{", R"({"a": {}})", R"({"a": [[]]})",
                            R"({"a": [{}]})", R"({"a": [null]})", R"({"a": 1, "a": 2})", "{} {}"}) {
-    EXPECT_FALSE(Params::parse(body).ok()) << body;
+    EXPECT_FALSE(Params::parse(body).has_value()) << body;
   }
   std::string many = R"({"a": [1)";
   for (size_t i = 1; i < kMaxParamValues; ++i) many += ",1";
-  EXPECT_TRUE(Params::parse(many + "]}").ok());
-  EXPECT_FALSE(Params::parse(many + ",1]}").ok());
+  EXPECT_TRUE(Params::parse(many + "]}").has_value());
+  EXPECT_FALSE(Params::parse(many + ",1]}").has_value());
 }
 
 TEST(Params, ADamagedBodyIsRejectedOrHasNoEmptyList) {
@@ -43,7 +43,7 @@ TEST(Params, ADamagedBodyIsRejectedOrHasNoEmptyList) {
     std::string body = R"({"a": ["x", 2], "b": true, "c": -1.5, "d": []})";
     body[random->below(body.size())] = "{}[],:\"0n \xff"[random->below(11)];
     const auto params = Params::parse(body);
-    if (!params.ok()) continue;
+    if (!params) continue;
     ++accepted;
     for (const auto& [name, values] : params.value().values()) EXPECT_FALSE(values.empty()) << body;
   }
@@ -86,7 +86,7 @@ class Commands : public testing::Test {
     Call call{params, controllers, brokers, connection, timeout, 0, read_only};
     const auto result = run_command(call);
     logged_ = call.change;
-    return result.ok() ? result.value() : result.problem().came_back;
+    return result.has_value() ? result.value() : result.error().came_back;
   }
 
   std::vector<proto::AdminRequest> requests_;

@@ -10,13 +10,12 @@ namespace barnabas::console {
 
 client::Result<std::string> describe_brokers(Call& call) {
   client::BrokerPool& pool = call.brokers.pool();
-  const auto views = topic_views_of_brokers(pool, {}, "list the brokers");
-  if (!views.ok()) return views.problem();
+  TRY_ASSIGN(const auto views, topic_views_of_brokers(pool, {}, "list the brokers"));
   std::map<int32_t, int> leaders;
   std::map<int32_t, int> replicas;
   int partitions = 0;
   int under_replicated = 0;
-  for (const proto::TopicView& topic : views.value().topics()) {
+  for (const proto::TopicView& topic : views.topics()) {
     partitions += topic.partition_count();
     under_replicated += topic.under_replicated();
     for (const proto::PartitionView& partition : topic.partitions()) {
@@ -37,7 +36,7 @@ client::Result<std::string> describe_brokers(Call& call) {
   }
   return client::json_text({{"cluster_id", call.connection.cluster->id()},
                             {"brokers", rows},
-                            {"topics", views.value().topics_size()},
+                            {"topics", views.topics_size()},
                             {"partitions", partitions},
                             {"leaderless", leaders[-1]},
                             {"under_replicated", under_replicated}});
@@ -45,11 +44,10 @@ client::Result<std::string> describe_brokers(Call& call) {
 
 client::Result<std::string> sample_throughput(Call& call) {
   const std::string only = call.params.text("topic");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   client::BrokerPool& pool = call.brokers.pool();
-  const auto led = led_partitions(pool, only);
-  if (!led.ok()) return led.problem();
-  const client::PartitionLogs logs = client::look_at_logs(call.reachable, led.value());
+  TRY_ASSIGN(const auto led, led_partitions(pool, only));
+  const client::PartitionLogs logs = client::look_at_logs(call.reachable, led);
   std::map<std::string, LogTotals> totals = {{"all", {}}};  // and by leader
   for (const client::Node& node : pool.nodes()) totals[absl::StrCat(node.id)];
   for (const auto& [partition, log] : logs.logs) {

@@ -41,33 +41,31 @@ Json client_page_state(const client::ClientList& list) {
 client::Result<std::string> list_clients(Call& call) {
   Paging paging(call.params);
   const client::ClientQuery query = client_query_of(call.params);
-  if (call.params.problem()) return *call.params.problem();
-  auto list = client::ask_for_clients(call.brokers.pool(), query);
-  if (!list.ok()) return list.problem();
-  std::vector<client::ClientActivity>& clients = list.value().clients;
+  TRY(call.params.result());
+  TRY_ASSIGN(auto list, client::ask_for_clients(call.brokers.pool(), query));
+  std::vector<client::ClientActivity>& clients = list.clients;
   std::erase_if(clients, [&](const auto& one) { return !client_matches(paging, one); });
   std::vector<Json> rows;
   for (const client::ClientActivity& one : paging.select(clients)) {
     rows.push_back(client::client_summary_json(one));
   }
-  return paging.json(rows, client_page_state(list.value()));
+  return paging.json(rows, client_page_state(list));
 }
 
 client::Result<std::string> describe_client(Call& call) {
   Paging paging(call.params);
   client::ClientQuery query = client_query_of(call.params);
   const std::string id = call.params.text("client_id");  // may be empty
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   query.client_id = id;
   query.metric_prefixes = {""};
-  auto list = client::ask_for_clients(call.brokers.pool(), query);
-  if (!list.ok()) return list.problem();
-  if (list.value().clients.empty()) return client::no_such_client(id, list.value());
+  TRY_ASSIGN(auto list, client::ask_for_clients(call.brokers.pool(), query));
+  if (list.clients.empty()) return client::no_such_client(id, list);
   std::vector<Json> rows;
-  for (const client::ClientActivity& one : paging.select(list.value().clients)) {
-    rows.push_back(client::client_details_json(one, list.value()));
+  for (const client::ClientActivity& one : paging.select(list.clients)) {
+    rows.push_back(client::client_details_json(one, list));
   }
-  return paging.json(rows, client_page_state(list.value()));
+  return paging.json(rows, client_page_state(list));
 }
 
 }  // namespace barnabas::console

@@ -60,16 +60,16 @@ void CommandOptions::exclude(const char* name, const char* other) {
   }
 }
 
-std::optional<client::Problem> CommandOptions::begin(bool changes) {
+client::Result<void> CommandOptions::begin(bool changes) {
   Params& params = call_.params;
   for (const auto& [name, values] : params.values()) {
     if (taken_.contains(name)) continue;
     params.reject(absl::StrCat(command_, " takes no ", name.substr(0, 100), " here"));
   }
-  if (params.problem() || !changes) return params.problem();
-  if (auto problem = call_.begin_change("run " + command_)) return problem;
+  if (!params.result().has_value() || !changes) return params.result();
+  TRY(call_.begin_change("run " + command_));
   call_.change += options_text(params);
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::console

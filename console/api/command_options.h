@@ -26,7 +26,7 @@ class CommandOptions {
   void exclude(const char* name, const char* other);
 
   // The first wrong option, or the refusal of a change in read-only mode.
-  std::optional<client::Problem> begin(bool changes);
+  client::Result<void> begin(bool changes);
 
  private:
   // Accepts the option. Returns whether the request has it.

@@ -28,8 +28,8 @@ namespace {
 
 template <class Answer>
 CommandResponse respond_with_topics(const Answer& answer, const Notes& notes = {}) {
-  const auto problem = [](const auto& topic) { return client::topic_problem(topic); };
-  return respond(client::message_json(answer), notes, problems_of(answer.topics(), problem));
+  const auto check = [](const auto& topic) { return client::check_topic(topic); };
+  return respond(client::message_json(answer), notes, problems_of(answer.topics(), check));
 }
 
 Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
@@ -40,40 +40,40 @@ Notes effect_warnings(const client::KeyValues& settings, Notes notes = {}) {
 }
 
 CommandResponse show_status(Call& call, CommandOptions& given) {
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  if (const auto outage = call.outage()) {
+  TRY(given.begin(/*changes=*/false));
+  if (const auto active = call.check_quorum(); !active) {
     // cluster_status() would wait for an active controller, and so would any relayed request.
-    const auto quorum =
-        call.controllers.relay() != nullptr ? *outage : client::describe_quorum(call.controllers);
+    const auto quorum = call.controllers.relay() != nullptr
+                            ? active.error()
+                            : client::describe_quorum(call.controllers);
     client::ClusterStatus known;
-    if (quorum.ok()) {
+    if (quorum) {
       known.quorum = quorum.value();
       known.health = {client::kStatusDegraded, {"no controller is active"}, {}};
-    } else if (quorum.problem().exit == client::ExitCode::kUnauthorised) {
-      return quorum.problem();
+    } else if (quorum.error().exit == client::ExitCode::kUnauthorised) {
+      return quorum.error();
     } else {
       known.health = {client::kStatusDown, {"no controller responds"}, {}};
     }
     return respond(client::status_json(known));
   }
-  const auto status = client::cluster_status(call.controllers);
-  if (!status.ok()) return status.problem();
-  return respond(client::status_json(status.value()));
+  TRY_ASSIGN(const auto status, client::cluster_status(call.controllers));
+  return respond(client::status_json(status));
 }
 
 client::Result<std::vector<client::Setting>> read_settings(Call& call,
                                                            const client::ConfigTarget& target,
                                                            std::string& note) {
   const bool is_topic = target.kind == client::ConfigTarget::Kind::kTopic;
-  if ((!is_topic && target.kind != client::ConfigTarget::Kind::kGroup) || !call.outage()) {
+  if ((!is_topic && target.kind != client::ConfigTarget::Kind::kGroup) ||
+      call.check_quorum().has_value()) {
     return client::settings_of(call.controllers, &call.brokers, target, note);
   }
   const std::string tried = "read the settings of " + client::name_of(target);
-  const auto values = call.brokers.configs(call.brokers.pool().any(tried),
-                                           is_topic ? client::kTopic : client::kGroup, target.name,
-                                           tried, target.name);
-  if (!values.ok()) return values.problem();
-  return client::settings_from_broker(target, values.value());
+  TRY_ASSIGN(const auto values, call.brokers.configs(call.brokers.pool().any(tried),
+                                                     is_topic ? client::kTopic : client::kGroup,
+                                                     target.name, tried, target.name));
+  return client::settings_from_broker(target, values);
 }
 
 // Where a broker's setting can be changed.
@@ -89,16 +89,15 @@ const char* scope_of(const client::Setting& setting) {
 CommandResponse config_describe(Call& call, CommandOptions& given) {
   const client::TargetNames names{given.list("--topic"), given.list("--group"),
                                   given.list("--node"), given.flag("--cluster")};
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  TRY(given.begin(/*changes=*/false));
   client::ConfigOptions options;
-  if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
+  TRY(client::parse_targets(names, 1, 1, options));
   const client::ConfigTarget& target = options.targets.front();
   std::string note;
-  const auto settings = read_settings(call, target, note);
-  if (!settings.ok()) return settings.problem();
-  Json result = client::settings_json(target, settings.value(), /*all=*/true);
-  for (size_t i = 0; i < settings.value().size(); ++i) {
-    result["configs"][i]["scope"] = scope_of(settings.value()[i]);
+  TRY_ASSIGN(const auto settings, read_settings(call, target, note));
+  Json result = client::settings_json(target, settings, /*all=*/true);
+  for (size_t i = 0; i < settings.size(); ++i) {
+    result["configs"][i]["scope"] = scope_of(settings[i]);
   }
   return respond(std::move(result), {note});
 }
@@ -109,16 +108,15 @@ CommandResponse config_set(Call& call, CommandOptions& given) {
   const auto changes = given.list("changes");
   client::ConfigOptions options;
   options.unset = given.list("--unset");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_targets(names, 1, 1, options)) return *problem;
-  if (auto problem = client::parse_pairs("", changes, options.changes)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::parse_targets(names, 1, 1, options));
+  TRY(client::parse_pairs("", changes, options.changes));
   client::remove_units(options.changes);
-  if (auto problem = client::check_config_changes(options)) return *problem;
-  const auto changed =
-      client::change_settings(call.controllers, &call.brokers, options.targets.front(), options);
-  if (!changed.ok()) return changed.problem();
-  return respond(client::changes_json(options, changed.value().changes),
-                 effect_warnings(options.changes, {changed.value().note}));
+  TRY(client::check_config_changes(options));
+  TRY_ASSIGN(const auto changed, client::change_settings(call.controllers, &call.brokers,
+                                                         options.targets.front(), options));
+  return respond(client::changes_json(options, changed.changes),
+                 effect_warnings(options.changes, {changed.note}));
 }
 
 CommandResponse topic_create(Call& call, CommandOptions& given) {
@@ -128,32 +126,29 @@ CommandResponse topic_create(Call& call, CommandOptions& given) {
       static_cast<int32_t>(given.number("--partitions", 1, INT32_MAX).value_or(-1));
   options.replicas = static_cast<int32_t>(given.number("--replicas", 1, INT32_MAX).value_or(-1));
   const auto configs = given.list("--config");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_pairs("--config", configs, options.configs)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::parse_pairs("--config", configs, options.configs));
   client::remove_units(options.configs);
-  const auto created = client::create_topics(call.controllers, options);
-  if (!created.ok()) return created.problem();
-  return respond_with_topics(created.value(), effect_warnings(options.configs));
+  TRY_ASSIGN(const auto created, client::create_topics(call.controllers, options));
+  return respond_with_topics(created, effect_warnings(options.configs));
 }
 
 CommandResponse topic_add_partitions(Call& call, CommandOptions& given) {
   client::AddPartitionsOptions options;
   options.name = given.required_text("topic");
   options.total = static_cast<int32_t>(given.number("--partitions", 1, INT32_MAX).value_or(-1));
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::check_partition_count(options)) return *problem;
-  const auto added = client::add_partitions(call.controllers, options);
-  if (!added.ok()) return added.problem();
-  return respond_with_topics(added.value().answer);
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::check_partition_count(options));
+  TRY_ASSIGN(const auto added, client::add_partitions(call.controllers, options));
+  return respond_with_topics(added.answer);
 }
 
 CommandResponse topic_delete(Call& call, CommandOptions& given) {
   const auto names = given.required_list("topics");
   const bool purge = given.flag("--purge");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto deleted = client::delete_topics(call.controllers, names, purge);
-  if (!deleted.ok()) return deleted.problem();
-  return respond_with_topics(deleted.value());
+  TRY(given.begin(/*changes=*/true));
+  TRY_ASSIGN(const auto deleted, client::delete_topics(call.controllers, names, purge));
+  return respond_with_topics(deleted);
 }
 
 CommandResponse topic_undelete(Call& call, CommandOptions& given) {
@@ -162,43 +157,40 @@ CommandResponse topic_undelete(Call& call, CommandOptions& given) {
   options.new_name = given.text("--as").value_or("");
   options.id = given.text("--id").value_or("");
   options.replace = given.flag("--replace");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto topic = client::undelete_topic(call.controllers, options);
-  if (!topic.ok()) return topic.problem();
-  return respond(client::message_json(topic.value()), {client::undelete_warning(topic.value())});
+  TRY(given.begin(/*changes=*/true));
+  TRY_ASSIGN(const auto topic, client::undelete_topic(call.controllers, options));
+  return respond(client::message_json(topic), {client::undelete_warning(topic)});
 }
 
 CommandResponse topic_purge(Call& call, CommandOptions& given) {
   client::PurgeOptions options;
   options.names = given.required_list("topics");
   options.id = given.text("--id").value_or("");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto purged = client::purge_topics(call.controllers, options);
-  if (!purged.ok()) return purged.problem();
-  return respond(client::message_json(purged.value()), {},
-                 problems_of(purged.value().topics(), client::purge_problem));
+  TRY(given.begin(/*changes=*/true));
+  TRY_ASSIGN(const auto purged, client::purge_topics(call.controllers, options));
+  return respond(client::message_json(purged), {},
+                 problems_of(purged.topics(), client::check_purged));
 }
 
 CommandResponse topic_trim(Call& call, CommandOptions& given) {
   const std::string topic = given.required_text("topic");
   const std::string before = given.required_text("--before");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  TRY(given.begin(/*changes=*/true));
   client::TopicChoice choice;
   client::Position position;
-  if (auto problem = client::parse_choice(topic, choice)) return *problem;
-  if (auto problem = client::parse_place("--before", before, call.now_ms, false, position)) {
-    return *problem;
-  }
-  const auto trimmed = client::trim_topic(call.brokers, choice, position, /*dry_run=*/false);
-  if (!trimmed.ok()) return trimmed.problem();
-  return respond(client::trimmed_json(choice.topic, trimmed.value(), /*dry_run=*/false), {},
-                 problems_of(trimmed.value(), &client::TrimmedPartition::problem));
+  TRY(client::parse_choice(topic, choice));
+  TRY(client::parse_place("--before", before, call.now_ms, false, position));
+  TRY_ASSIGN(const auto trimmed,
+             client::trim_topic(call.brokers, choice, position, /*dry_run=*/false));
+  return respond(client::trimmed_json(choice.topic, trimmed, /*dry_run=*/false), {},
+                 problems_of(trimmed, &client::TrimmedPartition::result));
 }
 
 // Starts from the brokers that the call can find, which it can without a quorum too.
 client::ShareContext connect_shares(Call& call) {
   client::ConnectionSettings connection = call.connection;
-  if (connection.bootstrap.empty() && !call.brokers.pool().refresh({}, "find the brokers")) {
+  if (connection.bootstrap.empty() &&
+      call.brokers.pool().refresh({}, "find the brokers").has_value()) {
     for (const client::Node& node : call.brokers.pool().nodes()) {
       absl::StrAppend(&connection.bootstrap, connection.bootstrap.empty() ? "" : ",",
                       node.endpoint);
@@ -214,35 +206,31 @@ CommandResponse group_seek(Call& call, CommandOptions& given) {
   const auto topics = given.list("--topic");
   const std::string to = given.required_text("--to");
   options.execute = given.flag("--execute");
-  if (auto problem = given.begin(/*changes=*/options.execute)) return *problem;
-  if (auto problem = client::parse_choices(topics, options.topics)) return *problem;
-  if (auto problem = client::parse_place("--to", to, call.now_ms, true, options.to))
-    return *problem;
-  const auto plan = [&] {
+  TRY(given.begin(/*changes=*/options.execute));
+  TRY(client::parse_choices(topics, options.topics));
+  TRY(client::parse_place("--to", to, call.now_ms, true, options.to));
+  TRY_ASSIGN(const auto plan, [&] {
     if (!kIsShareGroup) return client::seek_group(call.brokers, options);
     client::ShareContext shares = connect_shares(call);
     return client::reset_share_group(shares, options);
-  }();
-  if (!plan.ok()) return plan.problem();
-  return respond(client::offset_changes_json(options, plan.value(), !kIsShareGroup),
-                 {plan.value().note},
-                 problems_of(plan.value().offsets, &client::OffsetChange::problem));
+  }());
+  return respond(client::offset_changes_json(options, plan, !kIsShareGroup), {plan.note},
+                 problems_of(plan.offsets, &client::OffsetChange::result));
 }
 
 CommandResponse group_delete(Call& call, CommandOptions& given) {
   const auto names = given.required_list("groups");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto groups = client::delete_named_groups(call.brokers, names);
-  if (!groups.ok()) return groups.problem();
-  return respond(client::deleted_groups_json(groups.value()), {},
-                 problems_of(groups.value(), &client::DeletedGroup::problem));
+  TRY(given.begin(/*changes=*/true));
+  TRY_ASSIGN(const auto groups, client::delete_named_groups(call.brokers, names));
+  return respond(client::deleted_groups_json(groups), {},
+                 problems_of(groups, &client::DeletedGroup::result));
 }
 
 CommandResponse share_delete(Call& call, CommandOptions& given) {
   const std::string group = given.required_text("group");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  TRY(given.begin(/*changes=*/true));
   client::ShareContext shares = connect_shares(call);
-  if (auto problem = client::delete_share_group(shares, group)) return *problem;
+  TRY(client::delete_share_group(shares, group));
   return respond(client::deleted_share_json(group, /*whole=*/true, {}));
 }
 
@@ -255,16 +243,16 @@ CommandResponse share_redrive(Call& call, CommandOptions& given) {
   options.max_records = given.number("--count", 1, kMaxRedriven).value_or(kMaxRedriven);
   options.execute = given.flag("--execute");
   options.timestamp_ms = call.now_ms;
-  if (auto problem = given.begin(/*changes=*/options.execute)) return *problem;
+  TRY(given.begin(/*changes=*/options.execute));
   client::ShareContext shares = connect_shares(call);
-  if (auto problem = client::complete_redrive_options(shares, options)) return *problem;
+  TRY(client::complete_redrive_options(shares, options));
   options.until = std::chrono::steady_clock::now() + call.timeout;
   client::RedriveReport report = client::redrive(shares.cluster, options);
-  if (report.problem.has_value()) {
+  if (!report.result) {
     if (options.execute && !report.redriven.empty()) {
-      report.problem->came_back += " (some records were sent before that)";
+      report.result.error().came_back += " (some records were sent before that)";
     }
-    return *report.problem;
+    return report.result.error();
   }
   Json result = client::redrive_json(options, report);
   result["unfinished"] = report.unfinished;
@@ -273,21 +261,18 @@ CommandResponse share_redrive(Call& call, CommandOptions& given) {
 
 CommandResponse txn_describe(Call& call, CommandOptions& given) {
   const auto ids = given.required_list("ids");
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  const auto views = call.brokers.transactions().describe({ids.begin(), ids.end()});
-  if (!views.ok()) return views.problem();
-  const auto problem = [](const auto& one) {
-    return client::transaction_problem(one.first, one.second);
+  TRY(given.begin(/*changes=*/false));
+  TRY_ASSIGN(const auto views, call.brokers.transactions().describe({ids.begin(), ids.end()}));
+  const auto check = [](const auto& one) {
+    return client::check_transaction(one.first, one.second);
   };
-  return respond(client::transactions_json(views.value(), call.now_ms), {},
-                 problems_of(views.value(), problem));
+  return respond(client::transactions_json(views, call.now_ms), {}, problems_of(views, check));
 }
 
 CommandResponse txn_find_hanging(Call& call, CommandOptions& given) {
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  const auto found = client::find_hanging(call.brokers, {});
-  if (!found.ok()) return found.problem();
-  return respond(client::found_transactions_json(found.value()), {}, found.value().problems);
+  TRY(given.begin(/*changes=*/false));
+  TRY_ASSIGN(const auto found, client::find_hanging(call.brokers, {}));
+  return respond(client::found_transactions_json(found), {}, found.problems);
 }
 
 CommandResponse txn_abort(Call& call, CommandOptions& given) {
@@ -295,11 +280,10 @@ CommandResponse txn_abort(Call& call, CommandOptions& given) {
   options.id = given.text("id");
   const std::string topic = given.text("--topic").value_or("");
   options.start_offset = given.number("--start-offset", 0, INT64_MAX).value_or(-1);
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_abort(topic, options)) return *problem;
-  const auto result = client::abort_transaction(call.brokers.transactions(), options);
-  if (!result.ok()) return result.problem();
-  return respond(client::abort_json(options, result.value()));
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::parse_abort(topic, options));
+  TRY_ASSIGN(const auto result, client::abort_transaction(call.brokers.transactions(), options));
+  return respond(client::abort_json(options, result));
 }
 
 constexpr AllowedCommand kAllowedCommands[] = {
@@ -354,8 +338,8 @@ client::Result<std::string> run_command(Call& call) {
   }
   CommandOptions given(call, name);
   CommandResponse response = allowed->run(call, given);
-  if (response.ok() || response.problem().tried != client::kUsageTried) return response;
-  client::Problem problem = response.problem();
+  if (response || response.error().tried != client::kUsageTried) return response;
+  client::Problem problem = response.error();
   problem.tried = "run " + name;
   return problem;
 }

@@ -27,11 +27,13 @@ std::span<const AllowedCommand> access_commands();     // quotas, users and ACLs
 CommandResponse respond(Json result, const Notes& notes = {},
                         std::vector<client::Problem> problems = {});
 
-template <class Items, class ProblemOf>
-std::vector<client::Problem> problems_of(const Items& items, ProblemOf problem_of) {
+template <class Items, class Check>
+std::vector<client::Problem> problems_of(const Items& items, Check check) {
   std::vector<client::Problem> problems;
   for (const auto& item : items) {
-    if (auto problem = std::invoke(problem_of, item)) problems.push_back(*std::move(problem));
+    if (const client::Result<void> result = std::invoke(check, item); !result) {
+      problems.push_back(result.error());
+    }
   }
   return problems;
 }

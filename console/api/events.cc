@@ -71,9 +71,8 @@ class EventRows {
 client::Result<std::string> recent_token(client::AdminClient& controllers) {
   proto::AdminRequest request;
   request.mutable_list_events()->set_from_now(true);
-  const auto answer = controllers.call(std::move(request), "list events");
-  if (!answer.ok()) return answer.problem();
-  const std::string& token = answer.value().list_events().next_page_token();
+  TRY_ASSIGN(const auto answer, controllers.call(std::move(request), "list events"));
+  const std::string& token = answer.list_events().next_page_token();
   int64_t index = 0;
   if (!absl::SimpleAtoi(token.substr(0, token.find('.')), &index)) return token;
   return absl::StrCat(std::max<int64_t>(1, index - kPastRaftEntries), ".0");
@@ -83,25 +82,23 @@ client::Result<std::string> recent_token(client::AdminClient& controllers) {
 
 client::Result<std::string> list_events(Call& call) {
   const std::string cursor = call.params.text("cursor");
-  if (call.params.problem()) return *call.params.problem();
-  auto token =
-      cursor.empty() ? recent_token(call.controllers) : client::Result<std::string>(cursor);
-  if (!token.ok()) return token.problem();
+  TRY(call.params.result());
+  TRY_ASSIGN(auto token,
+             cursor.empty() ? recent_token(call.controllers) : client::Result<std::string>(cursor));
   EventRows rows;
   bool gap = false;
   bool more = true;
   for (int pages = 0; more && pages < kMaxEventPages; ++pages) {
     proto::AdminRequest request;
-    request.mutable_list_events()->set_page_token(token.value());
-    const auto answer = call.controllers.call(std::move(request), "list events");
-    if (!answer.ok()) return answer.problem();
-    const proto::ListEventsAnswer& page = answer.value().list_events();
+    request.mutable_list_events()->set_page_token(token);
+    TRY_ASSIGN(const auto answer, call.controllers.call(std::move(request), "list events"));
+    const proto::ListEventsAnswer& page = answer.list_events();
     for (const proto::Event& event : page.events()) rows.add(event);
     gap |= page.gap() && !cursor.empty();
     more = page.more();
-    token.value() = page.next_page_token();
+    token = page.next_page_token();
   }
-  return client::json_text({{"rows", rows.json()}, {"cursor", token.value()}, {"gap", gap}});
+  return client::json_text({{"rows", rows.json()}, {"cursor", token}, {"gap", gap}});
 }
 
 }  // namespace barnabas::console

@@ -25,6 +25,8 @@ inline Json assignment_json(const std::vector<client::TopicPartition>& assigned)
 }
 
 // Empty if there is no error.
-inline std::string error_text(int code) { return code == 0 ? "" : client::code_text(code); }
+inline std::string error_text(kafka::ErrorCode code) {
+  return code == kafka::ErrorCode::kNone ? "" : client::code_text(code);
+}
 
 }  // namespace barnabas::console

@@ -56,18 +56,17 @@ void add_lag_totals(const client::GroupFacts& group, Json& object) {
 }
 
 // Keeps the groups that have committed an offset in the topic.
-std::optional<client::Problem> keep_readers(client::ClusterPort& brokers, const std::string& topic,
-                                            std::vector<client::GroupListing>& groups) {
+client::Result<void> keep_readers(client::ClusterPort& brokers, const std::string& topic,
+                                  std::vector<client::GroupListing>& groups) {
   std::set<std::string> names;
   for (const client::GroupListing& group : groups) names.insert(group.id);
-  auto committed = brokers.committed_by_group(names);
-  if (!committed.ok()) return committed.problem();
+  TRY_ASSIGN(auto committed, brokers.committed_by_group(names));
   std::erase_if(groups, [&](const client::GroupListing& group) {
-    const auto& offsets = committed.value()[group.id];
+    const auto& offsets = committed[group.id];
     const auto first = offsets.lower_bound({topic, 0});
     return first == offsets.end() || first->first.topic != topic;
   });
-  return std::nullopt;
+  return {};
 }
 
 // With a `topic`, only the offsets in it.
@@ -75,7 +74,7 @@ client::Result<std::vector<client::GroupFacts>> offsets_in(Call& call,
                                                            const std::vector<std::string>& names,
                                                            const std::string& topic) {
   auto facts = client::gather_offsets(call.reachable, names);
-  if (!facts.ok()) return facts;
+  if (!facts) return facts;
   for (client::GroupFacts& group : facts.value()) {
     for (auto* list : {&group.partitions, &group.untouched}) {
       std::erase_if(*list, [&](const client::PartitionLag& lag) {
@@ -139,10 +138,8 @@ client::Result<std::string> list_groups(Call& call) {
   const std::string topic = call.params.text("topic");
   const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
   const bool with_lag = call.params.flag("lag") || by_lag;
-  if (call.params.problem()) return *call.params.problem();
-  auto listed = call.reachable.list_groups();
-  if (!listed.ok()) return listed.problem();
-  std::vector<client::GroupListing>& groups = listed.value();
+  TRY(call.params.result());
+  TRY_ASSIGN(std::vector<client::GroupListing> groups, call.reachable.list_groups());
   std::erase_if(groups, [&](const client::GroupListing& group) {
     return group.type == "share" || !paging.matches(group.id);
   });
@@ -153,15 +150,14 @@ client::Result<std::string> list_groups(Call& call) {
       groups.resize(kMaxSearchedGroups);
       missing = absl::StrCat("only the first ", kMaxSearchedGroups, " groups were searched");
     }
-    if (auto problem = keep_readers(call.brokers, topic, groups)) return *problem;
+    TRY(keep_readers(call.brokers, topic, groups));
   }
   if (by_lag) {
     const std::string unsorted =
         sort_by_lag(groups, [&](const auto& names) -> client::Result<GroupLags> {
-          const auto offsets = offsets_in(call, names, topic);
-          if (!offsets.ok()) return offsets.problem();
+          TRY_ASSIGN(const auto offsets, offsets_in(call, names, topic));
           GroupLags lags;
-          for (const client::GroupFacts& group : offsets.value()) lags[group.view.id] = group.lag();
+          for (const client::GroupFacts& group : offsets) lags[group.view.id] = group.lag();
           return lags;
         });
     if (!unsorted.empty()) missing = unsorted;
@@ -172,10 +168,10 @@ client::Result<std::string> list_groups(Call& call) {
     std::vector<std::string> names;
     for (const client::GroupListing& group : page) names.push_back(group.id);
     auto gathered = offsets_in(call, names, topic);
-    if (gathered.ok()) {
+    if (gathered) {
       facts = std::move(gathered.value());
     } else {
-      missing = gathered.problem().came_back;
+      missing = gathered.error().came_back;
     }
   }
   const bool exact = add_some_ages(call, facts, {});
@@ -187,7 +183,8 @@ client::Result<std::string> list_groups(Call& call) {
                 {"protocol_type", group.protocol_type},
                 {"coordinator", group.coordinator}};
     for (const client::GroupFacts& each : facts) {
-      if (each.view.id == group.id && each.view.code == 0) add_lag_totals(each, object);
+      if (each.view.id == group.id && each.view.code == ErrorCode::kNone)
+        add_lag_totals(each, object);
     }
     rows.push_back(object);
   }
@@ -205,19 +202,18 @@ client::Result<std::string> describe_group(Call& call) {
   const std::string name = call.params.required_text("group");
   const bool list_members = call.params.choice("list", {"offsets", "members"}) == 1;
   const bool by_lag = call.params.choice("sort", {"partition", "lag"}) == 1;
-  if (call.params.problem()) return *call.params.problem();
-  auto gathered = client::gather_offsets(call.reachable, {name});
-  if (!gathered.ok()) return gathered.problem();
-  client::GroupFacts& group = gathered.value().front();
+  TRY(call.params.result());
+  TRY_ASSIGN(auto gathered, client::gather_offsets(call.reachable, {name}));
+  client::GroupFacts& group = gathered.front();
   client::GroupView& view = group.view;
-  if (view.code != 0) {
+  if (view.code != ErrorCode::kNone) {
     return client::problem_of(view.code, view.message, "describe group " + name, name);
   }
   if (by_lag)
     std::ranges::stable_sort(group.partitions, std::greater(), &client::PartitionLag::lag);
   const auto offsets =
       list_members ? std::span<client::PartitionLag>() : paging.select(group.partitions);
-  const bool exact = add_some_ages(call, gathered.value(), offsets);
+  const bool exact = add_some_ages(call, gathered, offsets);
   std::vector<Json> rows;
   for (const client::PartitionLag& lag : offsets) rows.push_back(offset_row(lag));
   if (list_members) {

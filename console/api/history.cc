@@ -16,13 +16,13 @@ namespace barnabas::console {
 namespace {
 
 template <class GroupViews>
-std::optional<client::Problem> problem_of_group(const client::Result<GroupViews>& views) {
-  if (!views.ok()) return views.problem();
+client::Result<void> check_group(const client::Result<GroupViews>& views) {
+  if (!views) return views.error();
   for (const auto& view : views.value()) {
-    if (view.code == 0) continue;
+    if (view.code == ErrorCode::kNone) continue;
     return client::problem_of(view.code, view.message, "describe group " + view.id, view.id);
   }
-  return std::nullopt;
+  return {};
 }
 
 // The partitions whose throughput `subject` shows; none for a group. Fails unless the user may
@@ -31,16 +31,14 @@ client::Result<std::set<client::TopicPartition>> charted_partitions(Call& call,
                                                                     const ChartSubject& subject) {
   using enum ChartSubject::Kind;
   if (subject.kind == kGroup || subject.kind == kShareGroup) {
-    const auto problem =
-        subject.kind == kGroup
-            ? problem_of_group(call.brokers.describe_groups({subject.name}))
-            : problem_of_group(client::ShareAdmin(call.brokers).describe({subject.name}));
-    if (problem.has_value()) return *problem;
+    TRY(subject.kind == kGroup
+            ? check_group(call.brokers.describe_groups({subject.name}))
+            : check_group(client::ShareAdmin(call.brokers).describe({subject.name})));
     return std::set<client::TopicPartition>();
   }
   client::BrokerPool& pool = call.brokers.pool();
   auto led = led_partitions(pool, subject.kind == kTopic ? subject.name : "");
-  if (led.ok() && subject.kind == kBroker) {
+  if (led && subject.kind == kBroker) {
     std::erase_if(led.value(), [&](const client::TopicPartition& partition) {
       return absl::StrCat(pool.leader_of(partition).value_or(-1)) != subject.name;
     });
@@ -59,9 +57,9 @@ client::Result<std::string> sample_history(Call& call) {
       user.empty() || call.history->has_viewed_groups(user, system_clock().now());
   LagTimer timer = call.history->take_timer(user);
   const auto sample = take_sample(call.brokers, call.reachable, timer, may_fetch);
-  if (sample.ok()) call.history->add(user, sample.value());
+  if (sample) call.history->add(user, sample.value());
   call.history->keep_timer(user, std::move(timer));
-  if (!sample.ok()) return sample.problem();
+  if (!sample) return sample.error();
   return std::string("{}");
 }
 
@@ -71,9 +69,8 @@ client::Result<std::string> read_history(Call& call) {
   ChartSubject subject{static_cast<ChartSubject::Kind>(
       call.params.choice("kind", {"cluster", "broker", "topic", "group", "share-group"}))};
   if (subject.kind != kCluster) subject.name = call.params.required_text("name");
-  if (call.params.problem()) return *call.params.problem();
-  const auto partitions = charted_partitions(call, subject);
-  if (!partitions.ok()) return partitions.problem();
+  TRY(call.params.result());
+  TRY_ASSIGN(const auto partitions, charted_partitions(call, subject));
   const bool hides_bytes = subject.kind <= kTopic && !may_describe_cluster(call.brokers.pool());
   const Instant now = system_clock().now();
   if (subject.kind == kGroup) call.history->note_view_of_groups(call.connection.sasl.username, now);
@@ -87,13 +84,11 @@ client::Result<std::string> read_history(Call& call) {
                            {"first", figure_json(reading.first)},
                            {"second", hides_bytes ? Json() : figure_json(reading.second)}});
   }
-  const auto offsets_at = [&](int64_t time) {
-    return call.reachable.offsets_at(partitions.value(), time);
-  };
+  const auto offsets_at = [&](int64_t time) { return call.reachable.offsets_at(partitions, time); };
   std::vector<Json> estimates;
   for (const Estimate& estimate : estimate_throughput(
-           partitions.value().size(), offsets_at,
-           call.now_ms - client::Milliseconds(kHistorySpan).count(), call.now_ms - sampled_ms)) {
+           partitions.size(), offsets_at, call.now_ms - client::Milliseconds(kHistorySpan).count(),
+           call.now_ms - sampled_ms)) {
     estimates.push_back(
         Json{{"age_ms", call.now_ms - estimate.time_ms}, {"first", estimate.records_per_second}});
   }

@@ -14,7 +14,7 @@ std::string sort_by_lag(std::vector<client::GroupListing>& groups, ReadLags read
     std::vector<std::string> names;
     while (next < count && names.size() < kGroupsAtOnce) names.push_back(groups[next++].id);
     auto read = read_lags(names);
-    if (!read.ok()) return "the list is not sorted by lag: " + read.problem().came_back;
+    if (!read) return "the list is not sorted by lag: " + read.error().came_back;
     lags.merge(read.value());
   }
   std::ranges::stable_sort(groups, std::greater(), [&](const client::GroupListing& group) {

@@ -107,10 +107,9 @@ MessageQuery read_message_query(Params& params) {
 
 client::Result<std::map<client::TopicPartition, client::Place>> find_places(
     client::ClusterPort& brokers, const MessageQuery& query) {
-  auto known = brokers.partitions({query.topic});
-  if (!known.ok()) return known.problem();
+  TRY_ASSIGN(auto known, brokers.partitions({query.topic}));
   std::set<client::TopicPartition> wanted;
-  for (const int32_t index : known.value()[query.topic]) {
+  for (const int32_t index : known[query.topic]) {
     if (query.partitions.contains(index)) {
       wanted.insert(wanted.end(), {query.topic, index});
     }
@@ -129,7 +128,7 @@ int64_t start_position(const MessageQuery& query, int32_t partition, const clien
     const auto found = query.cursor->positions.find(partition);
     return found == query.cursor->positions.end() ? 0 : found->second;
   }
-  if (place.code == 0) return place.offset;
+  if (place.code == ErrorCode::kNone) return place.offset;
   if (query.position.kind == client::Position::Kind::kOffset) return query.position.value;
   return query.position.kind == client::Position::Kind::kStart ? 0 : client::kAtEnd;
 }
@@ -176,18 +175,17 @@ Json record_json(const ScannedRecord& record) {
 
 client::Result<std::string> read_messages(Call& call) {
   MessageQuery query = read_message_query(call.params);
-  if (call.params.problem()) return *call.params.problem();
-  const auto places = find_places(call.reachable, query);
-  if (!places.ok()) return places.problem();
+  TRY(call.params.result());
+  TRY_ASSIGN(const auto places, find_places(call.reachable, query));
 
   Cursor next;
   Cursor tail;  // for the records that arrive after this call
   std::vector<ScanRange> ranges;
-  std::map<int, int> unavailable;  // partitions by error code
-  for (const auto& [partition, place] : places.value()) {
+  std::map<ErrorCode, int> unavailable;  // partitions by error code
+  for (const auto& [partition, place] : places) {
     const int32_t index = partition.partition;
     int64_t position = start_position(query, index, place);
-    if (place.code != 0) {
+    if (place.code != ErrorCode::kNone) {
       ++unavailable[place.code];
       next.positions[index] = position;
       tail.positions[index] = client::kAtEnd;
@@ -208,19 +206,19 @@ client::Result<std::string> read_messages(Call& call) {
   const auto until = std::chrono::steady_clock::now() + kMaxScanTime;
   query.options.out_of_time = [until] { return std::chrono::steady_clock::now() >= until; };
   const std::string tried = "read records of topic " + query.topic;
-  auto page = scan(ranges, query.options, [&](int32_t partition, int64_t offset, int32_t bytes) {
-    auto fetched = client::fetch_from_leader(call.brokers.pool(), {query.topic, partition}, offset,
-                                             bytes, tried, query.isolation);
-    if (fetched.ok() && fetched.value().code != 0) {
-      const int code = fetched.value().code;
-      const char* const why =
-          code == client::kRecordsNotReady ? "the broker waits for its object store" : "";
-      fetched = client::problem_of(code, why, tried, query.topic);
-    }
-    return fetched;
-  });
-  if (!page.ok()) return page.problem();
-  ScanResult& result = page.value();
+  TRY_ASSIGN(
+      ScanResult result,
+      scan(ranges, query.options, [&](int32_t partition, int64_t offset, int32_t bytes) {
+        auto fetched = client::fetch_from_leader(call.brokers.pool(), {query.topic, partition},
+                                                 offset, bytes, tried, query.isolation);
+        if (fetched && fetched.value().code != ErrorCode::kNone) {
+          const ErrorCode code = fetched.value().code;
+          const char* const why =
+              code == client::kRecordsNotReady ? "the broker waits for its object store" : "";
+          fetched = client::problem_of(code, why, tried, query.topic);
+        }
+        return fetched;
+      }));
 
   int64_t remaining = 0;
   for (const ScanRange& range : ranges) {

@@ -11,12 +11,12 @@ namespace barnabas::console {
 
 client::Result<std::string> list_mirrors(Call& call) {
   Paging paging(call.params);
-  if (call.params.problem()) return *call.params.problem();
-  auto mirrors = client::describe_mirrors(call.controllers, "", client::MirrorDetail::kSummary);
-  if (!mirrors.ok()) return mirrors.problem();
-  std::erase_if(mirrors.value(), [&](const auto& one) { return !paging.matches(one.name()); });
+  TRY(call.params.result());
+  TRY_ASSIGN(auto mirrors,
+             client::describe_mirrors(call.controllers, "", client::MirrorDetail::kSummary));
+  std::erase_if(mirrors, [&](const auto& one) { return !paging.matches(one.name()); });
   std::vector<Json> rows;
-  for (const proto::MirrorView& mirror : paging.select(mirrors.value())) {
+  for (const proto::MirrorView& mirror : paging.select(mirrors)) {
     rows.push_back(client::mirror_json(mirror, client::MirrorDetail::kSummary));
   }
   return paging.json(rows);
@@ -25,11 +25,10 @@ client::Result<std::string> list_mirrors(Call& call) {
 client::Result<std::string> describe_mirror(Call& call) {
   Paging paging(call.params);
   const std::string name = call.params.required_text("mirror");
-  if (call.params.problem()) return *call.params.problem();
-  const auto found =
-      client::describe_mirrors(call.controllers, name, client::MirrorDetail::kTopics);
-  if (!found.ok()) return found.problem();
-  const proto::MirrorView& mirror = found.value().front();
+  TRY(call.params.result());
+  TRY_ASSIGN(const auto found,
+             client::describe_mirrors(call.controllers, name, client::MirrorDetail::kTopics));
+  const proto::MirrorView& mirror = found.front();
   std::vector<const proto::MirroredTopic*> topics;
   for (const proto::MirroredTopic& topic : mirror.topics()) {
     if (paging.matches(topic.name())) topics.push_back(&topic);

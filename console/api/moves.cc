@@ -8,12 +8,11 @@ namespace barnabas::console {
 
 client::Result<std::string> list_moves(Call& call) {
   Paging paging(call.params);
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   proto::AdminRequest request;
   request.mutable_list_reassignments()->set_limit(static_cast<int32_t>(paging.rows_needed()));
-  auto answer = call.controllers.call(std::move(request), "list replica moves");
-  if (!answer.ok()) return answer.problem();
-  proto::ListReassignmentsAnswer& list = *answer.value().mutable_list_reassignments();
+  TRY_ASSIGN(auto answer, call.controllers.call(std::move(request), "list replica moves"));
+  proto::ListReassignmentsAnswer& list = *answer.mutable_list_reassignments();
   const size_t first = paging.set_total(static_cast<size_t>(list.running() + list.queued()));
   std::vector<Json> rows;
   for (auto i = static_cast<int>(first); i < list.moves_size(); ++i) {

@@ -47,17 +47,17 @@ client::SchemaVersion read_new_schema(Params& params) {
   return candidate;
 }
 
-std::optional<client::Problem> pin_references(client::RegistryClient& registry,
-                                              client::SchemaVersion& candidate) {
+client::Result<void> pin_references(client::RegistryClient& registry,
+                                    client::SchemaVersion& candidate) {
   for (client::SchemaReference& reference : candidate.references) {
     if (reference.version != client::kLatestVersion) continue;
-    const auto found = client::get_version(
-        registry, client::referenced_subject(candidate.subject, reference.subject),
-        client::kLatestVersion);
-    if (!found.ok()) return found.problem();
-    reference.version = found.value().version;
+    TRY_ASSIGN(const auto found,
+               client::get_version(registry,
+                                   client::referenced_subject(candidate.subject, reference.subject),
+                                   client::kLatestVersion));
+    reference.version = found.version;
   }
-  return std::nullopt;
+  return {};
 }
 
 client::Problem with_form_advice(client::Problem problem) {
@@ -70,10 +70,10 @@ client::Problem with_form_advice(client::Problem problem) {
 // Null if either does not parse here. The registry's verdict does not depend on it.
 Json changes_from_latest(client::RegistryClient& registry, const client::SchemaVersion& candidate) {
   const auto latest = client::get_version(registry, candidate.subject, client::kLatestVersion);
-  if (!latest.ok()) return nullptr;
+  if (!latest) return nullptr;
   const auto changes =
       client::compare_versions(latest.value(), candidate, client::versions_of(registry));
-  if (!changes.ok()) return nullptr;
+  if (!changes) return nullptr;
   return {{"version", latest.value().version},
           {"lines", client::changes_json(changes.value())["lines"]}};
 }
@@ -83,12 +83,12 @@ Json changes_from_latest(client::RegistryClient& registry, const client::SchemaV
 client::Result<std::string> check_schema(Call& call) {
   client::SchemaVersion candidate = read_new_schema(call.params);
   const bool normalize = call.params.flag("normalize");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  if (link.problem() != nullptr) return *link.problem();
-  if (auto problem = pin_references(link.registry(), candidate)) return *problem;
+  TRY(link.check());
+  TRY(pin_references(link.registry(), candidate));
   const auto checked = client::check_candidate(link.registry(), candidate, std::nullopt, normalize);
-  if (!checked.ok()) return with_form_advice(checked.problem());
+  if (!checked) return with_form_advice(checked.error());
   const client::CheckOutcome& outcome = checked.value();
   return client::json_text(
       {{"compatible", outcome.verdict.is_compatible},
@@ -102,20 +102,20 @@ client::Result<std::string> check_schema(Call& call) {
 client::Result<std::string> register_schema(Call& call) {
   client::SchemaVersion candidate = read_new_schema(call.params);
   const bool normalize = call.params.flag("normalize");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   const std::string tried = "register a schema in " + candidate.subject;
-  if (auto problem = call.begin_change(tried)) return *problem;
+  TRY(call.begin_change(tried));
   RegistryLink& link = call.registry();
-  if (link.problem() != nullptr) return *link.problem();
+  TRY(link.check());
   if (needs_login(call.connection) && !link.registry().uses_cluster_login()) {
     return client::Problem{client::ExitCode::kUnauthorised, tried,
                            "this registry does not get your login, so it cannot apply your ACLs",
                            "it is not the cluster's own, or it has no HTTPS",
                            "barnabas schema register SUBJECT FILE"};
   }
-  if (auto problem = pin_references(link.registry(), candidate)) return *problem;
+  TRY(pin_references(link.registry(), candidate));
   const auto stored = client::register_version(link.registry(), std::move(candidate), normalize);
-  if (!stored.ok()) return with_form_advice(stored.problem());
+  if (!stored) return with_form_advice(stored.error());
   link.topics().forget();
   return client::json_text({{"subject", stored.value().subject},
                             {"version", stored.value().version},

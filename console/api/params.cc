@@ -62,7 +62,7 @@ client::Result<Params> Params::parse(const std::string& json) {
 }
 
 void Params::reject(const std::string& what) {
-  if (!problem_.has_value()) problem_ = bad_request(what);
+  if (result_) result_ = bad_request(what);
 }
 
 std::string Params::text(const std::string& name, size_t max_bytes) {

@@ -42,11 +42,11 @@ class Params {
   std::vector<std::string> list(const std::string& name) const;
 
   void reject(const std::string& what);
-  const std::optional<client::Problem>& problem() const { return problem_; }
+  const client::Result<void>& result() const { return result_; }
 
  private:
   Values values_;
-  std::optional<client::Problem> problem_;
+  client::Result<void> result_;
 };
 
 }  // namespace barnabas::console

@@ -19,51 +19,45 @@ CommandResponse partition_move(Call& call, CommandOptions& given) {
   const auto throttle = given.text("--throttle");
   options.cancel = given.flag("--cancel");
   given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  if (auto problem = client::parse_throttle(throttle, options.throttle)) return *problem;
-  if (auto problem = client::parse_move(options)) return *problem;
+  TRY(given.begin(/*changes=*/true));
+  TRY(client::parse_throttle(throttle, options.throttle));
+  TRY(client::parse_move(options));
   const client::Patience patience = client::real_patience();
-  const auto moved = client::move_partitions({call.controllers, patience, call.timeout}, options);
-  if (!moved.ok()) return moved.problem();
-  return respond(client::moves_json(options.choice.topic, moved.value().moves.size(),
+  TRY_ASSIGN(const auto moved,
+             client::move_partitions({call.controllers, patience, call.timeout}, options));
+  return respond(client::moves_json(options.choice.topic, moved.moves.size(),
                                     options.cancel ? "cancelled" : "moving"),
-                 {}, moved.value().problems);
+                 {}, moved.problems);
 }
 
 CommandResponse balance_plan(Call& call, CommandOptions& given) {
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
+  TRY(given.begin(/*changes=*/false));
   const client::Patience patience = client::real_patience();
-  const auto plan = client::plan_balance({call.controllers, patience, call.timeout});
-  if (!plan.ok()) return plan.problem();
-  return respond(client::message_json(plan.value()),
-                 {client::in_progress_note(plan.value()), client::uneven_note(plan.value())});
+  TRY_ASSIGN(const auto plan, client::plan_balance({call.controllers, patience, call.timeout}));
+  return respond(client::message_json(plan),
+                 {client::in_progress_note(plan), client::uneven_note(plan)});
 }
 
 CommandResponse balance(Call& call, CommandOptions& given) {
   const auto rate = given.text("--throttle");
   const bool cancel = given.flag("--cancel");
   given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
+  TRY(given.begin(/*changes=*/true));
   std::optional<int64_t> throttle;
-  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
+  TRY(client::parse_throttle(rate, throttle));
   const client::Patience patience = client::real_patience();
   const client::MoveRequests requests(call.controllers, patience, call.timeout);
   if (cancel) {
-    const auto cancelled = client::cancel_all_moves(requests);
-    if (!cancelled.ok()) return cancelled.problem();
-    return respond(client::cancelled_json(cancelled.value()), {}, cancelled.value().problems);
+    TRY_ASSIGN(const auto cancelled, client::cancel_all_moves(requests));
+    return respond(client::cancelled_json(cancelled), {}, cancelled.problems);
   }
-  const auto planned = client::plan_balance(requests);
-  if (!planned.ok()) return planned.problem();
-  const proto::PlanBalanceAnswer& plan = planned.value();
+  TRY_ASSIGN(const proto::PlanBalanceAnswer plan, client::plan_balance(requests));
   if (plan.moves().empty() && plan.moves_in_progress() == 0) {
     return respond(client::message_json(plan));
   }
-  const auto started = client::start_balance(requests, plan, throttle);
-  if (!started.ok()) return started.problem();
+  TRY_ASSIGN(const auto started, client::start_balance(requests, plan, throttle));
   return respond(client::message_json(plan),
-                 {client::in_progress_note(plan), client::kBalanceStarted},
-                 started.value().problems);
+                 {client::in_progress_note(plan), client::kBalanceStarted}, started.problems);
 }
 
 int32_t read_node(CommandOptions& given) {
@@ -74,21 +68,20 @@ int32_t read_node(CommandOptions& given) {
 template <bool kUndo>
 CommandResponse node_drain(Call& call, CommandOptions& given) {
   const int32_t node = read_node(given);
-  if (auto problem = given.begin(/*changes=*/true)) return *problem;
-  const auto leaders = client::drain_broker(
-      call.controllers, node, kUndo, absl::StrCat(kUndo ? "undrain node " : "drain node ", node));
-  if (!leaders.ok()) return leaders.problem();
-  return respond({{"node", node}, {"draining", !kUndo}, {"leaders", leaders.value()}});
+  TRY(given.begin(/*changes=*/true));
+  TRY_ASSIGN(const auto leaders,
+             client::drain_broker(call.controllers, node, kUndo,
+                                  absl::StrCat(kUndo ? "undrain node " : "drain node ", node)));
+  return respond({{"node", node}, {"draining", !kUndo}, {"leaders", leaders}});
 }
 
 CommandResponse node_may_restart(Call& call, CommandOptions& given) {
   proto::AdminRequest request;
   request.mutable_may_restart()->set_id(read_node(given));
-  if (auto problem = given.begin(/*changes=*/false)) return *problem;
-  const auto answer =
-      call.controllers.call(std::move(request), "check whether the node may restart");
-  if (!answer.ok()) return answer.problem();
-  return respond(client::message_json(answer.value().may_restart()));
+  TRY(given.begin(/*changes=*/false));
+  TRY_ASSIGN(const auto answer,
+             call.controllers.call(std::move(request), "check whether the node may restart"));
+  return respond(client::message_json(answer.may_restart()));
 }
 
 CommandResponse node_decommission(Call& call, CommandOptions& given) {
@@ -99,17 +92,17 @@ CommandResponse node_decommission(Call& call, CommandOptions& given) {
   const auto rate = given.text("--throttle");
   given.exclude("--cancel", "--dry-run");
   given.exclude("--cancel", "--throttle");
-  if (auto problem = given.begin(/*changes=*/!asked.validate_only())) return *problem;
+  TRY(given.begin(/*changes=*/!asked.validate_only()));
   std::optional<int64_t> throttle;
-  if (auto problem = client::parse_throttle(rate, throttle)) return *problem;
+  TRY(client::parse_throttle(rate, throttle));
   if (throttle.has_value()) asked.set_throttle(*throttle);
   const client::Patience patience = client::real_patience();
-  const auto answer = client::decommission_brokers(
-      {call.controllers, patience, call.timeout}, asked,
-      absl::StrCat(asked.cancel() ? "cancel the decommission of node " : "decommission node ",
-                   asked.brokers(0)));
-  if (!answer.ok()) return answer.problem();
-  return respond({{"replicas", answer.value().replicas()}, {"bytes", answer.value().bytes()}});
+  TRY_ASSIGN(const auto answer, client::decommission_brokers(
+                                    {call.controllers, patience, call.timeout}, asked,
+                                    absl::StrCat(asked.cancel() ? "cancel the decommission of node "
+                                                                : "decommission node ",
+                                                 asked.brokers(0))));
+  return respond({{"replicas", answer.replicas()}, {"bytes", answer.bytes()}});
 }
 
 constexpr AllowedCommand kPlacementCommands[] = {

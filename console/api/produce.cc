@@ -82,14 +82,14 @@ client::Result<std::string> produce_message(Call& call) {
   ProducedField key = read_field(call.params, client::RecordPart::kKey);
   ProducedField value = read_field(call.params, client::RecordPart::kValue);
   const ProducedHeaders headers = read_headers(call.params);
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   const std::string tried = "produce to topic " + topic;
-  if (auto problem = call.begin_change(tried)) return *problem;
+  TRY(call.begin_change(tried));
 
-  if (const auto known = call.brokers.partitions({topic}); !known.ok()) return known.problem();
+  TRY(call.brokers.partitions({topic}));
   std::vector<std::string> notes;
   for (ProducedField* field : {&key, &value}) {
-    if (auto problem = apply_schema(call.registry, topic, headers, *field, notes)) return *problem;
+    TRY(apply_schema(call.registry, topic, headers, *field, notes));
   }
   client::BrokerPool& pool = call.brokers.pool();
   pool.restart_timeout();  // the registry may have used it up
@@ -103,8 +103,7 @@ client::Result<std::string> produce_message(Call& call) {
         absl::StrCat("partition ", partition, leader ? " has no leader" : " does not exist"), "",
         ""};
   }
-  const auto link = pool.node(*leader, tried);
-  if (!link.ok()) return link.problem();
+  TRY_ASSIGN(const auto link, pool.node(*leader, tried));
 
   kafka::ProduceRequest request;
   request.acks = kAcksAll;
@@ -115,7 +114,7 @@ client::Result<std::string> produce_message(Call& call) {
   partition_data.index = partition;
   partition_data.records = Buffer::own(build_batch(key, value, headers, call.now_ms));
   const auto response =
-      link.value()->call<kafka::ProduceResponse>(request, pool.deadline(), kProduceByName);
+      link->call<kafka::ProduceResponse>(request, pool.deadline(), kProduceByName);
   if (!response.ok()) {
     client::Problem problem = pool.broken(response.status(), tried);
     problem.next = "the record may have been written; look for it before you send it again";
@@ -123,8 +122,8 @@ client::Result<std::string> produce_message(Call& call) {
   }
   for (const auto& each : response->body.responses) {
     for (const auto& result : each.partition_responses) {
-      if (result.error_code != 0) {
-        return client::problem_of(result.error_code, result.error_message.value_or(""), tried,
+      if (error_of(result) != ErrorCode::kNone) {
+        return client::problem_of(error_of(result), result.error_message.value_or(""), tried,
                                   topic);
       }
       return client::json_text(

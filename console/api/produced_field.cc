@@ -17,11 +17,10 @@ client::Result<std::string> encode_field(RegistryLink& link, const std::string& 
                            absl::StrCat("the header ", header, " would override its schema id"), "",
                            "remove the header"};
   }
-  if (link.problem() != nullptr) return *link.problem();
-  const auto created =
-      client::encoder_for_topic(link.registry(), topic, field.part, field.schema, field.message);
-  if (!created.ok()) return created.problem();
-  const client::SchemaEncoder& encoder = created.value();
+  TRY(link.check());
+  TRY_ASSIGN(
+      const client::SchemaEncoder encoder,
+      client::encoder_for_topic(link.registry(), topic, field.part, field.schema, field.message));
   auto encoded = encoder.encode(json);
   if (!encoded.ok()) {
     return client::Problem{client::ExitCode::kUsage,
@@ -42,10 +41,10 @@ client::Result<std::string> encode_field(RegistryLink& link, const std::string& 
 
 // A record with a valid schema id, such as a copy, passes. `subject` has encoded the bytes, or is
 // empty.
-std::optional<client::Problem> check_bytes(RegistryLink& link, const std::string& topic,
-                                           const ProducedHeaders& headers, client::RecordPart part,
-                                           std::string_view bytes, const std::string& subject) {
-  if (subject == client::topic_subject(topic, part)) return std::nullopt;
+client::Result<void> check_bytes(RegistryLink& link, const std::string& topic,
+                                 const ProducedHeaders& headers, client::RecordPart part,
+                                 std::string_view bytes, const std::string& subject) {
+  if (subject == client::topic_subject(topic, part)) return {};
   const std::string name = client::part_name(part);
   const std::string way_out = "choose to send the " + name + " unchecked";
   const auto unknown = [&](const std::string& why) {
@@ -53,21 +52,21 @@ std::optional<client::Problem> check_bytes(RegistryLink& link, const std::string
                            "check the " + name + " against the topic's schema", why, "",
                            "try again, or " + way_out};
   };
-  if (const client::Problem* problem = link.problem()) {
-    if (client::is_no_registry(*problem)) return std::nullopt;
-    return unknown(problem->came_back);
+  if (const auto linked = link.check(); !linked) {
+    if (client::is_no_registry(linked.error())) return {};
+    return unknown(linked.error().came_back);
   }
   link.topics().forget();
   const auto latest = link.topics().latest(topic, part);
-  if (!latest.ok()) return unknown(latest.problem().came_back);
+  if (!latest) return unknown(latest.error().came_back);
   const std::optional<client::SchemaVersion>& version = latest.value();
-  if (!version.has_value() || version->subject == subject) return std::nullopt;
+  if (!version.has_value() || version->subject == subject) return {};
   const auto frame = client::find_frame(part, bytes, headers);
   const client::SchemaFit fit = frame.has_value()
                                     ? link.topics().check(topic, *frame)
                                     : client::SchemaFit{.misfit = "it has no schema id"};
   if (!fit.unchecked.empty()) return unknown(fit.unchecked);
-  if (fit.misfit.empty()) return std::nullopt;
+  if (fit.misfit.empty()) return {};
   return client::Problem{
       client::ExitCode::kPrecondition, "produce to topic " + topic,
       absl::StrCat("the ", name, " does not fit ", version->subject, ": ", fit.misfit), "",
@@ -76,17 +75,14 @@ std::optional<client::Problem> check_bytes(RegistryLink& link, const std::string
 
 }  // namespace
 
-std::optional<client::Problem> apply_schema(const std::function<RegistryLink&()>& registry,
-                                            const std::string& topic,
-                                            const ProducedHeaders& headers, ProducedField& field,
-                                            std::vector<std::string>& notes) {
-  if (!field.bytes.has_value()) return std::nullopt;
+client::Result<void> apply_schema(const std::function<RegistryLink&()>& registry,
+                                  const std::string& topic, const ProducedHeaders& headers,
+                                  ProducedField& field, std::vector<std::string>& notes) {
+  if (!field.bytes.has_value()) return {};
   if (!field.schema.subject.empty()) {
-    auto encoded = encode_field(registry(), topic, headers, field, *field.bytes, notes);
-    if (!encoded.ok()) return encoded.problem();
-    field.bytes = std::move(encoded.value());
+    TRY_ASSIGN(field.bytes, encode_field(registry(), topic, headers, field, *field.bytes, notes));
   }
-  if (field.is_unchecked) return std::nullopt;
+  if (field.is_unchecked) return {};
   return check_bytes(registry(), topic, headers, field.part, *field.bytes, field.schema.subject);
 }
 

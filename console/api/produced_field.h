@@ -24,9 +24,8 @@ using ProducedHeaders = std::vector<std::pair<std::string, std::string>>;
 
 // Encodes a field that names a schema. Refuses the bytes if the topic has a schema that they do
 // not fit, or if that is not known. Adds remarks for the user to `notes`.
-std::optional<client::Problem> apply_schema(const std::function<RegistryLink&()>& registry,
-                                            const std::string& topic,
-                                            const ProducedHeaders& headers, ProducedField& field,
-                                            std::vector<std::string>& notes);
+client::Result<void> apply_schema(const std::function<RegistryLink&()>& registry,
+                                  const std::string& topic, const ProducedHeaders& headers,
+                                  ProducedField& field, std::vector<std::string>& notes);
 
 }  // namespace barnabas::console

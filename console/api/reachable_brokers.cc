@@ -50,13 +50,13 @@ std::vector<client::Node> ReachableBrokers::remaining() const {
 
 client::Result<std::vector<client::GroupListing>> ReachableBrokers::list_groups() {
   auto whole = all_.list_groups();
-  if (whole.ok() || !exclude_unreachable(whole.problem())) return whole;
+  if (whole || !exclude_unreachable(whole.error())) return whole;
   return client::list_groups_on(all_.pool(), remaining());
 }
 
 client::Result<std::vector<client::TransactionListing>> ReachableBrokers::list_transactions() {
   auto whole = all_.transactions().list({});
-  if (whole.ok() || !exclude_unreachable(whole.problem())) return whole;
+  if (whole || !exclude_unreachable(whole.error())) return whole;
   return client::list_transactions_on(all_.pool(), remaining(), {});
 }
 
@@ -64,22 +64,22 @@ client::Result<ReachableBrokers::ByPartition<client::OffsetAnswer>> ReachableBro
     const ByPartition<int64_t>& at) {
   if (excluded_.empty()) {
     auto whole = all_.offsets(at);
-    if (whole.ok() || !exclude_unreachable(whole.problem())) return whole;
+    if (whole || !exclude_unreachable(whole.error())) return whole;
   }
   std::set<std::string> topics;
   for (const auto& [partition, time] : at) topics.insert(partition.topic);
-  if (auto problem = all_.pool().refresh(topics, "ask for offsets")) return *problem;
+  TRY(all_.pool().refresh(topics, "ask for offsets"));
   ByPartition<int64_t> asked;
   ByPartition<client::OffsetAnswer> skipped;
   for (const auto& [partition, time] : at) {
     if (excluded_.contains(all_.pool().leader_of(partition).value_or(-1))) {
-      skipped[partition] = {-1, static_cast<int>(kafka::ErrorCode::kBrokerNotAvailable)};
+      skipped[partition] = {-1, kafka::ErrorCode::kBrokerNotAvailable};
     } else {
       asked[partition] = time;
     }
   }
   auto found = all_.offsets(asked);
-  if (found.ok()) found.value().merge(skipped);
+  if (found) found.value().merge(skipped);
   return found;
 }
 

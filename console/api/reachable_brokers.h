@@ -52,14 +52,15 @@ class ReachableBrokers final : public client::ClusterPort {
   Result<client::OffsetsByGroup> committed_by_group(const std::set<std::string>& names) override {
     return all_.committed_by_group(names);
   }
-  Result<ByPartition<int>> commit(const std::string& group,
-                                  const ByPartition<int64_t>& offsets) override {
+  Result<ByPartition<kafka::ErrorCode>> commit(const std::string& group,
+                                               const ByPartition<int64_t>& offsets) override {
     return all_.commit(group, offsets);
   }
-  Result<std::map<std::string, int>> delete_groups(const std::vector<std::string>& names) override {
+  Result<std::map<std::string, kafka::ErrorCode>> delete_groups(
+      const std::vector<std::string>& names) override {
     return all_.delete_groups(names);
   }
-  Result<ByPartition<int>> delete_offsets(
+  Result<ByPartition<kafka::ErrorCode>> delete_offsets(
       const std::string& group, const std::set<client::TopicPartition>& partitions) override {
     return all_.delete_offsets(group, partitions);
   }

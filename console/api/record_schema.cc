@@ -20,23 +20,22 @@ client::Result<client::SchemaVersion> version_of_frame(client::RegistryClient& r
                                                        Instant deadline) {
   const std::string own = client::topic_subject(topic, frame.part);
   const std::string tried = "find the version of " + client::schema_label(frame);
-  auto subjects = frame.guid.empty() ? client::subjects_of_id(registry, frame.id, own, topic)
-                                     : client::subjects_of_guid(registry, frame.guid);
-  if (!subjects.ok()) return subjects.problem();
-  std::ranges::stable_partition(subjects.value(), [&](const std::string& name) {
+  TRY_ASSIGN(auto subjects, frame.guid.empty()
+                                ? client::subjects_of_id(registry, frame.id, own, topic)
+                                : client::subjects_of_guid(registry, frame.guid));
+  std::ranges::stable_partition(subjects, [&](const std::string& name) {
     return name == client::context_prefix(name) + own;
   });
-  for (const std::string& subject : subjects.value()) {
-    auto numbers = client::list_version_numbers(registry, subject, client::Deleted::kShow);
-    if (!numbers.ok()) return numbers.problem();
-    std::ranges::reverse(numbers.value());
-    for (const int32_t number : numbers.value()) {
+  for (const std::string& subject : subjects) {
+    TRY_ASSIGN(auto numbers,
+               client::list_version_numbers(registry, subject, client::Deleted::kShow));
+    std::ranges::reverse(numbers);
+    for (const int32_t number : numbers) {
       if (registry.now() >= deadline) {
         return client::Problem{client::ExitCode::kTimedOut, tried, "the lookups timed out", "", ""};
       }
-      const auto found = client::get_version(registry, subject, number);
-      if (!found.ok()) return found.problem();
-      const client::SchemaVersion& version = found.value();
+      TRY_ASSIGN(const client::SchemaVersion version,
+                 client::get_version(registry, subject, number));
       if (frame.guid.empty() ? version.id == frame.id : version.guid == frame.guid) return version;
     }
   }
@@ -65,20 +64,18 @@ client::Result<std::string> describe_record_schema(Call& call) {
   if (!header.empty()) id_header = header;
   const std::optional<client::FramedField> frame = client::read_frame(part, start, id_header);
   if (!frame.has_value()) call.params.reject("the bytes have no schema id");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  if (link.problem() != nullptr) return *link.problem();
+  TRY(link.check());
   client::RegistryClient& registry = link.registry();
-  const auto found = version_of_frame(registry, topic, *frame, registry.now() + call.timeout);
-  if (!found.ok()) return found.problem();
-  const client::SchemaVersion& version = found.value();
+  TRY_ASSIGN(const client::SchemaVersion version,
+             version_of_frame(registry, topic, *frame, registry.now() + call.timeout));
   std::string message;
   if (version.type == schema::SchemaType::kProtobuf) {
-    const auto loaded = client::load_schema(version, client::versions_of(registry));
-    if (!loaded.ok()) return loaded.problem();
+    TRY_ASSIGN(const auto loaded, client::load_schema(version, client::versions_of(registry)));
     std::string indexes(frame->indexes.value_or(frame->payload));
     if (indexes.empty()) indexes.push_back('\0');  // a header without indexes: the first message
-    const auto name = loaded.value().parsed->record_name(indexes);
+    const auto name = loaded.parsed->record_name(indexes);
     if (!name.ok()) {
       return client::Problem{client::ExitCode::kUsage, "find the message in " + version.name(),
                              std::string(name.status().message()), "", ""};

@@ -15,6 +15,9 @@
 
 namespace barnabas::console {
 
+using client::error_of;
+using kafka::ErrorCode;
+
 class History;
 class RegistryLink;
 
@@ -28,21 +31,21 @@ struct Call {
   int64_t now_ms = 0;  // since 1970
   bool read_only = false;
   std::string change = {};  // set by begin_change(), for the log
-  // Why no controller is active, if so. A view then asks the brokers.
-  std::function<std::optional<client::Problem>()> outage = [] { return std::nullopt; };
+  // Fails if no controller is active. A view then asks the brokers.
+  std::function<client::Result<void>()> check_quorum = [] { return client::Result<void>(); };
   ReachableBrokers reachable{brokers, connection};  // for views
   // Looks for the schema registry at the first use, so that other calls do not pay for it.
   std::function<RegistryLink&()> registry = nullptr;
   History* history = nullptr;
 
   // Every handler calls this before it changes the cluster. A problem in read-only mode.
-  std::optional<client::Problem> begin_change(const std::string& what) {
+  client::Result<void> begin_change(const std::string& what) {
     if (read_only) {
       return client::Problem{client::ExitCode::kUnauthorised, what, "this console is read-only",
                              "it was started with --read-only", "use the barnabas command"};
     }
     change = what;
-    return std::nullopt;
+    return {};
   }
 };
 

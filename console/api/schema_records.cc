@@ -21,16 +21,16 @@ void SchemaRecords::decode(const kafka::RecordView& record, bool is_key, Decoded
   const auto frame = frame_of(record, is_key);
   if (!frame.has_value()) return;
   RegistryLink& link = call_.registry();
-  if (link.problem() != nullptr && client::is_no_registry(*link.problem())) return;
-  auto json = link.problem() != nullptr ? *link.problem()
-                                        : link.decoder().decode(topic_, *frame, deadline_);
+  const auto linked = link.check();
+  if (!linked && client::is_no_registry(linked.error())) return;
+  auto json = linked.and_then([&] { return link.decoder().decode(topic_, *frame, deadline_); });
   SchemaUse& use = (is_key ? decoded.key_schema : decoded.value_schema).emplace();
   use.name = frame->guid.empty() ? std::to_string(frame->id) : frame->guid;
-  if (json.ok()) {
+  if (json) {
     (is_key ? decoded.key : decoded.value) = std::move(json.value());
     return;
   }
-  use.error = cut_utf8(json.problem().came_back, kMaxSchemaErrorBytes);
+  use.error = cut_utf8(json.error().came_back, kMaxSchemaErrorBytes);
   if (!is_key && note_.empty()) {
     note_ = "Some values could not be decoded, and are shown and searched as stored: " + use.error;
   }
@@ -42,9 +42,10 @@ void SchemaRecords::check(const kafka::RecordView& record, DecodedRecord& decode
     const auto frame = use.has_value() ? frame_of(record, is_key) : std::nullopt;
     if (!frame.has_value()) continue;
     RegistryLink& link = call_.registry();
-    const client::SchemaFit fit = link.problem() != nullptr
-                                      ? client::SchemaFit{.unchecked = link.problem()->came_back}
-                                      : link.topics().check(topic_, *frame, deadline_);
+    const auto linked = link.check();
+    const client::SchemaFit fit = linked.has_value()
+                                      ? link.topics().check(topic_, *frame, deadline_)
+                                      : client::SchemaFit{.unchecked = linked.error().came_back};
     use->misfit = cut_utf8(fit.misfit, kMaxSchemaErrorBytes);
     use->unchecked = cut_utf8(fit.unchecked, kMaxSchemaErrorBytes);
   }

@@ -20,29 +20,28 @@ int32_t version_param(Params& params, const std::string& name) {
 
 client::Result<std::string> list_subjects(Call& call) {
   Paging paging(call.params);
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  if (const client::Problem* problem = link.problem()) {
-    if (!client::is_no_registry(*problem)) return *problem;
+  if (const auto linked = link.check(); !linked) {
+    if (!client::is_no_registry(linked.error())) return linked.error();
     paging.set_total(0);
     return paging.json({}, {{"registry", nullptr}});
   }
   client::RegistryClient& registry = link.registry();
   const Instant deadline = registry.now() + call.timeout;
-  auto subjects = client::list_subjects(registry, client::Deleted::kHide);
-  if (!subjects.ok()) return subjects.problem();
-  std::erase_if(subjects.value(), [&](const std::string& name) { return !paging.matches(name); });
+  TRY_ASSIGN(auto subjects, client::list_subjects(registry, client::Deleted::kHide));
+  std::erase_if(subjects, [&](const std::string& name) { return !paging.matches(name); });
   std::vector<Json> rows;
   std::string missing;
-  for (const std::string& subject : paging.select(subjects.value())) {
+  for (const std::string& subject : paging.select(subjects)) {
     Json& row = rows.emplace_back(Json{{"subject", subject}});
     if (registry.now() >= deadline) {
       missing = "the registry is slow, so some subjects have no details";
       continue;
     }
     const auto latest = client::get_version(registry, subject, client::kLatestVersion);
-    if (!latest.ok()) {
-      missing = latest.problem().came_back;
+    if (!latest) {
+      missing = latest.error().came_back;
       continue;
     }
     row["version"] = latest.value().version;
@@ -55,16 +54,15 @@ client::Result<std::string> list_subjects(Call& call) {
 client::Result<std::string> describe_subject(Call& call) {
   const std::string subject = call.params.required_text("subject");
   const int32_t number = version_param(call.params, "version");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  if (link.problem() != nullptr) return *link.problem();
-  const auto found = client::get_version(link.registry(), subject, number);
-  if (!found.ok()) return found.problem();
-  const client::SchemaVersion& version = found.value();
+  TRY(link.check());
+  TRY_ASSIGN(const client::SchemaVersion version,
+             client::get_version(link.registry(), subject, number));
   auto live =
       client::list_version_numbers(link.registry(), version.subject, client::Deleted::kHide);
-  if (!live.ok() && live.problem().exit != client::ExitCode::kNotFound) return live.problem();
-  if (!live.ok()) live = std::vector<int32_t>();
+  if (!live && live.error().exit != client::ExitCode::kNotFound) return live.error();
+  if (!live) live = std::vector<int32_t>();
   // A user may be allowed to read the schemas but not the settings.
   const auto settings =
       client::get_settings(link.registry(), version.subject, client::Inherited::kYes);
@@ -79,8 +77,8 @@ client::Result<std::string> describe_subject(Call& call) {
   }
   json["deleted"] = !std::ranges::binary_search(live.value(), version.version);
   json["versions"] = live.value();
-  json["compatibility"] = settings.ok() ? settings.value().level() : "";
-  json["mode"] = settings.ok() ? settings.value().mode : "";
+  json["compatibility"] = settings.has_value() ? settings.value().level() : "";
+  json["mode"] = settings.has_value() ? settings.value().mode : "";
   return client::json_text(json);
 }
 
@@ -88,33 +86,29 @@ client::Result<std::string> compare_schemas(Call& call) {
   const std::string subject = call.params.required_text("subject");
   const int32_t from = version_param(call.params, "from");
   const int32_t to = version_param(call.params, "to");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  if (link.problem() != nullptr) return *link.problem();
-  const auto older = client::get_version(link.registry(), subject, from);
-  if (!older.ok()) return older.problem();
-  const auto newer = client::get_version(link.registry(), subject, to);
-  if (!newer.ok()) return newer.problem();
-  const auto changes =
-      client::compare_versions(older.value(), newer.value(), client::versions_of(link.registry()));
-  if (!changes.ok()) return changes.problem();
-  return client::json_text(client::changes_json(changes.value()));
+  TRY(link.check());
+  TRY_ASSIGN(const auto older, client::get_version(link.registry(), subject, from));
+  TRY_ASSIGN(const auto newer, client::get_version(link.registry(), subject, to));
+  TRY_ASSIGN(const auto changes,
+             client::compare_versions(older, newer, client::versions_of(link.registry())));
+  return client::json_text(client::changes_json(changes));
 }
 
 client::Result<std::string> describe_topic_schemas(Call& call) {
   const std::string topic = call.params.required_text("topic");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   RegistryLink& link = call.registry();
-  Json json{{"has_registry", link.problem() == nullptr}, {"key", nullptr}, {"value", nullptr}};
-  if (const client::Problem* problem = link.problem()) {
-    if (!client::is_no_registry(*problem)) return *problem;
+  Json json{{"has_registry", link.check().has_value()}, {"key", nullptr}, {"value", nullptr}};
+  if (const auto linked = link.check(); !linked) {
+    if (!client::is_no_registry(linked.error())) return linked.error();
     return client::json_text(json);
   }
   link.topics().forget();
   for (const auto part : {client::RecordPart::kKey, client::RecordPart::kValue}) {
-    const auto latest = link.topics().latest(topic, part);
-    if (!latest.ok()) return latest.problem();
-    if (const std::optional<client::SchemaVersion>& version = latest.value()) {
+    TRY_ASSIGN(const auto latest, link.topics().latest(topic, part));
+    if (const std::optional<client::SchemaVersion>& version = latest) {
       json[client::part_name(part)] = {{"subject", version->subject},
                                        {"version", version->version},
                                        {"type", schema::type_name(version->type)}};

@@ -45,7 +45,7 @@ std::vector<std::string> share_warnings(client::WireCluster& brokers, const std:
     warnings.push_back(client::held_text(id, partition));
   }
   // Settings need a permission of their own, so they are optional.
-  if (const auto settings = client::ShareAdmin(brokers).settings(group); settings.ok()) {
+  if (const auto settings = client::ShareAdmin(brokers).settings(group); settings.has_value()) {
     std::ranges::move(client::retention_warnings(brokers, settings.value(), offsets),
                       std::back_inserter(warnings));
   }
@@ -83,42 +83,39 @@ Json share_member_row(const client::ShareMemberView& member) {
 client::Result<std::string> list_share_groups(Call& call) {
   Paging paging(call.params);
   const bool by_lag = call.params.choice("sort", {"name", "lag"}) == 1;
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   client::ShareAdmin admin(call.brokers);
-  auto listed = call.reachable.list_groups();
-  if (!listed.ok()) return listed.problem();
-  std::erase_if(listed.value(), [&](const auto& group) {
+  TRY_ASSIGN(auto listed, call.reachable.list_groups());
+  std::erase_if(listed, [&](const auto& group) {
     return group.type != "share" || !paging.matches(group.id);
   });
-  std::ranges::sort(listed.value(), {}, &client::GroupListing::id);
+  std::ranges::sort(listed, {}, &client::GroupListing::id);
   const auto read_lags = [&](const std::vector<std::string>& ids) -> client::Result<GroupLags> {
-    const auto read = admin.offsets({ids.begin(), ids.end()});
-    if (!read.ok()) return read.problem();
+    TRY_ASSIGN(const auto read, admin.offsets({ids.begin(), ids.end()}));
     GroupLags lags;
-    for (const auto& [id, partitions] : read.value()) {
+    for (const auto& [id, partitions] : read) {
       for (const auto& [partition, state] : partitions) {
         if (state.lag >= 0) lags[id] += state.lag;
       }
     }
     return lags;
   };
-  const std::string unsorted = by_lag ? sort_by_lag(listed.value(), read_lags) : "";
-  const auto page = paging.select(listed.value());
+  const std::string unsorted = by_lag ? sort_by_lag(listed, read_lags) : "";
+  const auto page = paging.select(listed);
   if (page.empty()) return paging.json({}, {{"missing", call.reachable.missing()}});
   std::vector<std::string> names;
   for (const client::GroupListing& group : page) names.push_back(group.id);
-  const auto views = admin.describe(names);
-  if (!views.ok()) return views.problem();
+  TRY_ASSIGN(const auto views, admin.describe(names));
   auto offsets = admin.offsets({names.begin(), names.end()});
   std::vector<Json> rows;
   for (size_t i = 0; i < page.size(); ++i) {
     Json object{
         {"group", names[i]}, {"state", page[i].state}, {"coordinator", page[i].coordinator}};
-    add_share_totals(views.value()[i],
-                     offsets.ok() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
+    add_share_totals(
+        views[i], offsets.has_value() ? offsets.value()[names[i]] : client::ShareOffsets(), object);
     rows.push_back(object);
   }
-  const std::string missing = offsets.ok() ? unsorted : offsets.problem().came_back;
+  const std::string missing = offsets.has_value() ? unsorted : offsets.error().came_back;
   return paging.json(rows, {{"missing", call.reachable.missing(missing)}});
 }
 
@@ -126,28 +123,26 @@ client::Result<std::string> describe_share_group(Call& call) {
   Paging paging(call.params);
   const std::string name = call.params.required_text("group");
   const bool list_members = call.params.choice("list", {"offsets", "members"}) == 1;
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   client::ShareAdmin admin(call.brokers);
-  auto views = admin.describe({name});
-  if (!views.ok()) return views.problem();
-  client::ShareGroupView& view = views.value().front();
-  if (view.code != 0) {
+  TRY_ASSIGN(auto views, admin.describe({name}));
+  client::ShareGroupView& view = views.front();
+  if (view.code != ErrorCode::kNone) {
     return client::problem_of(view.code, view.message, "describe share group " + name, name);
   }
-  auto offsets = admin.offsets({name});
-  if (!offsets.ok()) return offsets.problem();
+  TRY_ASSIGN(auto offsets, admin.offsets({name}));
   std::vector<Json> rows;
   if (list_members) {
     for (const auto& member : paging.select(view.members)) rows.push_back(share_member_row(member));
   } else {
-    rows = share_offset_rows(offsets.value()[name], paging);
+    rows = share_offset_rows(offsets[name], paging);
   }
   Json object{{"group", name},
               {"state", view.state},
               {"epoch", view.epoch},
               {"coordinator", view.coordinator.id},
-              {"warnings", share_warnings(call.brokers, name, offsets.value()[name])}};
-  add_share_totals(view, offsets.value()[name], object);
+              {"warnings", share_warnings(call.brokers, name, offsets[name])}};
+  add_share_totals(view, offsets[name], object);
   return paging.json(rows, object);
 }
 

@@ -6,8 +6,8 @@ namespace barnabas::console {
 
 client::Result<proto::DescribeTopicsAnswer> topic_views_of_brokers(
     client::BrokerPool& pool, const std::vector<std::string>& names, const std::string& tried) {
-  if (const auto link = pool.any(tried); !link.ok()) {
-    client::Problem problem = link.problem();
+  if (const auto link = pool.any(tried); !link) {
+    client::Problem problem = link.error();
     problem.tried = tried;
     return problem;
   }
@@ -41,8 +41,9 @@ client::Result<proto::DescribeTopicsAnswer> topic_views(Call& call,
                                                         const std::vector<std::string>& names,
                                                         bool with_partitions,
                                                         const std::string& tried) {
-  return call.outage() ? topic_views_of_brokers(call.brokers.pool(), names, tried)
-                       : call.controllers.describe_topics(names, with_partitions, tried);
+  return call.check_quorum().has_value()
+             ? call.controllers.describe_topics(names, with_partitions, tried)
+             : topic_views_of_brokers(call.brokers.pool(), names, tried);
 }
 
 }  // namespace barnabas::console

@@ -102,13 +102,12 @@ TopicSizes measure_topics(Call& call, std::span<const proto::TopicView*> topics)
 
 client::Result<proto::TopicView> named_topic(Call& call, bool with_partitions) {
   const std::string name = call.params.required_text("topic");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   const std::string tried = "describe topic " + name;
-  auto answer = topic_views(call, {name}, with_partitions, tried);
-  if (!answer.ok()) return answer.problem();
-  for (proto::TopicView& topic : *answer.value().mutable_topics()) {
-    if (topic.error().code() == 0) return std::move(topic);
-    return client::problem_of(topic.error().code(), topic.error().message(), tried, name);
+  TRY_ASSIGN(auto answer, topic_views(call, {name}, with_partitions, tried));
+  for (proto::TopicView& topic : *answer.mutable_topics()) {
+    if (error_of(topic) == ErrorCode::kNone) return std::move(topic);
+    return client::problem_of(error_of(topic), topic.error().message(), tried, name);
   }
   return bad_request("topic must be a topic name");
 }
@@ -131,11 +130,10 @@ Json partition_row(const proto::PartitionView& partition, const client::Partitio
 
 client::Result<std::string> list_deleted_topics(Call& call) {
   Paging paging(call.params);
-  if (call.params.problem()) return *call.params.problem();
-  const auto answer = client::list_deleted_topics(call.controllers);
-  if (!answer.ok()) return answer.problem();
+  TRY(call.params.result());
+  TRY_ASSIGN(const auto answer, client::list_deleted_topics(call.controllers));
   std::vector<const proto::DeletedTopicView*> topics;
-  for (const proto::DeletedTopicView& topic : answer.value().topics()) {
+  for (const proto::DeletedTopicView& topic : answer.topics()) {
     if (paging.matches(topic.name())) topics.push_back(&topic);
   }
   std::ranges::reverse(topics);  // the last deletion first
@@ -154,11 +152,10 @@ client::Result<std::string> list_topics(Call& call) {
       static_cast<LogOrder>(call.params.choice("sort", {"name", "size", "records", "partitions"}));
   const bool by_logs = order == LogOrder::kSize || order == LogOrder::kRecords;
   const bool with_sizes = call.params.flag("sizes") || by_logs;
-  if (call.params.problem()) return *call.params.problem();
-  const auto answer = topic_views(call, {}, /*with_partitions=*/false, "list topics");
-  if (!answer.ok()) return answer.problem();
+  TRY(call.params.result());
+  TRY_ASSIGN(const auto answer, topic_views(call, {}, /*with_partitions=*/false, "list topics"));
   std::vector<const proto::TopicView*> topics;
-  for (const proto::TopicView& topic : answer.value().topics()) {
+  for (const proto::TopicView& topic : answer.topics()) {
     if ((holds_internal_state(topic) && !internal) || (only_unhealthy && !is_unhealthy(topic))) {
       continue;
     }
@@ -191,10 +188,9 @@ client::Result<std::string> list_topics(Call& call) {
 }
 
 client::Result<std::string> describe_topic(Call& call) {
-  const auto topic = named_topic(call, /*with_partitions=*/false);
-  if (!topic.ok()) return topic.problem();
-  Json json = topic_json(topic.value());
-  if (client::is_tiered(topic.value())) json["tiered"] = true;
+  TRY_ASSIGN(const auto topic, named_topic(call, /*with_partitions=*/false));
+  Json json = topic_json(topic);
+  if (client::is_tiered(topic)) json["tiered"] = true;
   return client::json_text(json);
 }
 
@@ -203,11 +199,10 @@ client::Result<std::string> list_partitions(Call& call) {
   const bool only_unhealthy = call.params.flag("unhealthy");
   const auto order =
       static_cast<LogOrder>(call.params.choice("sort", {"partition", "size", "records"}));
-  const auto topic = named_topic(call, /*with_partitions=*/true);
-  if (!topic.ok()) return topic.problem();
-  const std::string& name = topic.value().name();
+  TRY_ASSIGN(const auto topic, named_topic(call, /*with_partitions=*/true));
+  const std::string& name = topic.name();
   std::vector<const proto::PartitionView*> partitions;
-  for (const proto::PartitionView& partition : topic.value().partitions()) {
+  for (const proto::PartitionView& partition : topic.partitions()) {
     const bool healthy =
         partition.leader() >= 0 && partition.in_sync_size() == partition.replicas_size();
     if (!only_unhealthy || !healthy) partitions.push_back(&partition);
@@ -221,7 +216,7 @@ client::Result<std::string> list_partitions(Call& call) {
   for (const auto* partition : by_logs ? std::span(partitions) : paging.select(partitions)) {
     if (client::is_served(*partition)) led.insert({name, partition->index()});
   }
-  const bool tiered = client::is_tiered(topic.value());
+  const bool tiered = client::is_tiered(topic);
   client::PartitionLogs logs =
       client::look_at_logs(call.reachable, led, tiered ? led : std::set<client::TopicPartition>());
   if (by_logs) {

@@ -12,27 +12,25 @@ namespace barnabas::console {
 client::Result<std::string> list_transactions(Call& call) {
   Paging paging(call.params);
   const bool only_open = call.params.flag("open");
-  if (call.params.problem()) return *call.params.problem();
+  TRY(call.params.result());
   client::TransactionPort& port = call.brokers.transactions();
-  auto listed = call.reachable.list_transactions();
-  if (!listed.ok()) return listed.problem();
+  TRY_ASSIGN(auto listed, call.reachable.list_transactions());
   const auto is_open = [](const client::TransactionListing& listing) {
     return client::TransactionView{.state = listing.state}.is_open();
   };
-  std::erase_if(listed.value(), [&](const client::TransactionListing& listing) {
+  std::erase_if(listed, [&](const client::TransactionListing& listing) {
     return !paging.matches(listing.id) || (only_open && !is_open(listing));
   });
-  std::ranges::stable_partition(listed.value(), is_open);
-  const auto page = paging.select(listed.value());
+  std::ranges::stable_partition(listed, is_open);
+  const auto page = paging.select(listed);
   std::set<std::string> ids;
   for (const client::TransactionListing& listing : page) ids.insert(listing.id);
-  auto described = port.describe(ids);
-  if (!described.ok()) return described.problem();
+  TRY_ASSIGN(auto described, port.describe(ids));
   std::vector<Json> rows;
   for (const client::TransactionListing& listing : page) {
-    const client::TransactionView& view = described.value()[listing.id];
+    const client::TransactionView& view = described[listing.id];
     rows.push_back(Json{{"id", listing.id},
-                        {"state", view.code == 0 ? view.state : listing.state},
+                        {"state", view.code == ErrorCode::kNone ? view.state : listing.state},
                         {"producer_id", listing.producer_id},
                         {"coordinator", listing.coordinator},
                         {"partitions", view.partitions.size()},

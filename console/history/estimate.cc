@@ -12,22 +12,24 @@ std::vector<Estimate> estimate_throughput(size_t partitions, OffsetsAt offsets_a
                                  static_cast<int64_t>(kMaxEstimateLookups / partitions) - 1);
   if (steps < 2) return {};
   auto starts = offsets_at(client::kAtStart);
-  if (!starts.ok()) return {};
+  if (!starts) return {};
   auto ends = offsets_at(client::kAtEnd);
-  if (!ends.ok()) return {};
+  if (!ends) return {};
   const int64_t step_ms = (to_ms - from_ms) / steps;
   std::vector<Estimate> estimates;
   std::optional<double> later_before;
   for (int64_t step = steps; step >= 0; --step) {
     const int64_t time_ms = to_ms - step * step_ms;
     const auto found = offsets_at(time_ms);
-    if (!found.ok()) return {};
+    if (!found) return {};
     double later = 0;  // the records from this time on
     bool complete = true;
     for (const auto& [partition, first] : found.value()) {
       const client::OffsetAnswer& start = starts.value()[partition];
       const client::OffsetAnswer& end = ends.value()[partition];
-      if (first.code != 0 || start.code != 0 || end.code != 0) return {};
+      if (first.code != kafka::ErrorCode::kNone || start.code != kafka::ErrorCode::kNone ||
+          end.code != kafka::ErrorCode::kNone)
+        return {};
       if (first.offset < 0) continue;
       later += static_cast<double>(std::max<int64_t>(0, end.offset - first.offset));
       complete &= start.offset == 0 || first.offset > start.offset;

@@ -95,7 +95,8 @@ TEST(ChartHistory, StaysWithinItsLimitsForAnyUsersAndNames) {
 }
 
 // A partition that took ten records a second until second 90, and has kept those from `start` on.
-std::vector<double> estimated_rates(size_t partitions, int64_t start, int code = 0) {
+std::vector<double> estimated_rates(size_t partitions, int64_t start,
+                                    kafka::ErrorCode code = kafka::ErrorCode::kNone) {
   const auto offsets_at = [&](int64_t time) {
     const int64_t first = time >= 90'000 ? -1 : std::max(start, time / 100);
     const int64_t offset = time == client::kAtStart ? start : time == client::kAtEnd ? 900 : first;
@@ -115,7 +116,7 @@ TEST(ThroughputEstimate, CountsRecordsByTheirTimestampsWithinALimitOfLookups) {
   EXPECT_EQ(estimated_rates(1, 400), (Rates{10, 0}));
   EXPECT_EQ(estimated_rates(kMaxEstimateLookups / 3, 0), (Rates{10, 5}));
   EXPECT_EQ(estimated_rates(kMaxEstimateLookups / 2, 0), Rates());
-  EXPECT_EQ(estimated_rates(1, 0, /*code=*/6), Rates());
+  EXPECT_EQ(estimated_rates(1, 0, /*code=*/kafka::ErrorCode::kNotLeaderOrFollower), Rates());
 }
 
 }  // namespace

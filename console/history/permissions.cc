@@ -32,7 +32,8 @@ std::map<std::string, Uuid> topics_that_allow(client::BrokerPool& pool, acl::Ope
   if (!response.ok()) return {};
   std::map<std::string, Uuid> allowed;
   for (const auto& topic : response->body.topics) {
-    if (topic.error_code == 0 && has_operation(topic.topic_authorized_operations, operation)) {
+    if (client::error_of(topic) == kafka::ErrorCode::kNone &&
+        has_operation(topic.topic_authorized_operations, operation)) {
       allowed[std::string(topic.name.value_or(""))] = topic.topic_id;
     }
   }

@@ -50,11 +50,11 @@ class LagSampler {
   SampledLag consumer_group(const std::string& name) {
     SampledLag sampled;
     const auto gathered = client::gather_offsets(reachable_, {name});
-    failed_ = !gathered.ok();
+    failed_ = !gathered;
     if (failed_ || gathered.value().empty()) return sampled;
     const client::GroupFacts& group = gathered.value().front();
     offsets_ += group.partitions.size() + group.untouched.size();
-    if (group.view.code != 0 || group.is_lower_bound()) return sampled;
+    if (group.view.code != kafka::ErrorCode::kNone || group.is_lower_bound()) return sampled;
     sampled.records = group.lag();
     add_unread_ranges(group.partitions, sampled);
     return sampled;
@@ -62,7 +62,7 @@ class LagSampler {
 
   Reading share_group(const std::string& name) {
     auto offsets = client::ShareAdmin(brokers_).offsets({name});
-    failed_ = !offsets.ok();
+    failed_ = !offsets;
     if (failed_) return {};
     int64_t lag = client::kUnknown;
     int64_t waiting = client::kUnknown;
@@ -118,7 +118,7 @@ void sample_lags(client::WireCluster& brokers, client::ClusterPort& reachable, L
                  bool may_fetch, Sample& sample) {
   brokers.pool().restart_timeout();
   auto listed = reachable.list_groups();
-  if (!listed.ok() || listed.value().empty()) return;
+  if (!listed || listed.value().empty()) return;
   std::vector<client::GroupListing>& groups = listed.value();
   std::ranges::sort(groups, {}, [](const client::GroupListing& group) {
     return std::pair<bool, std::string_view>(group.state == "Empty", group.id);
@@ -151,8 +151,8 @@ void sample_lags(client::WireCluster& brokers, client::ClusterPort& reachable, L
 client::Result<std::set<client::TopicPartition>> led_partitions(client::BrokerPool& pool,
                                                                 const std::string& topic) {
   const std::string tried = "measure the throughput";
-  if (const auto link = pool.any(tried); !link.ok()) {
-    client::Problem problem = link.problem();
+  if (const auto link = pool.any(tried); !link) {
+    client::Problem problem = link.error();
     problem.tried = tried;
     return problem;
   }
@@ -162,7 +162,8 @@ client::Result<std::set<client::TopicPartition>> led_partitions(client::BrokerPo
   std::set<client::TopicPartition> led;
   for (const auto& described : response->body.topics) {
     const std::string name(described.name.value_or(""));
-    if (described.error_code != 0) return client::problem_of(described.error_code, "", tried, name);
+    if (client::error_of(described) != kafka::ErrorCode::kNone)
+      return client::problem_of(client::error_of(described), "", tried, name);
     if (described.is_internal && topic.empty()) continue;
     for (const auto& partition : described.partitions) {
       if (partition.leader_id >= 0) led.insert({name, partition.partition_index});
@@ -179,12 +180,12 @@ client::Result<std::set<client::TopicPartition>> led_partitions(client::BrokerPo
 
 client::Result<Sample> take_sample(client::WireCluster& brokers, client::ClusterPort& reachable,
                                    LagTimer& timer, bool may_fetch) {
-  if (const auto link = brokers.pool().any("sample the cluster"); !link.ok()) return link.problem();
+  TRY(brokers.pool().any("sample the cluster"));
   Sample sample;
   {
     const auto led = led_partitions(brokers.pool(), "");
     sample.time = system_clock().now();
-    if (led.ok()) sample_logs(brokers.pool(), reachable, led.value(), sample);
+    if (led) sample_logs(brokers.pool(), reachable, led.value(), sample);
   }
   sample_lags(brokers, reachable, timer, may_fetch, sample);
   return sample;

@@ -17,7 +17,7 @@ std::optional<FirstUnread> read_first_unread(client::BrokerPool& pool, const Unr
   std::map<client::TopicPartition, std::set<int64_t>> wanted;
   wanted[range.partition].insert(range.from);
   auto read = client::read_record_times(pool, std::move(wanted), reads);
-  if (!read.ok()) return std::nullopt;
+  if (!read) return std::nullopt;
   const client::PartitionTimes& found = read.value()[range.partition];
   FirstUnread first;
   first.fetched_bytes = reads.bytes - bytes_before;

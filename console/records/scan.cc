@@ -85,7 +85,7 @@ class Scanner {
         rank_ = INT64_MIN;
         fetch_size_ = client::kSmallFetchBytes;
         options_.backward ? read_backward(range) : read_forward(range);
-        if (denial_.has_value()) return *denial_;
+        TRY(access_);
       }
       ++result_.visited;
     }
@@ -138,10 +138,10 @@ class Scanner {
   Step read(ScanRange& range, int64_t& from, int64_t to, Visit visit) {
     const auto fetched = fetch_(range.partition, from, fetch_size_);
     fetch_size_ = std::min(fetch_size_ * kGrowth, client::kLargeFetchBytes);
-    if (!fetched.ok()) {
-      if (fetched.problem().exit == client::ExitCode::kUnauthorised) denial_ = fetched.problem();
+    if (!fetched) {
+      if (fetched.error().exit == client::ExitCode::kUnauthorised) access_ = fetched.error();
       note(absl::StrCat("Partition ", range.partition,
-                        " could not be read: ", fetched.problem().came_back));
+                        " could not be read: ", fetched.error().came_back));
       failed_.insert(range.partition);
       return Step::kFailed;
     }
@@ -271,7 +271,7 @@ class Scanner {
   std::map<std::pair<int64_t, int64_t>, Entry> page_;  // by rank, then in the order of adding
   int64_t added_ = 0;
   std::set<int32_t> failed_;
-  std::optional<client::Problem> denial_;
+  client::Result<void> access_;
   // Of the partition that is being read.
   int64_t rank_ = 0;
   int32_t fetch_size_ = 0;

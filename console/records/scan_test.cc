@@ -47,7 +47,7 @@ class FakeTopic {
                              return client::problem_of(errors[partition], "", "read", "");
                            }
                            const Log& log = logs_.at(partition);
-                           client::FetchedBatches out{0, "", log.end};
+                           client::FetchedBatches out{kafka::ErrorCode::kNone, "", log.end};
                            for (auto batch = log.batches.upper_bound(offset);
                                 batch != log.batches.end() && batch->first <= stable_end &&
                                 std::ssize(out.batches) < max_bytes;
@@ -58,7 +58,7 @@ class FakeTopic {
                          });
   }
 
-  std::map<int32_t, int> errors;
+  std::map<int32_t, kafka::ErrorCode> errors;
   int64_t stable_end = INT64_MAX;
 
  private:
@@ -170,13 +170,13 @@ TEST(Scan, AFailedPartitionIsANoteAndADenialAProblem) {
   FakeTopic topic;
   topic.append(0, {{1, "a"}});
   topic.append(1, {{2, "b"}});
-  topic.errors[0] = 5;
+  topic.errors[0] = kafka::ErrorCode::kLeaderNotAvailable;
   auto ranges = topic.ranges(false);
   const auto page = topic.scan(ranges, {});
   EXPECT_THAT(values_of(page), ElementsAre("b"));
   EXPECT_THAT(page.value().notes, ElementsAre(HasSubstr("LEADER_NOT_AVAILABLE")));
-  topic.errors[0] = 29;
-  EXPECT_FALSE(topic.scan(ranges, {}).ok());
+  topic.errors[0] = kafka::ErrorCode::kTopicAuthorizationFailed;
+  EXPECT_FALSE(topic.scan(ranges, {}).has_value());
 }
 
 TEST(Cursor, SurvivesItsTextAndRejectsOtherText) {

@@ -28,7 +28,7 @@ client::AclChange& change_flags(Command& command) {
 }
 
 int print_changed(const Output& output, const Result<client::ChangedAcls>& changed) {
-  if (!changed.ok()) return output.fail(changed.problem());
+  if (!changed) return output.fail(changed.error());
   Tally tally(output);
   for (const Problem& problem : changed.value().problems) tally.failed(problem);
   for (const auto& [outcome, one] : changed.value().acls) {

@@ -25,9 +25,8 @@ int list_acls(const Context& context, const AclFlags& flags) {
   if (filters.empty()) filters.push_back(all);
   std::set<acl::Acl> found;
   for (const acl::Filter& filter : filters) {
-    const auto stored = client::read_acls(context.client, filter);
-    if (!stored.ok()) return output.fail(stored.problem());
-    for (const acl::Acl& one : stored.value().acls) {
+    ASSIGN_OR_FAIL(output, const auto stored, client::read_acls(context.client, filter));
+    for (const acl::Acl& one : stored.acls) {
       if (flags.operations.empty() || flags.operations.contains(one.operation)) found.insert(one);
     }
   }
@@ -60,7 +59,7 @@ int list_acls(const Context& context, const AclFlags& flags) {
 }
 
 int print_outcomes(const Output& output, const Result<client::AccessTest>& test) {
-  if (!test.ok()) return output.fail(test.problem());
+  if (!test) return output.fail(test.error());
   const auto& [outcomes, notes, allowed] = test.value();
   for (const std::string& note : notes) output.note(note);
   for (const client::TestOutcome& outcome : outcomes) {

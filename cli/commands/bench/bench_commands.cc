@@ -37,8 +37,8 @@ void bench_time_option(Command& command, const char* flag, std::optional<Duratio
                        const char* help) {
   auto& text = command.store<std::optional<std::string>>();
   command.option(flag, text, help);
-  command.validate([flag, &text, &target](const Input&) -> std::optional<Problem> {
-    if (!text.has_value()) return std::nullopt;
+  command.validate([flag, &text, &target](const Input&) -> Result<void> {
+    if (!text.has_value()) return {};
     const auto time = parse_duration(*text);
     if (!time.has_value() || time->count() <= 0 || *time > kMaxBenchTime) {
       return usage_problem(absl::StrCat(flag, " ", *text, " is not a valid time"),
@@ -46,7 +46,7 @@ void bench_time_option(Command& command, const char* flag, std::optional<Duratio
                            absl::StrCat(flag, " 10s"));
     }
     target = *time;
-    return std::nullopt;
+    return {};
   });
 }
 
@@ -72,7 +72,7 @@ void bench_producer_options(Command& command, BenchProducer& producer, const Ben
       .one_of({"all", "-1", "1", "0"});
   command.option("-z,--compression", producer.codec, "Compression codec (default: none)")
       .one_of({"none", "gzip", "snappy", "lz4", "zstd"});
-  command.validate([&, default_records](const Input& input) -> std::optional<Problem> {
+  command.validate([&, default_records](const Input& input) -> Result<void> {
     bench::ProducerLoad& load = producer.load;
     if (limits.records > 0 || !limits.duration.has_value()) {
       load.records = limits.records > 0 ? limits.records : default_records;
@@ -88,7 +88,7 @@ void bench_producer_options(Command& command, BenchProducer& producer, const Ben
     load.defaults = {{"acks", producer.acks},
                      {"enable.idempotence", idempotent ? "true" : "false"},
                      {"compression.codec", producer.codec}};
-    return std::nullopt;
+    return {};
   });
 }
 
@@ -103,16 +103,16 @@ bench::Reporting bench_progress(const Output& output, const BenchLimits& limits)
 
 // `records` were counted before the problem, if there is one.
 int finish_bench(const Output& output, const bench::Report& report, int64_t records,
-                 std::optional<Problem> problem) {
+                 Result<void> result) {
   if (output.data()) {
     output.print_data(report.json(), "results");
   } else {
     output.print(report.table());
   }
-  if (!problem.has_value()) return 0;
-  if (records > 0) problem->exit = ExitCode::kPartial;
+  if (result) return 0;
+  if (records > 0) result.error().exit = ExitCode::kPartial;
   output.out.flush();
-  return output.fail(*problem);
+  return output.fail(result.error());
 }
 
 }  // namespace
@@ -129,8 +129,8 @@ void define_bench_produce(Command& command) {
   bench_producer_options(command, producer, limits, 1, kDefaultProduceRecords);
   command.option("--payload-file", file, "Produce random lines of this file, not random letters")
       .excludes("--size");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!file.has_value()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!file.has_value()) return {};
     auto lines = bench::read_payloads(*file, "\r?\n");
     if (!lines.ok()) {
       return usage_problem(std::string(lines.status().message()),
@@ -138,23 +138,21 @@ void define_bench_produce(Command& command) {
                            "another file, or --size");
     }
     payloads = bench::chosen_payloads(*std::move(lines));
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    if (auto problem = find_bootstrap(context.client, producer.load.stream)) {
-      return output.fail(*problem);
-    }
+    TRY_OR_FAIL(output, find_bootstrap(context.client, producer.load.stream));
     if (!payloads) payloads = bench::random_payloads(static_cast<size_t>(producer.size));
     watch_interrupts();
     const bool creates_topic = client::is_unknown_topic(producer.load.stream);
     bench::LoadProducer sender(producer.load);
-    if (auto problem = sender.open()) return output.fail(*problem);
+    TRY_OR_FAIL(output, sender.open());
     if (creates_topic) note_created_topic(output, producer.load.stream.topic);
     const auto outcome = sender.run(payloads, bench_progress(output, limits), interrupted);
     bench::Report report(producer.load.stream.topic, outcome.failed);
     return finish_bench(output, report.add("produce", outcome.totals), outcome.totals.all.records,
-                        outcome.problem);
+                        outcome.result);
   };
 }
 
@@ -166,31 +164,31 @@ void define_bench_consume(Command& command) {
   command.option("-g,--group", options.group, "Join this group and commit offsets (default: none)")
       .excludes("--partition");
   command.option("--new", options.from_end, "Skip existing records; needs --records or --duration");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     options.timeout = input.common.timeout;
-    if (!options.from_end || limits.records > 0 || limits.duration.has_value()) return std::nullopt;
+    if (!options.from_end || limits.records > 0 || limits.duration.has_value()) return {};
     return usage_problem("--new without a limit", "the test would end before any record arrives",
                          "--new --duration 30s");
   });
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    if (auto problem = find_bootstrap(context.client, options.stream)) return output.fail(*problem);
+    TRY_OR_FAIL(output, find_bootstrap(context.client, options.stream));
     watch_interrupts();
     bench::RecordSource source(options);
-    if (auto problem = source.open()) return output.fail(*problem);
+    TRY_OR_FAIL(output, source.open());
     bench::ConsumerLimits until;
     if (limits.records > 0) until.records = limits.records;
     until.duration = limits.duration;
     if (!limits.duration.has_value()) until.idle = options.timeout;
     until.end_of_partitions = limits.records == 0 && !limits.duration.has_value();
     auto outcome = run_consumer(source, until, bench_progress(output, limits));
-    if (outcome.timed_out) outcome.problem = source.timed_out();
+    if (outcome.timed_out) outcome.result = source.timed_out();
     const bench::Measurement fetched = outcome.fetching();
-    if (fetched.records == 0 && !outcome.problem.has_value()) {
+    if (fetched.records == 0 && outcome.result.has_value()) {
       output.note("there were no records to consume; barnabas bench produce writes some");
     }
     bench::Report report(options.stream.topic, 0);
-    return finish_bench(output, report.add("consume", fetched), fetched.records, outcome.problem);
+    return finish_bench(output, report.add("consume", fetched), fetched.records, outcome.result);
   };
 }
 
@@ -206,17 +204,17 @@ void define_bench_e2e(Command& command) {
   command.run = [&](const Context& context) {
     const Output& output = context.output;
     bench::ProducerLoad& load = producer.load;
-    if (auto problem = find_bootstrap(context.client, load.stream)) return output.fail(*problem);
+    TRY_OR_FAIL(output, find_bootstrap(context.client, load.stream));
     load.rate = load.rate.value_or(kDefaultEndToEndRate);
     load.defaults.emplace_back("linger.ms", "0");
     watch_interrupts();
-    const auto outcome =
-        run_end_to_end(load, static_cast<size_t>(producer.size), bench_progress(output, limits));
-    if (!outcome.ok()) return output.fail(outcome.problem());
-    const auto& [produced, received] = outcome.value();
+    ASSIGN_OR_FAIL(
+        output, const auto outcome,
+        run_end_to_end(load, static_cast<size_t>(producer.size), bench_progress(output, limits)));
+    const auto& [produced, received] = outcome;
     bench::Report report(load.stream.topic, produced.failed);
     report.add("produce", produced.totals).add("end_to_end", received);
-    return finish_bench(output, report, received.all.records, produced.problem);
+    return finish_bench(output, report, received.all.records, produced.result);
   };
 }
 

@@ -30,13 +30,13 @@ Payloads stamped_payloads(uint64_t run, size_t size) {
 }
 
 // A record that is sent before the consumer has its positions would be skipped.
-std::optional<Problem> wait_for_positions(RecordSource& source, Duration timeout) {
+Result<void> wait_for_positions(RecordSource& source, Duration timeout) {
   const Instant deadline = system_clock().now() + timeout;
-  while (!source.reached_end() && !source.problem().has_value() && !interrupted()) {
+  while (!source.reached_end() && source.result().has_value() && !interrupted()) {
     if (system_clock().now() >= deadline) return source.timed_out();
     source.next();
   }
-  return source.problem();
+  return source.result();
 }
 
 // Ends after `expected` records, which is INT64_MAX until the producer has finished, or when none
@@ -46,7 +46,7 @@ Totals receive_records(RecordSource& source, uint64_t run, const std::atomic<int
   Instant last_record = system_clock().now();
   Instant last_activity = last_record;
   Meter meter(last_record, reporting);
-  while (meter.records() < expected && !source.problem().has_value() && !interrupted()) {
+  while (meter.records() < expected && source.result().has_value() && !interrupted()) {
     const RecordSource::Record record = source.next();
     const Instant now = system_clock().now();
     ValuePrefix prefix;
@@ -70,14 +70,14 @@ Result<EndToEndOutcome> run_end_to_end(const ProducerLoad& load, size_t record_b
                                        const Reporting& reporting) {
   CHECK_GE(record_bytes, sizeof(ValuePrefix));
   LoadProducer producer(load);
-  if (auto problem = producer.open()) return *std::move(problem);
+  TRY(producer.open());
   SourceOptions options;
   options.stream = load.stream;
   options.from_end = true;
   options.timeout = load.timeout;
   RecordSource source(options);
-  if (auto problem = source.open()) return *std::move(problem);
-  if (auto problem = wait_for_positions(source, load.timeout)) return *std::move(problem);
+  TRY(source.open());
+  TRY(wait_for_positions(source, load.timeout));
 
   const uint64_t run = system_random()->next() | 1;  // 0 stands for a record without a prefix
   const Payloads payloads = stamped_payloads(run, record_bytes);
@@ -92,13 +92,14 @@ Result<EndToEndOutcome> run_end_to_end(const ProducerLoad& load, size_t record_b
   expected = outcome.produced.totals.all.records;
   consumer.join();
 
-  std::optional<Problem>& problem = outcome.produced.problem;
-  if (!problem.has_value()) problem = source.problem();
+  Result<void>& result = outcome.produced.result;
+  if (result) result = source.result();
   const int64_t missing = expected - outcome.received.all.records;
-  if (!problem.has_value() && missing > 0 && !interrupted()) {
-    problem = source.timed_out();
-    problem->came_back = absl::StrCat(missing, " of the records did not arrive within --timeout");
-    problem->cause = "a partition has no leader, or records were lost with --acks 0 or 1";
+  if (result && missing > 0 && !interrupted()) {
+    result = source.timed_out();
+    result.error().came_back =
+        absl::StrCat(missing, " of the records did not arrive within --timeout");
+    result.error().cause = "a partition has no leader, or records were lost with --acks 0 or 1";
   }
   return outcome;
 }

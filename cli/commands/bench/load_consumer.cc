@@ -29,11 +29,11 @@ ConsumerOutcome run_consumer(RecordSource& source, const ConsumerLimits& limits,
       last_record = now;
     }
     meter.tick(now);
-    if (source.problem().has_value() || (limits.end_of_partitions && source.reached_end())) break;
+    if (!source.result().has_value() || (limits.end_of_partitions && source.reached_end())) break;
     if (limits.duration.has_value() && now - start >= *limits.duration) break;
     timed_out = limits.idle.has_value() && now - last_record > *limits.idle;
   }
-  return {meter.totals(now).all, now - last_record, timed_out, source.problem()};
+  return {meter.totals(now).all, now - last_record, timed_out, source.result()};
 }
 
 }  // namespace barnabas::cli::bench

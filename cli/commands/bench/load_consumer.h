@@ -22,7 +22,7 @@ struct ConsumerOutcome {
   Measurement measurement;
   Duration idle{};  // the part of the measurement after the last record
   bool timed_out = false;
-  std::optional<Problem> problem;
+  Result<void> result;
 
   // The measurement without the time of rebalances and the time after the last record.
   Measurement fetching() const;

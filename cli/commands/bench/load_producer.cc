@@ -26,22 +26,20 @@ LoadProducer::~LoadProducer() {
   if (topic_ != nullptr) rd_kafka_topic_destroy(topic_);
 }
 
-std::optional<Problem> LoadProducer::open() {
+Result<void> LoadProducer::open() {
   client::Properties properties = {{"delivery.timeout.ms", std::to_string(load_.timeout.count())}};
   if (load_.transactional_id.has_value()) {
     properties = ProducerTransaction::properties(*load_.transactional_id, load_.timeout);
   }
   properties.emplace_back("queue.buffering.max.kbytes", std::to_string(kBufferKibibytes));
   properties.insert(properties.end(), load_.defaults.begin(), load_.defaults.end());
-  auto opened = client::open_kafka(RD_KAFKA_PRODUCER, load_.stream, properties, this, on_delivery);
-  if (!opened.ok()) return opened.problem();
-  handle_ = std::move(opened.value());
+  TRY_ASSIGN(handle_,
+             client::open_kafka(RD_KAFKA_PRODUCER, load_.stream, properties, this, on_delivery));
   topic_ = rd_kafka_topic_new(handle_.get(), load_.stream.topic.c_str(), nullptr);
   if (topic_ == nullptr) return kafka_problem(rd_kafka_last_error(), tried_, load_.stream);
-  const auto partitions = partitions_of(
-      handle_.get(), load_.stream, std::min(load_.timeout, kMetadataTimeout), tried_, interrupted);
-  if (!partitions.ok()) return partitions.problem();
-  if (!load_.transactional_id.has_value()) return std::nullopt;
+  TRY(partitions_of(handle_.get(), load_.stream, std::min(load_.timeout, kMetadataTimeout), tried_,
+                    interrupted));
+  if (!load_.transactional_id.has_value()) return {};
   transaction_.emplace(handle_.get(), load_.stream, *load_.transactional_id, load_.timeout);
   return transaction_->begin();
 }
@@ -53,14 +51,14 @@ ProducerOutcome LoadProducer::run(const Payloads& payloads, const Reporting& rep
   const Instant start = clock.now();
   const Instant deadline = load_.duration.has_value() ? start + *load_.duration : Instant::max();
   meter_.emplace(start, reporting);
-  std::optional<Problem> problem;
+  Result<void> result;
   Instant transaction_start = start;
   for (int64_t sent = 0; sent < load_.records && failed_ == 0 && !stop();) {
     const Instant now = clock.now();
     if (now >= deadline) break;
     if (transaction_.has_value() && now - transaction_start >= load_.transaction_duration) {
-      problem = commit_and_begin();
-      if (problem.has_value()) break;
+      result = commit_and_begin();
+      if (!result) break;
       transaction_start = clock.now();
       continue;
     }
@@ -79,12 +77,12 @@ ProducerOutcome LoadProducer::run(const Payloads& payloads, const Reporting& rep
   }
   drain();
   if (failed_ > 0) {
-    problem = kafka_problem(cause_of(handle_.get(), first_error_), tried_, load_.stream);
+    result = kafka_problem(cause_of(handle_.get(), first_error_), tried_, load_.stream);
     if (transaction_.has_value()) transaction_->abort();
-  } else if (transaction_.has_value() && !problem.has_value()) {
-    problem = transaction_->commit();
+  } else if (transaction_.has_value() && result.has_value()) {
+    result = transaction_->commit();
   }
-  return {meter_->totals(clock.now()), failed_, std::move(problem)};
+  return {meter_->totals(clock.now()), failed_, std::move(result)};
 }
 
 void LoadProducer::on_delivery(rd_kafka_t* /*handle*/, const rd_kafka_message_t* message,
@@ -133,12 +131,12 @@ void LoadProducer::drain() {
   }
 }
 
-std::optional<Problem> LoadProducer::commit_and_begin() {
+Result<void> LoadProducer::commit_and_begin() {
   drain();
-  if (failed_ > 0) return std::nullopt;  // run() aborts the transaction
-  if (auto problem = transaction_->commit()) return problem;
+  if (failed_ > 0) return {};  // run() aborts the transaction
+  TRY(transaction_->commit());
   rd_kafka_error_t* error = rd_kafka_begin_transaction(handle_.get());
-  if (error == nullptr) return std::nullopt;
+  if (error == nullptr) return {};
   const rd_kafka_resp_err_t code = cause_of(handle_.get(), rd_kafka_error_code(error));
   rd_kafka_error_destroy(error);
   return kafka_problem(code, "begin the next transaction", load_.stream);

@@ -39,7 +39,7 @@ struct ProducerLoad {
 struct ProducerOutcome {
   Totals totals;  // of acknowledged records
   int64_t failed = 0;
-  std::optional<Problem> problem;
+  Result<void> result;
 };
 
 class LoadProducer {
@@ -51,7 +51,7 @@ class LoadProducer {
   LoadProducer& operator=(const LoadProducer&) = delete;
 
   // Connects, and creates the topic if the cluster does that on first use.
-  std::optional<Problem> open();
+  Result<void> open();
   // Sends until a limit of the load, the first failed record, or `stop`. Then waits for the
   // outstanding acknowledgements. Call it once, after open().
   ProducerOutcome run(const Payloads& payloads, const Reporting& reporting,
@@ -64,7 +64,7 @@ class LoadProducer {
   void send(std::string_view value, Stamp stamp);
   void fail(rd_kafka_resp_err_t error);
   void drain();
-  std::optional<Problem> commit_and_begin();
+  Result<void> commit_and_begin();
 
   const ProducerLoad& load_;
   const std::string tried_;

@@ -24,7 +24,7 @@ RecordSource::~RecordSource() {
   if (topic_ != nullptr) rd_kafka_topic_destroy(topic_);
 }
 
-std::optional<Problem> RecordSource::open() {
+Result<void> RecordSource::open() {
   client::Properties properties = {
       {"enable.partition.eof", "true"},
       {"auto.offset.reset", options_.from_end ? "latest" : "earliest"},
@@ -37,20 +37,17 @@ std::optional<Problem> RecordSource::open() {
       {"queued.max.messages.kbytes", "262144"}};
   if (!options_.group.empty()) properties.emplace_back("group.id", options_.group);
   properties.insert(properties.end(), options_.defaults.begin(), options_.defaults.end());
-  auto opened =
-      client::open_kafka(RD_KAFKA_CONSUMER, options_.stream, properties, nullptr, nullptr);
-  if (!opened.ok()) return opened.problem();
-  handle_ = std::move(opened.value());
+  TRY_ASSIGN(handle_,
+             client::open_kafka(RD_KAFKA_CONSUMER, options_.stream, properties, nullptr, nullptr));
   if (!options_.group.empty() && options_.stream.topic.starts_with('^')) return subscribe();
   topic_ = rd_kafka_topic_new(handle_.get(), options_.stream.topic.c_str(), nullptr);
   if (topic_ == nullptr) return kafka_problem(rd_kafka_last_error(), tried_, options_.stream);
-  auto partitions =
-      partitions_of(handle_.get(), options_.stream, options_.timeout, tried_, interrupted);
-  if (!partitions.ok()) return partitions.problem();
-  return options_.group.empty() ? start_partitions(std::move(partitions.value())) : subscribe();
+  TRY_ASSIGN(auto partitions,
+             partitions_of(handle_.get(), options_.stream, options_.timeout, tried_, interrupted));
+  return options_.group.empty() ? start_partitions(std::move(partitions)) : subscribe();
 }
 
-std::optional<Problem> RecordSource::subscribe() {
+Result<void> RecordSource::subscribe() {
   rd_kafka_poll_set_consumer(handle_.get());
   const client::PartitionList list(rd_kafka_topic_partition_list_new(1));
   rd_kafka_topic_partition_list_add(list.get(), options_.stream.topic.c_str(),
@@ -59,10 +56,10 @@ std::optional<Problem> RecordSource::subscribe() {
   if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return kafka_problem(error, tried_, options_.stream);
   subscribed_ = true;
   unassigned_since_ = system_clock().now();
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> RecordSource::start_partitions(std::vector<int32_t> partitions) {
+Result<void> RecordSource::start_partitions(std::vector<int32_t> partitions) {
   if (options_.stream.partition >= 0) partitions = {options_.stream.partition};
   queue_ = rd_kafka_queue_new(handle_.get());
   const int64_t offset = options_.from_end ? RD_KAFKA_OFFSET_END : RD_KAFKA_OFFSET_BEGINNING;
@@ -73,7 +70,7 @@ std::optional<Problem> RecordSource::start_partitions(std::vector<int32_t> parti
     started_.push_back(partition);
   }
   assigned_ = started_.size();
-  return std::nullopt;
+  return {};
 }
 
 RecordSource::Record RecordSource::next() {
@@ -87,7 +84,7 @@ RecordSource::Record RecordSource::next() {
   if (error == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
     ended_.emplace(message->rkt, message->partition);
   } else if (error != RD_KAFKA_RESP_ERR__TRANSPORT) {
-    problem_ = kafka_problem(error, tried_, options_.stream);
+    result_ = kafka_problem(error, tried_, options_.stream);
   }
   message.reset();
   return message;

@@ -35,11 +35,11 @@ class RecordSource {
   RecordSource(const RecordSource&) = delete;
   RecordSource& operator=(const RecordSource&) = delete;
 
-  std::optional<Problem> open();
+  Result<void> open();
   // Null after a short wait without a record, and after an error.
   Record next();
 
-  const std::optional<Problem>& problem() const { return problem_; }
+  const Result<void>& result() const { return result_; }
   Problem timed_out() const;
   // Whether every assigned partition has reached its end at least once.
   bool reached_end() const { return assigned_ > 0 && ended_.size() >= assigned_; }
@@ -47,14 +47,14 @@ class RecordSource {
   Duration take_rebalance_time() { return std::exchange(rebalance_time_, Duration::zero()); }
 
  private:
-  std::optional<Problem> subscribe();
-  std::optional<Problem> start_partitions(std::vector<int32_t> partitions);
+  Result<void> subscribe();
+  Result<void> start_partitions(std::vector<int32_t> partitions);
   void check_assignment();
 
   const SourceOptions& options_;
   const std::string tried_;
   client::KafkaHandle handle_;
-  std::optional<Problem> problem_;
+  Result<void> result_;
   size_t assigned_ = 0;
   std::set<std::pair<const rd_kafka_topic_t*, int32_t>> ended_;
 

@@ -45,9 +45,7 @@ int report_gaps(const Output& output, const client::ClientList& list) {
 
 int run_client_list(const Context& context, const client::ClientQuery& query) {
   const Output& output = context.output;
-  const auto asked = ask_clients(context, query);
-  if (!asked.ok()) return output.fail(asked.problem());
-  const client::ClientList& list = asked.value();
+  ASSIGN_OR_FAIL(output, const client::ClientList list, ask_clients(context, query));
   if (output.data()) {
     print_clients_data(output, list, /*details=*/false);
   } else if (output.quiet) {
@@ -68,9 +66,7 @@ int run_client_describe(const Context& context, const std::string& id, client::C
   const Output& output = context.output;
   query.client_id = id;
   query.metric_prefixes = {""};
-  const auto asked = ask_clients(context, query);
-  if (!asked.ok()) return output.fail(asked.problem());
-  const client::ClientList& list = asked.value();
+  ASSIGN_OR_FAIL(output, const client::ClientList list, ask_clients(context, query));
   if (list.clients.empty()) return output.fail(client::no_such_client(id, list));
   if (output.data()) {
     print_clients_data(output, list, /*details=*/true);

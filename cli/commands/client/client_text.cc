@@ -110,7 +110,7 @@ void print_client_errors(const Output& output, const ClientActivity& one) {
   if (one.errors.empty()) return;
   Table table({{"request"}, {"error"}, {"count", Align::kRight}, {"last", Align::kRight}});
   for (const proto::ClientError& error : one.errors) {
-    table.add({error.api(), client::code_text(error.code()), absl::StrCat(error.count()),
+    table.add({error.api(), client::code_text(error_of(error)), absl::StrCat(error.count()),
                age_text(error.age_ms()) + " ago"});
   }
   output.out << '\n';

@@ -89,8 +89,8 @@ CheckedSettings check_as_server(const ConfigCheckOptions& options) {
   if (!first_errors(plan.findings).ok()) return out;
   check_controller_port(plan.layout, out.findings);
   check_directory_paths(plan.layout, out.findings);
-  if (const auto problem = server::check_plan(plan))
-    out.findings.push_back({0, "", problem->came_back});
+  if (const auto result = server::check_plan(plan); !result)
+    out.findings.push_back({0, "", result.error().came_back});
   return out;
 }
 

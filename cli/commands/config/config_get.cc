@@ -50,24 +50,22 @@ int show(AdminClient& client, ClusterPort& brokers, const Output& output,
          const ConfigOptions& options, bool all) {
   const ConfigTarget& target = options.targets.front();
   std::string note;
-  auto settings = client::settings_of(client, &brokers, target, note);
-  if (!settings.ok()) return output.fail(settings.problem());
+  ASSIGN_OR_FAIL(output, auto settings, client::settings_of(client, &brokers, target, note));
   const bool of_brokers =
       target.kind == ConfigTarget::Kind::kNode || target.kind == ConfigTarget::Kind::kCluster;
   for (const std::string& key : options.keys) {
     const ConfigKey* const about = metadata::find_runtime_key(key);
-    if (!of_brokers || about == nullptr ||
-        std::ranges::count(settings.value(), key, &Setting::key) > 0)
+    if (!of_brokers || about == nullptr || std::ranges::count(settings, key, &Setting::key) > 0)
       continue;
-    settings.value().push_back({key, "", "file", about});
+    settings.push_back({key, "", "file", about});
     if (note.empty())
       note =
           absl::StrCat(escape_text(key), " is not set at runtime, so each broker's file applies");
   }
-  auto wanted = chosen(settings.value(), options.keys,
-                       absl::StrCat("read the settings of ", name_of(target)));
-  if (!wanted.ok()) return output.fail(wanted.problem());
-  print(output, target, wanted.value(), all);
+  ASSIGN_OR_FAIL(
+      output, auto wanted,
+      chosen(settings, options.keys, absl::StrCat("read the settings of ", name_of(target))));
+  print(output, target, wanted, all);
   if (!note.empty()) output.note(note);
   return 0;
 }
@@ -75,12 +73,10 @@ int show(AdminClient& client, ClusterPort& brokers, const Output& output,
 int show_log_levels(const Context& context, const ConfigOptions& options) {
   const ConfigTarget& node = options.targets.front();
   client::WireCluster brokers = connect_to_nodes(context);
-  const auto levels = client::log_levels(brokers, node);
-  if (!levels.ok()) return context.output.fail(levels.problem());
-  const auto wanted =
-      chosen(levels.value(), options.keys, "read the log levels of " + name_of(node));
-  if (!wanted.ok()) return context.output.fail(wanted.problem());
-  print(context.output, node, wanted.value(), false);
+  ASSIGN_OR_FAIL(context.output, const auto levels, client::log_levels(brokers, node));
+  ASSIGN_OR_FAIL(context.output, const auto wanted,
+                 chosen(levels, options.keys, "read the log levels of " + name_of(node)));
+  print(context.output, node, wanted, false);
   return 0;
 }
 
@@ -111,9 +107,9 @@ void define_show(Command& command, decltype(config_get)* run) {
   target_options(command, options, 1, 1);
   logger_option(command, options);
   command.option("keys", options.keys, "Config names (default: all)");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     for (std::string& key : options.keys) key = client::full_key(key);
-    return std::nullopt;
+    return {};
   });
   command.run = [&options, run](const Context& context) {
     if (options.loggers) return show_log_levels(context, options);
@@ -138,10 +134,9 @@ int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
   std::vector<std::vector<Setting>> sides;
   for (const ConfigTarget& target : options.targets) {
     std::string note;
-    auto settings = client::settings_of(client, &brokers, target, note);
-    if (!settings.ok()) return output.fail(settings.problem());
+    ASSIGN_OR_FAIL(output, auto settings, client::settings_of(client, &brokers, target, note));
     if (!note.empty()) output.note(note);
-    sides.push_back(std::move(settings.value()));
+    sides.push_back(std::move(settings));
   }
   if (sides.size() == 1) return own_diff(output, options.targets[0], std::move(sides[0]));
   const std::string left = name_of(options.targets[0]);
@@ -150,8 +145,8 @@ int config_diff(AdminClient& client, ClusterPort& brokers, const Output& output,
   Table table({{"key"}, {left}, {right}});
   for (const Setting& one : sides[0]) {
     auto other = chosen(sides[1], {one.key}, "");
-    const std::string value = other.ok() ? other.value()[0].value : "-";
-    const std::string source = other.ok() ? other.value()[0].source : "";
+    const std::string value = other.has_value() ? other.value()[0].value : "-";
+    const std::string source = other.has_value() ? other.value()[0].source : "";
     if (one.value == value) continue;
     rows.push_back(Json{{"key", one.key},
                         {"left", one.value},

@@ -57,8 +57,8 @@ int config_set(AdminClient& client, const Output& output, const ConfigOptions& o
   std::vector<client::SettingChange> changes;
   for (const ConfigTarget& target : options.targets) {
     const auto changed = client::change_settings(client, brokers, target, options);
-    if (!changed.ok()) {
-      tally.failed(changed.problem());
+    if (!changed) {
+      tally.failed(changed.error());
       continue;
     }
     tally.done();
@@ -86,9 +86,9 @@ std::string loss_by_settings(AdminClient& client, ConfigOptions options) {
   for (const ConfigTarget& target : options.targets) {
     std::string ignored;
     const auto before = client::settings_of(client, nullptr, target, ignored);
-    if (!before.ok()) continue;
+    if (!before) continue;
     const auto after = client::settings_after(client, target, options, before.value());
-    if (!after.ok()) continue;
+    if (!after) continue;
     const std::vector<std::string> changes = record_losses(before.value(), after.value());
     if (changes.empty()) continue;
     losses.push_back(absl::StrCat(name_of(target), " (", absl::StrJoin(changes, ", "), ")"));
@@ -108,8 +108,8 @@ void define_topic_alter(Command& command) {
   command.option("--unset", options.unset, "Reset this config to its default; repeatable");
   command.option("--validate-only", options.validate_only,
                  "Validate the request without applying it");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!options.configs.empty() || !options.unset.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!options.configs.empty() || !options.unset.empty()) return {};
     return usage_problem("nothing to change", "neither -c nor --unset is given",
                          "barnabas topic alter NAME -c retention.ms=86400000");
   });

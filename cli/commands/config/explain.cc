@@ -49,28 +49,28 @@ constexpr ExitMeaning kExits[] = {
 // "Exception" and "Error".
 struct Alias {
   const char* name;
-  kafka::ErrorCode code;
+  ErrorCode code;
 };
 
 constexpr Alias kAliases[] = {
-    {"COORDINATORLOADINPROGRESS", kafka::ErrorCode::kCoordinatorLoadInProgress},
-    {"CORRUPTRECORD", kafka::ErrorCode::kCorruptMessage},
-    {"DISCONNECT", kafka::ErrorCode::kNetworkException},
-    {"GROUPCOORDINATORNOTAVAILABLE", kafka::ErrorCode::kCoordinatorNotAvailable},
-    {"GROUPLOADINPROGRESS", kafka::ErrorCode::kCoordinatorLoadInProgress},
-    {"GROUPNOTEMPTY", kafka::ErrorCode::kNonEmptyGroup},
-    {"INVALIDCONFIGURATION", kafka::ErrorCode::kInvalidConfig},
-    {"INVALIDMSG", kafka::ErrorCode::kCorruptMessage},
-    {"INVALIDMSGSIZE", kafka::ErrorCode::kInvalidFetchSize},
-    {"INVALIDTOPIC", kafka::ErrorCode::kInvalidTopicException},
-    {"MSGSIZETOOLARGE", kafka::ErrorCode::kMessageTooLarge},
-    {"NOTCOORDINATORFORGROUP", kafka::ErrorCode::kNotCoordinator},
-    {"NOTLEADERFORPARTITION", kafka::ErrorCode::kNotLeaderOrFollower},
-    {"RECORDBATCHTOOLARGE", kafka::ErrorCode::kRecordListTooLarge},
-    {"RECORDTOOLARGE", kafka::ErrorCode::kMessageTooLarge},
-    {"TIMEOUT", kafka::ErrorCode::kRequestTimedOut},
-    {"TOPICEXISTS", kafka::ErrorCode::kTopicAlreadyExists},
-    {"UNKNOWNTOPICORPART", kafka::ErrorCode::kUnknownTopicOrPartition},
+    {"COORDINATORLOADINPROGRESS", ErrorCode::kCoordinatorLoadInProgress},
+    {"CORRUPTRECORD", ErrorCode::kCorruptMessage},
+    {"DISCONNECT", ErrorCode::kNetworkException},
+    {"GROUPCOORDINATORNOTAVAILABLE", ErrorCode::kCoordinatorNotAvailable},
+    {"GROUPLOADINPROGRESS", ErrorCode::kCoordinatorLoadInProgress},
+    {"GROUPNOTEMPTY", ErrorCode::kNonEmptyGroup},
+    {"INVALIDCONFIGURATION", ErrorCode::kInvalidConfig},
+    {"INVALIDMSG", ErrorCode::kCorruptMessage},
+    {"INVALIDMSGSIZE", ErrorCode::kInvalidFetchSize},
+    {"INVALIDTOPIC", ErrorCode::kInvalidTopicException},
+    {"MSGSIZETOOLARGE", ErrorCode::kMessageTooLarge},
+    {"NOTCOORDINATORFORGROUP", ErrorCode::kNotCoordinator},
+    {"NOTLEADERFORPARTITION", ErrorCode::kNotLeaderOrFollower},
+    {"RECORDBATCHTOOLARGE", ErrorCode::kRecordListTooLarge},
+    {"RECORDTOOLARGE", ErrorCode::kMessageTooLarge},
+    {"TIMEOUT", ErrorCode::kRequestTimedOut},
+    {"TOPICEXISTS", ErrorCode::kTopicAlreadyExists},
+    {"UNKNOWNTOPICORPART", ErrorCode::kUnknownTopicOrPartition},
 };
 
 // NotEnoughReplicasException, NOT_ENOUGH_REPLICAS and not-enough-replicas are one.
@@ -92,7 +92,7 @@ const client::ErrorAdvice* advice_by_name(const std::string& name) {
     if (bare(std::string(kafka::error_name(advice.code))) == wanted) return &advice;
   }
   for (const Alias& alias : kAliases) {
-    if (wanted == alias.name) return client::error_advice(static_cast<int>(alias.code));
+    if (wanted == alias.name) return client::error_advice(alias.code);
   }
   return nullptr;
 }
@@ -236,8 +236,8 @@ int explain(const Output& output, const std::string& what) {
     return unknown(output, what, "an exit code of this command", {}, "barnabas explain exit:8");
   }
   if (absl::SimpleAtoi(what, &number)) {
-    if (const client::ErrorAdvice* advice = client::error_advice(number))
-      return print_error(output, *advice);
+    const client::ErrorAdvice* advice = client::error_advice(static_cast<ErrorCode>(number));
+    if (advice != nullptr && std::in_range<int16_t>(number)) return print_error(output, *advice);
     return unknown(output, what, "a Kafka error code", {}, "a number from -1 to 136");
   }
   if (const client::ErrorAdvice* advice = advice_by_name(what)) return print_error(output, *advice);
@@ -330,9 +330,9 @@ void define_config_list(Command& command) {
 void define_config_explain(Command& command) {
   auto& key = command.store<std::string>();
   command.option("key", key, "Config name, such as retention.ms").required();
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     key = client::full_key(key);
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) { return config_explain(context.output, key); };
 }

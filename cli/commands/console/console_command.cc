@@ -27,9 +27,8 @@ int serve_console(const Output& output, const console::Options& options) {
   LoggingOptions logging;
   logging.program = "barnabas-console";
   start_logging(logging).IgnoreError();  // only a directory can fail
-  auto started = console::Console::start(options);
-  if (!started.ok()) return output.fail(started.problem());
-  const console::Console& server = *started.value();
+  ASSIGN_OR_FAIL(output, auto started, console::Console::start(options));
+  const console::Console& server = *started;
   if (output.data()) {
     output.print_data(Json{{"url", server.url()},
                            {"read_only", options.read_only},
@@ -64,7 +63,7 @@ void define_console(Command& command) {
   command.option("--assets", options.assets_directory,
                  "Serve the pages from this copy of console/web, to work on them");
   const std::string& registry_flag = registry_option(command);
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     if (listen.has_value()) {
       const auto endpoint = parse_endpoint(*listen);
       if (!endpoint.ok()) {
@@ -84,9 +83,7 @@ void define_console(Command& command) {
           "--name production");
     }
     if (options.name.empty()) options.name = input.common.profile_of_cluster;
-    const auto registry = registry_settings(registry_flag, input.common);
-    if (!registry.ok()) return registry.problem();
-    options.registry = registry.value();
+    TRY_ASSIGN(options.registry, registry_settings(registry_flag, input.common));
     // All users share the registry's credentials, so a profile alone must not supply them.
     if (registry_flag.empty()) {
       options.registry.authorization.clear();
@@ -95,7 +92,7 @@ void define_console(Command& command) {
     options.addresses = input.common.connection;
     options.properties = input.common.given_properties;
     options.timeout = input.common.timeout;
-    return std::nullopt;
+    return {};
   });
   command.run_local = [&](const Output& output) { return serve_console(output, options); };
 }

@@ -63,14 +63,14 @@ class DevRun {
  private:
   void ready() {
     if (stopping_) return;
-    if (const auto problem = plan_.secure ? admit_dev_admin(plan_) : std::nullopt) {
-      code_ = output_.fail(*problem);
+    if (const auto result = plan_.secure ? admit_dev_admin(plan_) : Result<void>(); !result) {
+      code_ = output_.fail(result.error());
       return stop();
     }
     if (!options_.command.has_value() || options_.console_port.has_value()) {
       auto started = start_dev_console(plan_, options_.console_port);
-      if (!started.ok()) {
-        code_ = output_.fail(started.problem());
+      if (!started) {
+        code_ = output_.fail(started.error());
         return stop();
       }
       console_ = std::move(started.value());
@@ -263,18 +263,17 @@ class DevRun {
 
 int dev(const Output& output, const DevOptions& options) {
   block_stop_signals();
-  auto plan = plan_dev(options);
-  if (!plan.ok()) return output.fail(plan.problem());
+  ASSIGN_OR_FAIL(output, auto plan, plan_dev(options));
   LoggingOptions logging;
   logging.program = "barnabas-dev";
-  logging.directory = plan.value().directory + "/logs";
+  logging.directory = plan.directory + "/logs";
   logging.copy_to_terminal = false;
   if (const absl::Status status = start_logging(logging); !status.ok()) {
     return output.fail({ExitCode::kFailed, "start the log", std::string(status.message()),
                         "this user may not write there, or the disk is full",
                         "barnabas dev --dir DIRECTORY"});
   }
-  DevRun run(output, options, std::move(plan.value()));
+  DevRun run(output, options, std::move(plan));
   return run.run();
 }
 
@@ -307,9 +306,9 @@ void define_dev(Command& command) {
               "Port of the web console (default: 9680 or any free one; none with --exec)")
       .range(0, 65'535);
   command.option("--any-port", options.any_port, "Use the next free ports if a port is taken");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     options.settings = input.common.properties;
-    return std::nullopt;
+    return {};
   });
   command.run_local = [&](const Output& output) { return dev(output, options); };
 }

@@ -16,9 +16,9 @@ Result<std::unique_ptr<console::Console>> start_dev_console(const DevPlan& plan,
                           {"ssl.truststore.location", plan.directory + "/tls/ca.pem"}};
   }
   auto started = console::Console::start(options);
-  if (started.ok()) return started;
+  if (started) return started;
   if (port.has_value()) {
-    Problem problem = started.problem();
+    Problem problem = started.error();
     problem.next = "barnabas dev --console-port PORT";
     return problem;
   }

@@ -211,7 +211,7 @@ std::string endpoints(uint16_t first, int count) {
   return absl::StrJoin(out, ",");
 }
 
-std::optional<Problem> choose_directory(const DevOptions& options, DevPlan& plan) {
+Result<void> choose_directory(const DevOptions& options, DevPlan& plan) {
   plan.temporary = options.command.has_value() && options.directory.empty();
   if (plan.temporary) {
     const char* parent = getenv("TMPDIR");
@@ -226,13 +226,11 @@ std::optional<Problem> choose_directory(const DevOptions& options, DevPlan& plan
     const std::string name = options.directory.empty() ? "barnabas-data" : options.directory;
     plan.directory = fs::absolute(name).lexically_normal().string();
   }
-  auto lock = lock_directory(plan.directory);
-  if (!lock.ok()) return lock.problem();
-  plan.lock = std::move(lock.value());
-  return std::nullopt;
+  TRY_ASSIGN(plan.lock, lock_directory(plan.directory));
+  return {};
 }
 
-std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
+Result<void> look_at_data(const DevOptions& options, DevPlan& plan) {
   // Without this file, the directory is not ours, and its "logs" folder must not be deleted.
   if (options.fresh && fs::exists(absl::StrCat(plan.directory, "/", kAbout))) {
     if (const std::error_code error = empty(plan.directory); error) {
@@ -241,49 +239,44 @@ std::optional<Problem> look_at_data(const DevOptions& options, DevPlan& plan) {
           "its files belong to another user", "delete it by hand, or barnabas dev --dir DIRECTORY");
     }
   }
-  auto there = nodes_of_data(plan.directory);
-  if (!there.ok()) return there.problem();
-  plan.had_data = there.value() > 0;
+  TRY_ASSIGN(auto there, nodes_of_data(plan.directory));
+  plan.had_data = there > 0;
   const bool was_secure = had_mode(plan.directory, "secure");
   plan.secure = options.secure || was_secure;
   plan.strict = was_secure ? had_mode(plan.directory, "strict") : options.secure;
   plan.tiered = options.tiered || had_mode(plan.directory, "tiered");
-  plan.nodes = options.nodes.value_or(plan.had_data ? there.value() : 1);
+  plan.nodes = options.nodes.value_or(plan.had_data ? there : 1);
   if (plan.nodes < 1 || plan.nodes > kNodesMax) {
     return problem(ExitCode::kUsage, absl::StrCat("--nodes ", plan.nodes),
                    absl::StrCat("1 to ", kNodesMax, " nodes can run in one process"),
                    "barnabas dev --nodes 3");
   }
-  if (plan.had_data && plan.nodes != there.value()) {
+  if (plan.had_data && plan.nodes != there) {
     return problem(ExitCode::kPrecondition,
                    absl::StrCat("--nodes ", plan.nodes, ", but the data in ", plan.directory,
-                                " is of ", counted(there.value(), "node", "nodes")),
+                                " is of ", counted(there, "node", "nodes")),
                    "it was made with that number",
                    "without --nodes to use it, --fresh to start over, or --dir DIRECTORY");
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> choose_ports(const DevOptions& options, DevPlan& plan) {
-  auto kafka = choose_port("--kafka-port", options.kafka_port, kDevKafkaPort, options, plan,
-                           plan.reserved, /*offset=*/0);
-  if (!kafka.ok()) return kafka.problem();
-  plan.kafka_port = kafka.value();
-  auto controller = choose_port("--controller-port", options.controller_port, kDevControllerPort,
-                                options, plan, plan.reserved, kControllersInBlock);
-  if (!controller.ok()) return controller.problem();
-  plan.controller_port = controller.value();
-  if (!options.registry && !options.registry_port.has_value()) return std::nullopt;
-  auto registry = choose_port("--registry-port", options.registry_port, kDevRegistryPort, options,
-                              plan, plan.reserved_for_registry, /*offset=*/0);
-  if (!registry.ok()) return registry.problem();
-  plan.registry_port = registry.value();
-  return std::nullopt;
+Result<void> choose_ports(const DevOptions& options, DevPlan& plan) {
+  TRY_ASSIGN(plan.kafka_port, choose_port("--kafka-port", options.kafka_port, kDevKafkaPort,
+                                          options, plan, plan.reserved, /*offset=*/0));
+  TRY_ASSIGN(plan.controller_port,
+             choose_port("--controller-port", options.controller_port, kDevControllerPort, options,
+                         plan, plan.reserved, kControllersInBlock));
+  if (!options.registry && !options.registry_port.has_value()) return {};
+  TRY_ASSIGN(plan.registry_port,
+             choose_port("--registry-port", options.registry_port, kDevRegistryPort, options, plan,
+                         plan.reserved_for_registry, /*offset=*/0));
+  return {};
 }
 
-std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
+Result<void> fill(const DevOptions& options, DevPlan& plan) {
   for (const auto step : {choose_directory, look_at_data, choose_ports}) {
-    if (auto problem = step(options, plan)) return problem;
+    TRY(step(options, plan));
   }
   if (const absl::Status status = plan.secure ? create_dev_certificates(plan) : absl::OkStatus();
       !status.ok()) {
@@ -309,7 +302,7 @@ std::optional<Problem> fill(const DevOptions& options, DevPlan& plan) {
     return problem(ExitCode::kFailed, absl::StrCat("cannot write ", plan.directory, "/", kAbout),
                    "the disk is full", "df ., or barnabas dev --dir DIRECTORY");
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -327,10 +320,10 @@ std::string DevPlan::registry_url() const {
 
 Result<DevPlan> plan_dev(const DevOptions& options) {
   DevPlan plan;
-  if (const auto problem = fill(options, plan)) {
+  if (const auto filled = fill(options, plan); !filled) {
     std::error_code error;
     if (plan.temporary && !plan.directory.empty()) fs::remove_all(plan.directory, error);
-    return *problem;
+    return filled.error();
   }
   return plan;
 }

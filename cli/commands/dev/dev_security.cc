@@ -80,7 +80,7 @@ absl::Status wait_for_admin(const client::ConnectionSettings& settings, const En
     ASSIGN_OR_RETURN(
         const auto answer,
         connection->call<kafka::DescribeUserScramCredentialsResponse>(request, deadline));
-    if (!answer.body.results.empty() && answer.body.results[0].error_code == 0)
+    if (!answer.body.results.empty() && error_of(answer.body.results[0]) == ErrorCode::kNone)
       return absl::OkStatus();
     client::real_patience().wait(Milliseconds(2));
   }
@@ -112,7 +112,7 @@ void add_dev_security(const DevPlan& plan, const std::string& node, Properties& 
   if (plan.strict) properties.set("security.strict", "true");
 }
 
-std::optional<Problem> admit_dev_admin(const DevPlan& plan) {
+Result<void> admit_dev_admin(const DevPlan& plan) {
   const std::string tried = absl::StrCat("add the user ", kDevAdmin);
   const std::string earlier = earlier_password(plan);
   const std::string password = earlier.empty() ? sasl::random_text() : earlier;
@@ -123,18 +123,18 @@ std::optional<Problem> admit_dev_admin(const DevPlan& plan) {
   // Keeps a password that was changed with `barnabas user passwd`.
   if (!earlier.empty()) change.set_precondition(proto::UserChange::MUST_BE_NEW);
   const client::ConnectionSettings settings = node_connection(plan);
-  auto answer = client::connect_controllers(settings, kAdmitLimit).call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::AlteredUser& user : answer.value().alter_users().users()) {
-    const int code = user.error().code();
-    if (code == 0 || code == static_cast<int>(kafka::ErrorCode::kDuplicateResource)) continue;
+  TRY_ASSIGN(auto answer,
+             client::connect_controllers(settings, kAdmitLimit).call(std::move(request), tried));
+  for (const proto::AlteredUser& user : answer.alter_users().users()) {
+    const ErrorCode code = error_of(user);
+    if (code == ErrorCode::kNone || code == ErrorCode::kDuplicateResource) continue;
     return client::problem_of(code, user.error().message(), tried, "");
   }
   absl::Status status = write_client_files(plan, password);
   for (int i = 0; status.ok() && i < plan.nodes; ++i) {
     status = wait_for_admin(settings, {"127.0.0.1", static_cast<uint16_t>(plan.kafka_port + i)});
   }
-  if (status.ok()) return std::nullopt;
+  if (status.ok()) return {};
   return Problem{ExitCode::kFailed, tried, std::string(status.message()),
                  "the disk is full, or a setting given with -X changes the listener",
                  absl::StrCat("read the log under ", plan.directory, "/logs")};

@@ -25,7 +25,7 @@ void add_dev_security(const DevPlan& plan, const std::string& node, Properties& 
 
 // For a cluster that serves: stores the user, waits until every broker knows it, and writes the
 // clients' files. The password of an earlier run is kept. Blocks.
-std::optional<Problem> admit_dev_admin(const DevPlan& plan);
+Result<void> admit_dev_admin(const DevPlan& plan);
 
 // The environment variables that name the clients' files.
 std::vector<std::pair<std::string, std::string>> dev_client_variables(const DevPlan& plan);

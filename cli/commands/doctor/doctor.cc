@@ -61,9 +61,6 @@ constexpr std::string_view kHttpHello = "HEAD / HTTP/1.0\r\n\r\n";
 constexpr std::chrono::milliseconds kHelloLimit{1'000};
 constexpr std::chrono::milliseconds kAclsLimit{1'000};
 
-constexpr int kClusterAuthorizationFailedCode =
-    static_cast<int>(kafka::ErrorCode::kClusterAuthorizationFailed);
-
 // Low enough that the first bytes of a TLS record do not pass for a frame length.
 constexpr size_t kMaxResponse = 100 << 20;
 
@@ -304,7 +301,7 @@ class Doctor {
     int32_t leader = -1;
     const Answered answered = ask_quorum(broker, step_deadline(), offered, leader, controllers_);
     if (!offered) return works;
-    if (answered.error == code_text(kClusterAuthorizationFailedCode)) {
+    if (answered.error == code_text(ErrorCode::kClusterAuthorizationFailed)) {
       report_.warn("acls", {"the controllers and the brokers' settings were not checked",
                             "this principal lacks Describe on the cluster; clients do not need it",
                             "run barnabas doctor with an administrator's credentials"});
@@ -366,7 +363,8 @@ class Doctor {
     if (!controllers_.empty()) {
       // examine_damage() reports controllers that cannot be reached.
       AdminClient client = admin_client(std::min(options_.timeout, kAclsLimit));
-      if (auto read = client::read_acls(client, {}); read.ok()) stored = std::move(read.value());
+      if (auto read = client::read_acls(client, {}); read.has_value())
+        stored = std::move(read.value());
     }
     const AclFindings findings = advise_acls(access_, stored.has_value() ? &*stored : nullptr);
     for (const Advice& advice : findings.warnings) report_.warn("acls", advice);
@@ -378,7 +376,7 @@ class Doctor {
     if (controllers_.empty()) return true;
     AdminClient admin = admin_client(options_.timeout);
     const auto described = admin.describe_cluster("ask for damage");
-    if (!described.ok() || described.value().cluster_id() != view.cluster_id) {
+    if (!described || described.value().cluster_id() != view.cluster_id) {
       report_.warn("damage",
                    {"the check for damaged records was skipped",
                     "the controllers cannot be reached from here; clients do not need them",
@@ -417,7 +415,7 @@ class Doctor {
     for (const Advice& advice : advise_mirrors(admin)) report_.warn("mirrors", advice);
     const auto quorum = client::describe_quorum(admin);
     std::vector<proto::DescribeQuorumAnswer> voters;
-    if (quorum.ok()) voters = client::ask_each_voter(admin, quorum.value());
+    if (quorum) voters = client::ask_each_voter(admin, quorum.value());
     if (const auto unasked = client::advise_unasked_voters(admin, voters)) {
       report_.warn("conditions", *unasked);
     }
@@ -428,7 +426,8 @@ class Doctor {
         report_.warn("conditions", one.advice);
       }
     }
-    for (const Advice& advice : advise_degraded(cluster, quorum.ok() ? &quorum.value() : nullptr)) {
+    for (const Advice& advice :
+         advise_degraded(cluster, quorum.has_value() ? &quorum.value() : nullptr)) {
       report_.warn("replicas", advice);
     }
     for (const Advice& advice : advise_readiness(admin, cluster)) report_.warn("readiness", advice);
@@ -455,14 +454,14 @@ void define_doctor(Command& command) {
   auto& address = command.store<std::string>();
   command.option("address", address,
                  "Broker as HOST:PORT (default: --bootstrap, or localhost:9092)");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     options.connection = input.common.connection;
     options.connection.client_id = "barnabas-doctor";
     if (!address.empty()) options.connection.bootstrap = client::normalize_addresses(address);
     if (options.connection.bootstrap.empty())
       options.connection.bootstrap = client::kDefaultBootstrap;
     if (input.common.timeout_given) options.timeout = input.common.timeout;
-    return std::nullopt;
+    return {};
   });
   command.run_local = [&](const Output& output) { return doctor(output, options); };
 }

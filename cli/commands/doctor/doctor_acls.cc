@@ -49,7 +49,7 @@ std::optional<client::BrokerAccess> ask_broker_access(client::Connection& broker
   resource.configuration_keys.reset();
   const auto received = broker.call<kafka::DescribeConfigsResponse>(request, deadline);
   if (!received.ok() || received->body.results.empty() ||
-      received->body.results[0].error_code != 0) {
+      client::error_of(received->body.results[0]) != kafka::ErrorCode::kNone) {
     return std::nullopt;
   }
   std::map<std::string, std::string> settings;

@@ -33,11 +33,11 @@ std::vector<Advice> advise_client_list(const client::ClientList& list) {
 std::vector<Advice> advise_clients(client::WireCluster& cluster, int64_t now_ms) {
   auto list =
       client::ask_for_clients(cluster.pool(), {.metric_prefixes = client::finding_metrics()});
-  if (!list.ok()) return {};
+  if (!list) return {};
   // One at a time, so that a group that the user may not read hides no other.
   for (const std::string& name : client::groups_of_busy_consumers(list.value())) {
     const auto facts = client::gather(cluster, {name}, now_ms);
-    if (!facts.ok()) continue;
+    if (!facts) continue;
     for (const client::GroupFacts& group : facts.value())
       list.value().group_lag_ms[name] = group.lag_ms();
   }

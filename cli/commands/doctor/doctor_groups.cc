@@ -81,7 +81,7 @@ std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms) 
         {"consumer groups were not checked", problem.came_back, "barnabas group list"}};
   };
   auto listed = cluster.list_groups();
-  if (!listed.ok()) return unchecked(listed.problem());
+  if (!listed) return unchecked(listed.error());
   std::vector<client::GroupListing>& groups = listed.value();
   std::erase_if(groups, [](const client::GroupListing& group) {
     return (group.type != "consumer" && group.type != "streams") || group.state == "Empty";
@@ -95,11 +95,11 @@ std::vector<Advice> advise_groups(client::ClusterPort& cluster, int64_t now_ms) 
   names.reserve(groups.size());
   for (const client::GroupListing& group : groups) names.push_back(group.id);
   const auto views = cluster.describe_groups(names);
-  if (!views.ok()) return unchecked(views.problem());
+  if (!views) return unchecked(views.error());
 
   std::vector<Advice> out;
   for (const client::GroupView& group : views.value()) {
-    if (group.code != 0 || group.members.empty()) continue;
+    if (group.code != ErrorCode::kNone || group.members.empty()) continue;
     std::optional<Advice> advice = advise_rebalance(group, now_ms);
     if (!advice.has_value()) advice = advise_migration(group);
     if (advice.has_value()) out.push_back(*std::move(advice));

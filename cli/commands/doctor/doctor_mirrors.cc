@@ -9,7 +9,7 @@ namespace barnabas::cli {
 std::vector<Advice> advise_mirrors(AdminClient& client) {
   // Other steps report controllers that do not respond, and the mirrors' conditions.
   const auto mirrors = client::describe_mirrors(client, "", client::MirrorDetail::kSummary);
-  if (!mirrors.ok()) return {};
+  if (!mirrors) return {};
   std::vector<Advice> out;
   for (const proto::MirrorView& mirror : mirrors.value()) {
     const std::string subject = "mirror " + mirror.name();

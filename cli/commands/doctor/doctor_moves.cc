@@ -34,9 +34,9 @@ std::vector<Advice> advise_moves(AdminClient& client, const proto::DescribeClust
   proto::AdminRequest request;
   request.mutable_list_reassignments()->set_limit(1);
   const auto answer = client.call(std::move(request), "list partition moves");
-  if (!answer.ok()) {
-    return {{"partition moves were not checked", answer.problem().came_back,
-             "barnabas partition moves"}};
+  if (!answer) {
+    return {
+        {"partition moves were not checked", answer.error().came_back, "barnabas partition moves"}};
   }
   const proto::ListReassignmentsAnswer& list = answer.value().list_reassignments();
   std::vector<Advice> out;

@@ -68,7 +68,7 @@ struct TopicReview {
 std::string default_min_in_sync(client::AdminClient& client) {
   std::string note;
   const auto settings = client::settings_of(client, nullptr, {}, note);
-  if (!settings.ok()) return "";
+  if (!settings) return "";
   const auto found =
       std::ranges::find(settings.value(), "min.insync.replicas", &client::Setting::key);
   return found == settings.value().end() ? "" : found->value;
@@ -130,8 +130,10 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
                    "set broker.rack on every broker"});
   }
   if (racks.size() == 1 || racks.contains("")) review.racks.clear();
-  client::for_each_topic(client, /*partitions=*/!review.racks.empty(),
-                         [&](const proto::TopicView& topic) { review.add(topic); });
+  // After a failure, the advice covers the topics that were listed.
+  static_cast<void>(
+      client::for_each_topic(client, /*partitions=*/!review.racks.empty(),
+                             [&](const proto::TopicView& topic) { review.add(topic); }));
 
   const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
                        const char* cause, const std::string& fix) {
@@ -155,13 +157,14 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
 
 std::optional<Advice> advise_local_retention(client::AdminClient& client) {
   const auto defaults = client::default_retention(client);
-  if (!defaults.ok()) return std::nullopt;
+  if (!defaults) return std::nullopt;
   std::vector<std::string> topics;
-  client::for_each_topic(client, /*partitions=*/false, [&](const proto::TopicView& topic) {
+  const auto add = [&](const proto::TopicView& topic) {
     if (!client::is_tiered(topic)) return;
     const client::Retention retention = defaults.value().with(topic.configs());
     if (!retention.copy_disabled && !retention.frees_local_disk()) topics.push_back(topic.name());
-  });
+  };
+  static_cast<void>(client::for_each_topic(client, /*partitions=*/false, add));
   if (topics.empty()) return std::nullopt;
   return Advice{
       some_topics(topics) + ": tiered, but the local retention equals the total retention",

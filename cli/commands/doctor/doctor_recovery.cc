@@ -28,10 +28,10 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
   }
   auto admin = client::connect_controllers(settings, kLimit);
   const auto cluster = admin.describe_cluster("describe the cluster");
-  if (!cluster.ok()) return std::nullopt;
+  if (!cluster) return std::nullopt;
   if (auto pending = client::advise_pending_recovery(cluster.value())) return pending;
   const auto quorum = client::describe_quorum(admin);
-  if (!quorum.ok()) return std::nullopt;
+  if (!quorum) return std::nullopt;
   const ConditionType& rolled_back = type_of(Condition::kMetadataRolledBack);
   for (const proto::NodeCondition& condition : quorum.value().conditions()) {
     if (condition.name() != rolled_back.name) continue;

@@ -14,9 +14,9 @@ namespace barnabas::cli {
 std::vector<Advice> advise_share_group(const std::string& group,
                                        const client::ShareOffsets& offsets) {
   std::map<std::string, int64_t> blocked;  // pending dead letters by cause
-  std::map<int, int64_t> failed;           // partitions by error
+  std::map<ErrorCode, int64_t> failed;     // partitions by error
   for (const auto& [id, partition] : offsets) {
-    if (partition.code != 0) ++failed[partition.code];
+    if (partition.code != ErrorCode::kNone) ++failed[partition.code];
     if (partition.dead_letter_error.empty()) continue;
     blocked[partition.dead_letter_error] += partition.dead_letters_pending;
   }
@@ -49,14 +49,14 @@ std::vector<Advice> advise_shares(client::WireCluster& cluster) {
   client::ShareAdmin admin(cluster);
   // Other steps report brokers and coordinators that do not respond.
   const auto groups = admin.list();
-  if (!groups.ok() || groups.value().empty()) return {};
+  if (!groups || groups.value().empty()) return {};
   std::set<std::string> names;
   for (const GroupListing& group : groups.value()) {
     if (names.size() < kMaxShareGroupsChecked) names.insert(group.id);
   }
   auto offsets = admin.offsets(names);
-  if (!offsets.ok()) {
-    return {{"share groups were not checked", offsets.problem().came_back, "barnabas share list"}};
+  if (!offsets) {
+    return {{"share groups were not checked", offsets.error().came_back, "barnabas share list"}};
   }
   std::vector<Advice> out;
   for (auto& [group, partitions] : offsets.value()) {
@@ -65,12 +65,12 @@ std::vector<Advice> advise_shares(client::WireCluster& cluster) {
     std::ranges::move(advise_share_group(group, partitions), std::back_inserter(out));
     const auto settings = admin.settings(group);
     // With a code, this user lacks the permission. Without, each further group would time out.
-    if (!settings.ok() && settings.problem().error_code == 0) {
-      out.push_back({"not all share groups were checked", settings.problem().came_back,
-                     "barnabas share list"});
+    if (!settings && settings.error().error_code == ErrorCode::kNone) {
+      out.push_back(
+          {"not all share groups were checked", settings.error().came_back, "barnabas share list"});
       break;
     }
-    if (!settings.ok()) continue;
+    if (!settings) continue;
     for (const std::string& warning :
          client::retention_warnings(cluster, settings.value(), partitions)) {
       out.push_back({absl::StrCat("share group ", group, " can lose records to retention"), warning,

@@ -39,7 +39,7 @@ Answered ask_api_versions(Connection& broker, Deadline deadline) {
   // Version 0 is answered by everything that ever spoke Kafka.
   const auto error = broker.learn_versions(0, deadline);
   if (!error.ok()) return failure_of(broker);
-  if (*error != 0) return {Reach::kOk, code_text(*error)};
+  if (*error != kafka::ErrorCode::kNone) return {Reach::kOk, code_text(*error)};
   return {};
 }
 
@@ -55,7 +55,7 @@ Answered ask_metadata(Connection& broker, Deadline deadline, ClusterView& into) 
   }
   if (!received.ok()) return failure_of(broker);
   const auto& response = received->body;
-  if (response.error_code != 0) return {Reach::kOk, code_text(response.error_code)};
+  if (error_of(response) != ErrorCode::kNone) return {Reach::kOk, code_text(error_of(response))};
   into.cluster_id = std::string(response.cluster_id.value_or(""));
   for (const auto& node : response.brokers) {
     into.nodes.push_back(
@@ -91,15 +91,15 @@ Answered ask_quorum(Connection& broker, Deadline deadline, bool& offered, int32_
   const auto received = broker.call_as<kafka::DescribeQuorumResponse>(request, *version, deadline);
   if (!received.ok()) return failure_of(broker);
   const auto& response = received->body;
-  if (response.error_code != 0) {
-    return {.error = code_text(response.error_code),
+  if (error_of(response) != ErrorCode::kNone) {
+    return {.error = code_text(error_of(response)),
             .message = std::string(response.error_message.value_or(""))};
   }
   if (response.topics.empty() || response.topics[0].partitions.empty()) {
     return {Reach::kOk, "the response is empty"};
   }
   const auto& partition = response.topics[0].partitions[0];
-  if (partition.error_code != 0) return {Reach::kOk, code_text(partition.error_code)};
+  if (error_of(partition) != ErrorCode::kNone) return {Reach::kOk, code_text(error_of(partition))};
   leader = partition.leader_id;
   for (const auto& node : response.nodes) {
     if (node.listeners.empty()) continue;

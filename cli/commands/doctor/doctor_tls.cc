@@ -24,9 +24,9 @@ void warn_of_expiry(const std::string& holder, int64_t expiry, DoctorReport& rep
 }  // namespace
 
 std::optional<Advice> advise_tls(const absl::Status& status) {
-  const std::optional<client::Problem> problem = client::tls_problem(status, "");
-  if (!problem.has_value()) return std::nullopt;
-  return Advice{problem->came_back, problem->cause, problem->next};
+  const client::Result<void> result = client::rule_out_tls_error(status, "");
+  if (result) return std::nullopt;
+  return Advice{result.error().came_back, result.error().cause, result.error().next};
 }
 
 std::optional<Advice> advise_expiry(const std::string& holder, int64_t expiry, int64_t now) {

@@ -47,10 +47,10 @@ Advice advise_open(const OpenTransaction& first, const client::TransactionView& 
 
 std::vector<Advice> advise_transactions(client::TransactionPort& port, int64_t now_ms) {
   const auto partitions = port.partitions(std::nullopt, std::nullopt);
-  const auto found = partitions.ok() ? find_open_transactions(port, partitions.value())
-                                     : Result<client::OpenTransactions>(partitions.problem());
-  if (!found.ok()) {
-    return {{"open transactions were not checked", found.problem().came_back,
+  const auto found = partitions.has_value() ? find_open_transactions(port, partitions.value())
+                                            : Result<client::OpenTransactions>(partitions.error());
+  if (!found) {
+    return {{"open transactions were not checked", found.error().came_back,
              "barnabas txn find-hanging --all"}};
   }
   std::vector<Advice> out;

@@ -13,35 +13,32 @@
 namespace barnabas::cli {
 
 int group_delete(ClusterPort& brokers, const Output& output, const GroupNames& options) {
-  const auto groups = client::delete_named_groups(brokers, options.names);
-  if (!groups.ok()) return output.fail(groups.problem());
+  ASSIGN_OR_FAIL(output, const auto groups, client::delete_named_groups(brokers, options.names));
   Tally tally(output);
-  for (const auto& [name, problem] : groups.value()) {
-    if (!tally.add(problem) || output.data() || output.quiet) continue;
+  for (const auto& [name, result] : groups) {
+    if (!tally.add(result) || output.data() || output.quiet) continue;
     output.out << "deleted group " << escape_text(name) << '\n';
   }
-  if (output.data()) output.print_data(client::deleted_groups_json(groups.value()), "groups");
+  if (output.data()) output.print_data(client::deleted_groups_json(groups), "groups");
   return tally.exit();
 }
 
 int group_offset_delete(ClusterPort& brokers, const Output& output,
                         const OffsetDeleteOptions& options) {
   const std::string tried = absl::StrCat("delete offsets of group ", options.group);
-  auto wanted = client::expand(brokers, options.topics, tried);
-  if (!wanted.ok()) return output.fail(wanted.problem());
-  auto codes = brokers.delete_offsets(options.group, wanted.value());
-  if (!codes.ok()) return output.fail(codes.problem());
+  ASSIGN_OR_FAIL(output, auto wanted, client::expand(brokers, options.topics, tried));
+  ASSIGN_OR_FAIL(output, auto codes, brokers.delete_offsets(options.group, wanted));
   Tally tally(output);
   std::vector<Json> rows;
-  for (const TopicPartition& one : wanted.value()) {
-    const int code = codes.value()[one];
+  for (const TopicPartition& one : wanted) {
+    const ErrorCode code = codes[one];
     if (output.data()) {
       rows.push_back(
           Json{{"topic", one.topic}, {"partition", one.partition}, {"error_code", code}});
     }
     const std::string what =
         absl::StrCat("of group ", options.group, " on ", one.topic, ":", one.partition);
-    if (code != 0) {
+    if (code != ErrorCode::kNone) {
       Problem problem = problem_of(code, "", absl::StrCat("delete the offset ", what), one.topic);
       tally.failed(problem);
       continue;

@@ -233,13 +233,14 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
                  {"note"}});
     for (const client::PartitionLag& lag : group.partitions) {
       const auto member = std::ranges::find(view.members, lag.member, &GroupMember::id);
-      table.add(
-          {lag.partition.topic, absl::StrCat(lag.partition.partition), number_text(lag.committed),
-           output.wide() ? number_text(lag.start) : "", number_text(lag.end), number_text(lag.lag),
-           output.wide() && lag.lag_ms != client::kUnknown ? absl::StrCat(lag.lag_ms, " ms")
-                                                           : age_text(lag.lag_ms),
-           member == view.members.end() ? "" : member->client_id, output.wide() ? lag.member : "",
-           output.wide() ? lag.metadata : "", lag.code == 0 ? "" : code_text(lag.code)});
+      table.add({lag.partition.topic, absl::StrCat(lag.partition.partition),
+                 number_text(lag.committed), output.wide() ? number_text(lag.start) : "",
+                 number_text(lag.end), number_text(lag.lag),
+                 output.wide() && lag.lag_ms != client::kUnknown ? absl::StrCat(lag.lag_ms, " ms")
+                                                                 : age_text(lag.lag_ms),
+                 member == view.members.end() ? "" : member->client_id,
+                 output.wide() ? lag.member : "", output.wide() ? lag.metadata : "",
+                 lag.code == ErrorCode::kNone ? "" : code_text(lag.code)});
     }
     output.print(table);
   }
@@ -252,12 +253,11 @@ void print_group(const Output& output, const client::GroupFacts& group, int64_t 
 
 int group_describe(ClusterPort& brokers, const Output& output, const GroupNames& options,
                    int64_t now_ms) {
-  auto groups = client::gather(brokers, options.names, now_ms);
-  if (!groups.ok()) return output.fail(groups.problem());
+  ASSIGN_OR_FAIL(output, auto groups, client::gather(brokers, options.names, now_ms));
   Tally tally(output);
   std::vector<Json> shown;
-  for (const client::GroupFacts& group : groups.value()) {
-    if (group.view.code != 0) {
+  for (const client::GroupFacts& group : groups) {
+    if (group.view.code != ErrorCode::kNone) {
       tally.failed(problem_of(group.view.code, group.view.message,
                               absl::StrCat("describe group ", group.view.id), group.view.id));
       continue;
@@ -270,7 +270,7 @@ int group_describe(ClusterPort& brokers, const Output& output, const GroupNames&
   }
   if (output.data()) {
     output.print_data(Json{{"groups", shown}}, "groups");
-  } else if (groups.value().empty()) {
+  } else if (groups.empty()) {
     output.note("there are no groups; a group is created by its first member or its first commit");
   }
   return tally.exit();

@@ -89,8 +89,7 @@ void warn_of_lower_bound(const Output& output, const client::GroupFacts& group) 
 
 int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& options,
               int64_t now_ms) {
-  auto groups = client::gather(brokers, options.names, now_ms);
-  if (!groups.ok()) return output.fail(groups.problem());
+  ASSIGN_OR_FAIL(output, auto groups, client::gather(brokers, options.names, now_ms));
   Tally tally(output);
   std::vector<Json> rows;
   Table table({{"group"},
@@ -100,9 +99,9 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
                {"partitions", Align::kRight},
                {"lag", Align::kRight},
                {"behind", Align::kRight}});
-  for (const client::GroupFacts& group : groups.value()) {
+  for (const client::GroupFacts& group : groups) {
     const GroupView& view = group.view;
-    if (view.code != 0) {
+    if (view.code != ErrorCode::kNone) {
       tally.failed(problem_of(view.code, view.message,
                               absl::StrCat("compute the lag of group ", view.id), view.id));
       continue;
@@ -133,9 +132,9 @@ int group_lag(ClusterPort& brokers, const Output& output, const GroupNames& opti
   }
   if (output.data()) {
     output.print_data(Json{{"groups", rows}}, "groups");
-  } else if (groups.value().empty()) {
+  } else if (groups.empty()) {
     output.note("there are no groups; a group is created by its first member or its first commit");
-  } else if (!output.quiet && static_cast<size_t>(tally.failures()) < groups.value().size()) {
+  } else if (!output.quiet && static_cast<size_t>(tally.failures()) < groups.size()) {
     output.print(table);
   }
   return tally.exit();

@@ -22,9 +22,7 @@ bool passes_filter(const std::vector<std::string>& words, const std::string& val
 }  // namespace
 
 int group_list(ClusterPort& brokers, const Output& output, const GroupListOptions& options) {
-  auto listed = brokers.list_groups();
-  if (!listed.ok()) return output.fail(listed.problem());
-  std::vector<GroupListing>& groups = listed.value();
+  ASSIGN_OR_FAIL(output, std::vector<GroupListing> groups, brokers.list_groups());
   std::erase_if(groups, [&](const GroupListing& group) {
     return !passes_filter(options.states, group.state) || !passes_filter(options.types, group.type);
   });

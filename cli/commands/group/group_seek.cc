@@ -18,10 +18,11 @@ void print_plan(const Output& output, const client::OffsetChanges& plan) {
                {"start", Align::kRight},
                {"end", Align::kRight},
                {"lag then", Align::kRight}});
-  for (const auto& [one, from, place, code, problem] : plan.offsets) {
+  for (const auto& [one, from, place, code, result] : plan.offsets) {
     table.add({one.topic, absl::StrCat(one.partition), number_text(from), number_text(place.offset),
                number_text(place.start), number_text(place.end),
-               place.code == 0 ? absl::StrCat(place.end - place.offset) : code_text(place.code)});
+               place.code == ErrorCode::kNone ? absl::StrCat(place.end - place.offset)
+                                              : code_text(place.code)});
   }
   output.print(table);
 }
@@ -29,18 +30,15 @@ void print_plan(const Output& output, const client::OffsetChanges& plan) {
 }  // namespace
 
 int group_seek(ClusterPort& brokers, const Output& output, const GroupSeekOptions& options) {
-  const auto plan = client::seek_group(brokers, options);
-  if (!plan.ok()) return output.fail(plan.problem());
+  ASSIGN_OR_FAIL(output, const auto plan, client::seek_group(brokers, options));
   if (output.data()) {
-    output.print_data(client::offset_changes_json(options, plan.value(), /*with_bounds=*/true),
-                      "offsets");
+    output.print_data(client::offset_changes_json(options, plan, /*with_bounds=*/true), "offsets");
   } else if (!output.quiet) {
-    print_plan(output, plan.value());
+    print_plan(output, plan);
   }
   Tally tally(output);
-  for (const client::OffsetChange& change : plan.value().offsets) tally.add(change.problem);
-  if (!options.execute || (!output.data() && !plan.value().note.empty()))
-    output.note(plan.value().note);
+  for (const client::OffsetChange& change : plan.offsets) tally.add(change.result);
+  if (!options.execute || (!output.data() && !plan.note.empty())) output.note(plan.note);
   return tally.exit();
 }
 
@@ -58,7 +56,7 @@ void define_group_seek(Command& command) {
   command.option("--execute", options.execute, "Commit the new offsets");
   command.option("--dry-run", command.store<bool>(), "Only show the new offsets (default)")
       .excludes("--execute");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     return parse_place("--to", to, input.now_ms, true, options.to);
   });
   command.run = [&](const Context& context) {

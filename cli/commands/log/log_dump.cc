@@ -110,11 +110,10 @@ int dump_log(const Output& output, const DumpOptions& options) {
   storage::PosixDisk disk(nullptr);
   if (options.path.ends_with(storage::kTxnIndexSuffix))
     return dump_txn_index(output, disk, options);
-  const auto logs = find_logs(disk, options.path);
-  if (!logs.ok()) return output.fail(logs.problem());
-  if (logs.value().size() != 1) {
+  ASSIGN_OR_FAIL(output, const auto logs, find_logs(disk, options.path));
+  if (logs.size() != 1) {
     return output.fail({ExitCode::kUsage, absl::StrCat("dump ", options.path),
-                        absl::StrCat("it has ", logs.value().size(), " partition logs"), "",
+                        absl::StrCat("it has ", logs.size(), " partition logs"), "",
                         "name one partition's directory or one .log segment"});
   }
   const auto wanted = [&](Offset first, Offset last) {
@@ -131,7 +130,7 @@ int dump_log(const Output& output, const DumpOptions& options) {
     });
   };
   bool damaged = false;
-  for (const LogDamage& damage : walk_log(disk, logs.value().front(), print)) {
+  for (const LogDamage& damage : walk_log(disk, logs.front(), print)) {
     output.err << damage_text(damage) << '\n';
     damaged = damaged || !damage.torn;
   }

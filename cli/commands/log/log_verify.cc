@@ -59,9 +59,8 @@ int verify_logs(const Output& output, const std::vector<std::string>& paths) {
     }
   };
   for (const std::string& path : paths) {
-    const auto found = find_logs(disk, path);
-    if (!found.ok()) return output.fail(found.problem());
-    for (const LogFiles& log : found.value()) {
+    ASSIGN_OR_FAIL(output, const auto found, find_logs(disk, path));
+    for (const LogFiles& log : found) {
       ++logs;
       report(check_log(disk, log, records));
     }

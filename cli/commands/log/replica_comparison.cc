@@ -19,9 +19,6 @@
 namespace barnabas::cli {
 namespace {
 
-constexpr int kOffsetOutOfRangeCode = static_cast<int>(kafka::ErrorCode::kOffsetOutOfRange);
-constexpr int kStorageErrorCode = static_cast<int>(kafka::ErrorCode::kKafkaStorageError);
-
 // Named limit: further missing records are not followed up.
 constexpr size_t kMaxMissing = 250'000;
 
@@ -105,9 +102,9 @@ class Comparer {
   bool skip_to_local_start() {
     if (!tiered_) return false;
     auto starts = brokers_.offsets_at({partition_}, kAtLocalStart);
-    if (!starts.ok()) return false;
+    if (!starts) return false;
     const OffsetAnswer& start = starts.value()[partition_];
-    if (start.code != 0 || start.offset <= at_) return false;
+    if (start.code != kafka::ErrorCode::kNone || start.offset <= at_) return false;
     at_ = start.offset;
     return true;
   }
@@ -117,21 +114,21 @@ class Comparer {
     std::vector<Window> windows;
     for (const int32_t broker : std::vector(replicas_)) {
       Result<client::ReplicaRecords> read = brokers_.read_replica(broker, partition_, at_);
-      if (!read.ok()) {
-        drop(broker, read.problem().came_back, /*unchecked=*/true);
+      if (!read) {
+        drop(broker, read.error().came_back, /*unchecked=*/true);
         continue;
       }
-      const int code = read.value().code;
-      if (code == kOffsetOutOfRangeCode && read.value().log_start > at_) {
+      const kafka::ErrorCode code = read.value().code;
+      if (code == kafka::ErrorCode::kOffsetOutOfRange && read.value().log_start > at_) {
         at_ = read.value().log_start;
         missing_ = {};  // the records that explain them may be deleted
         return;
       }
-      if (code != 0) {
+      if (code != kafka::ErrorCode::kNone) {
         if (skip_to_local_start()) return;
         drop(broker, absl::StrCat("the read failed: ", client::code_text(code)),
-             code != kStorageErrorCode &&
-                 (client::is_transient_error(code) || code == kOffsetOutOfRangeCode ||
+             code != kafka::ErrorCode::kKafkaStorageError &&
+                 (client::is_transient_error(code) || code == kafka::ErrorCode::kOffsetOutOfRange ||
                   (tiered_ && code == client::kRecordsNotReady)));
         continue;
       }
@@ -215,7 +212,7 @@ class Comparer {
   // nullopt: the replica serves nothing from there on.
   std::optional<Window> read_window(int32_t broker, int64_t offset) {
     Result<client::ReplicaRecords> read = brokers_.read_replica(broker, partition_, offset);
-    if (!read.ok() || read.value().code != 0) return std::nullopt;
+    if (!read || read.value().code != kafka::ErrorCode::kNone) return std::nullopt;
     Window window{broker, std::move(read.value())};
     digest(window);
     if (window.end <= offset) return std::nullopt;

@@ -78,13 +78,13 @@ ReplicaComparison compare_isr(ClusterPort& brokers, const TopicPartition& where,
 }
 
 int verify_replicas(const Context& context, const VerifyOptions& options) {
-  const auto answer =
-      context.client.describe_topics(options.topics, /*partitions=*/true, "verify replicas");
-  if (!answer.ok()) return context.output.fail(answer.problem());
-  const auto& topics = answer.value().topics();
+  ASSIGN_OR_FAIL(
+      context.output, const auto answer,
+      context.client.describe_topics(options.topics, /*partitions=*/true, "verify replicas"));
+  const auto& topics = answer.topics();
   for (const proto::TopicView& topic : topics) {
-    if (topic.error().code() == 0) continue;
-    return context.output.fail(client::problem_of(topic.error().code(), topic.error().message(),
+    if (error_of(topic) == ErrorCode::kNone) continue;
+    return context.output.fail(client::problem_of(error_of(topic), topic.error().message(),
                                                   "verify replicas", topic.name()));
   }
   VerifyReport report;

@@ -13,17 +13,17 @@
 namespace barnabas::cli {
 namespace {
 
-std::optional<Problem> alter_mirror(AdminClient& client, const std::string& name, const char* verb,
-                                    proto::AlterMirrorRequest change) {
+Result<void> alter_mirror(AdminClient& client, const std::string& name, const char* verb,
+                          proto::AlterMirrorRequest change) {
   change.set_name(name);
   proto::AdminRequest request;
   *request.mutable_alter_mirror() = std::move(change);
-  const auto answer = client::call_for_mirror(client, std::move(request), name,
-                                              absl::StrCat(verb, " mirror ", name));
-  return answer.ok() ? std::nullopt : std::optional(answer.problem());
+  TRY(client::call_for_mirror(client, std::move(request), name,
+                              absl::StrCat(verb, " mirror ", name)));
+  return {};
 }
 
-std::optional<Problem> pause_mirror(AdminClient& client, const std::string& name) {
+Result<void> pause_mirror(AdminClient& client, const std::string& name) {
   proto::AlterMirrorRequest change;
   change.set_paused(true);
   return alter_mirror(client, name, "pause", std::move(change));
@@ -32,10 +32,9 @@ std::optional<Problem> pause_mirror(AdminClient& client, const std::string& name
 // The topics that the mirror still copies.
 Result<std::vector<proto::MirroredTopic>> copied_topics(AdminClient& client,
                                                         const std::string& name) {
-  const auto mirrors = client::describe_mirrors(client, name, MirrorDetail::kTopics);
-  if (!mirrors.ok()) return mirrors.problem();
+  TRY_ASSIGN(const auto mirrors, client::describe_mirrors(client, name, MirrorDetail::kTopics));
   std::vector<proto::MirroredTopic> topics;
-  for (const proto::MirroredTopic& topic : mirrors.value().front().topics()) {
+  for (const proto::MirroredTopic& topic : mirrors.front().topics()) {
     if (!topic.promoted()) topics.push_back(topic);
   }
   return topics;
@@ -47,19 +46,17 @@ Result<std::vector<std::string>> delete_copied_topics(const Context& context,
   constexpr int kTopicsPerDeletion = 1000;
   std::vector<std::string> deleted;
   auto topics = copied_topics(context.client, name);
-  if (!topics.ok()) return topics.problem();
+  if (!topics) return topics.error();
   if (topics.value().empty()) return deleted;
   if (!confirmed) {
     const std::string what = counted(std::ssize(topics.value()), "topic", "topics");
-    if (auto refusal = confirm(context.output, absl::StrCat("delete mirror ", name, " and the ",
-                                                            what, " that it copies"))) {
-      return *std::move(refusal);
-    }
+    TRY(confirm(context.output,
+                absl::StrCat("delete mirror ", name, " and the ", what, " that it copies")));
   }
   // A running mirror would create the topics again. It may have created more meanwhile.
-  if (auto problem = pause_mirror(context.client, name)) return *std::move(problem);
+  TRY(pause_mirror(context.client, name));
   topics = copied_topics(context.client, name);
-  if (!topics.ok()) return topics.problem();
+  if (!topics) return topics.error();
   for (auto next = topics.value().begin(); next != topics.value().end();) {
     proto::AdminRequest request;
     proto::DeleteTopicsRequest& batch = *request.mutable_delete_topics();
@@ -67,29 +64,29 @@ Result<std::vector<std::string>> delete_copied_topics(const Context& context,
       batch.add_topics()->set_id(next->id());
       deleted.push_back(next->name());
     }
-    const auto answer = context.client.call(request, "delete the topics of mirror " + name);
-    if (!answer.ok()) return answer.problem();
-    for (const proto::DeletedTopic& topic : answer.value().delete_topics().topics()) {
-      auto problem = client::topic_problem(topic);
-      if (!problem.has_value() || problem->exit == ExitCode::kNotFound) continue;
-      problem->cause += "; the mirror stays paused";
-      return *std::move(problem);
+    TRY_ASSIGN(const auto answer,
+               context.client.call(request, "delete the topics of mirror " + name));
+    for (const proto::DeletedTopic& topic : answer.delete_topics().topics()) {
+      auto result = client::check_topic(topic);
+      if (result || result.error().exit == ExitCode::kNotFound) continue;
+      result.error().cause += "; the mirror stays paused";
+      return std::move(result).error();
     }
   }
   return deleted;
 }
 
 // A leader records the end of a copy shortly after the promotion.
-std::optional<Problem> delete_mirror(const Context& context, const std::string& name) {
+Result<void> delete_mirror(const Context& context, const std::string& name) {
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   proto::AdminRequest request;
   request.mutable_delete_mirror()->set_name(name);
   for (;;) {
     const auto answer =
         client::call_for_mirror(context.client, request, name, "delete mirror " + name);
-    if (answer.ok()) return std::nullopt;
-    Problem problem = answer.problem();
-    const auto code = static_cast<kafka::ErrorCode>(problem.error_code);
+    if (answer) return {};
+    Problem problem = answer.error();
+    const auto code = problem.error_code;
     if (code == kafka::ErrorCode::kPolicyViolation) {
       problem.next = absl::StrCat("barnabas mirror promote ", name,
                                   "   or   barnabas mirror delete ", name, " --delete-topics");
@@ -108,13 +105,13 @@ struct MirrorResumeOptions {
 
 int mirror_resume(const Context& context, const std::string& name,
                   const MirrorResumeOptions& options) {
-  const auto mirrors = client::describe_mirrors(
-      context.client, name,
-      options.skip_deleted ? MirrorDetail::kPartitions : MirrorDetail::kSummary);
-  if (!mirrors.ok()) return context.output.fail(mirrors.problem());
+  ASSIGN_OR_FAIL(context.output, const auto mirrors,
+                 client::describe_mirrors(
+                     context.client, name,
+                     options.skip_deleted ? MirrorDetail::kPartitions : MirrorDetail::kSummary));
   Json skipped = Json::array();
   std::vector<std::string> warnings;
-  for (const proto::MirroredTopic& topic : mirrors.value().front().topics()) {
+  for (const proto::MirroredTopic& topic : mirrors.front().topics()) {
     for (const proto::MirroredPartition& one : topic.partitions()) {
       if (one.cause() != metadata::kSourceOvertook) continue;
       skipped.push_back(
@@ -127,13 +124,11 @@ int mirror_resume(const Context& context, const std::string& name,
     proto::AlterMirrorRequest change;
     change.set_paused(false);
     change.set_skip_deleted(!skipped.empty());
-    if (const auto problem = alter_mirror(context.client, name, "resume", std::move(change))) {
-      return context.output.fail(*problem);
-    }
+    TRY_OR_FAIL(context.output, alter_mirror(context.client, name, "resume", std::move(change)));
   }
   context.output.succeed(
       {{"name", name},
-       {"state", options.dry_run ? mirrors.value().front().state() : "running"},
+       {"state", options.dry_run ? mirrors.front().state() : "running"},
        {"dry_run", options.dry_run},
        {"skipped", skipped}},
       absl::StrCat(options.dry_run ? "would resume" : "resumed", " mirror ", name));
@@ -146,10 +141,10 @@ struct MirrorSetOptions {
   proto::AlterMirrorRequest change;
 };
 
-std::optional<Problem> parse_mirror_change(MirrorSetOptions& options) {
+Result<void> parse_mirror_change(MirrorSetOptions& options) {
   proto::AlterMirrorRequest& change = options.change;
   std::optional<int64_t> rate;
-  if (auto problem = client::parse_throttle(options.throttle, rate)) return problem;
+  TRY(client::parse_throttle(options.throttle, rate));
   if (rate) change.set_throttle(*rate);
   if (options.from) change.set_bootstrap(client::normalize_addresses(*options.from));
   if (options.source_config)
@@ -158,18 +153,17 @@ std::optional<Problem> parse_mirror_change(MirrorSetOptions& options) {
   if (options.exclude) change.set_exclude(*options.exclude);
   if (options.groups) change.set_groups(*options.groups);
   if (options.acls) change.set_acls(*options.acls == "true");
-  if (change.ByteSizeLong() > 0) return std::nullopt;
+  if (change.ByteSizeLong() > 0) return {};
   return usage_problem("no change is given", "mirror set needs at least one setting",
                        "barnabas mirror set NAME --throttle 50MB");
 }
 
 // An older controller ignores the field.
-std::optional<Problem> check_acls_changed(AdminClient& client, const std::string& name,
-                                          const proto::AlterMirrorRequest& change) {
-  if (!change.has_acls()) return std::nullopt;
-  const auto mirrors = client::describe_mirrors(client, name, MirrorDetail::kSummary);
-  if (!mirrors.ok()) return mirrors.problem();
-  if (mirrors.value().front().settings().acls() == change.acls()) return std::nullopt;
+Result<void> check_acls_changed(AdminClient& client, const std::string& name,
+                                const proto::AlterMirrorRequest& change) {
+  if (!change.has_acls()) return {};
+  TRY_ASSIGN(const auto mirrors, client::describe_mirrors(client, name, MirrorDetail::kSummary));
+  if (mirrors.front().settings().acls() == change.acls()) return {};
   return Problem{ExitCode::kPrecondition, "change mirror " + name, "--acls has not changed",
                  "the active controller runs an older release", "barnabas upgrade status"};
 }
@@ -179,9 +173,7 @@ std::optional<Problem> check_acls_changed(AdminClient& client, const std::string
 void define_mirror_pause(Command& command) {
   const std::string& name = mirror_name_option(command);
   command.run = [&](const Context& context) {
-    if (const auto problem = pause_mirror(context.client, name)) {
-      return context.output.fail(*problem);
-    }
+    TRY_OR_FAIL(context.output, pause_mirror(context.client, name));
     return context.output.succeed({{"name", name}, {"state", "paused"}}, "paused mirror " + name);
   };
 }
@@ -211,12 +203,8 @@ void define_mirror_set(Command& command) {
       .one_of({"true", "false"});
   command.validate([&](const Input&) { return parse_mirror_change(options); });
   command.run = [&](const Context& context) {
-    if (const auto problem = alter_mirror(context.client, name, "change", options.change)) {
-      return context.output.fail(*problem);
-    }
-    if (const auto problem = check_acls_changed(context.client, name, options.change)) {
-      return context.output.fail(*problem);
-    }
+    TRY_OR_FAIL(context.output, alter_mirror(context.client, name, "change", options.change));
+    TRY_OR_FAIL(context.output, check_acls_changed(context.client, name, options.change));
     return context.output.succeed({{"name", name}, {"changed", true}}, "changed mirror " + name);
   };
 }
@@ -231,8 +219,8 @@ void define_mirror_delete(Command& command) {
   command.run = [&](const Context& context) {
     Result<std::vector<std::string>> deleted = std::vector<std::string>();
     if (delete_topics) deleted = delete_copied_topics(context, name, yes);
-    if (!deleted.ok()) return context.output.fail(deleted.problem());
-    if (const auto problem = delete_mirror(context, name)) return context.output.fail(*problem);
+    if (!deleted) return context.output.fail(deleted.error());
+    TRY_OR_FAIL(context.output, delete_mirror(context, name));
     std::string line = "deleted mirror " + name;
     if (delete_topics) line += " and " + counted(std::ssize(deleted.value()), "topic", "topics");
     return context.output.succeed({{"name", name}, {"deleted_topics", deleted.value()}}, line);

@@ -48,10 +48,10 @@ verify::Copy copy_of_view(const proto::MirroredTopic& topic) {
 Result<verify::MirrorFacts> describe_for_check(const Context& context, const std::string& name,
                                                const std::vector<std::string>& topics,
                                                verify::Purpose purpose, Milliseconds timeout) {
-  const auto views =
-      client::describe_mirrors(context.client, name, client::MirrorDetail::kPartitions, timeout);
-  if (!views.ok()) return views.problem();
-  const proto::MirrorView& view = views.value().front();
+  TRY_ASSIGN(
+      const auto views,
+      client::describe_mirrors(context.client, name, client::MirrorDetail::kPartitions, timeout));
+  const proto::MirrorView& view = views.front();
   verify::MirrorFacts mirror;
   mirror.purpose = purpose;
   mirror.link = link_of_view(view);
@@ -67,7 +67,7 @@ Result<verify::MirrorFacts> describe_for_check(const Context& context, const std
   }
   if (unknown.empty()) return mirror;
   Problem problem = client::problem_of(
-      static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition),
+      ErrorCode::kUnknownTopicOrPartition,
       absl::StrCat("Mirror '", name, "' has no topic '", *unknown.begin(), "'."),
       (purpose == verify::Purpose::kPromote ? "promote mirror " : "verify mirror ") + name, "");
   problem.cause = "--topic takes the name in this cluster, with the mirror's prefix";

@@ -20,8 +20,8 @@ struct MirrorCreateOptions {
   bool no_check = false;
 };
 
-std::optional<Problem> send_create_mirror(AdminClient& client, const metadata::MirrorLink& link,
-                                          bool validate_only) {
+Result<void> send_create_mirror(AdminClient& client, const metadata::MirrorLink& link,
+                                bool validate_only) {
   proto::AdminRequest request;
   proto::CreateMirrorRequest& create = *request.mutable_create_mirror();
   create.set_name(link.name);
@@ -37,30 +37,24 @@ std::optional<Problem> send_create_mirror(AdminClient& client, const metadata::M
   settings.set_replication_factor(link.replication_factor);
   settings.set_throttle(link.throttle);
   settings.set_source_cluster_id(link.cluster_id);
-  const auto answer =
-      client::call_for_mirror(client, std::move(request), link.name, "create mirror " + link.name);
-  return answer.ok() ? std::nullopt : std::optional(answer.problem());
+  TRY(client::call_for_mirror(client, std::move(request), link.name, "create mirror " + link.name));
+  return {};
 }
 
 Result<SourceFacts> check_before_create(const Context& context, const metadata::MirrorLink& link) {
-  if (auto problem = send_create_mirror(context.client, link, /*validate_only=*/true)) {
-    return *std::move(problem);
-  }
+  TRY(send_create_mirror(context.client, link, /*validate_only=*/true));
   verify::MirrorFacts mirror;
   mirror.purpose = verify::Purpose::kCreate;
   mirror.link = link;
-  if (auto problem = client::for_each_topic(
-          context.client, /*partitions=*/false,
-          [&](const auto& topic) { mirror.own_topics.insert(topic.name()); })) {
-    return *std::move(problem);
-  }
+  TRY(client::for_each_topic(context.client, /*partitions=*/false,
+                             [&](const auto& topic) { mirror.own_topics.insert(topic.name()); }));
   auto facts = check_source(context, mirror);
-  if (facts.ok() && facts.value().denied.empty()) return facts;
-  Problem problem = !facts.ok() ? facts.problem()
-                                : Problem{ExitCode::kUnauthorised, "create mirror " + link.name,
-                                          absl::StrJoin(facts.value().denied, "; "),
-                                          "the user of --source-config lacks ACLs in the source",
-                                          "grant them, or --exclude the topics"};
+  if (facts && facts.value().denied.empty()) return facts;
+  Problem problem = !facts ? facts.error()
+                           : Problem{ExitCode::kUnauthorised, "create mirror " + link.name,
+                                     absl::StrJoin(facts.value().denied, "; "),
+                                     "the user of --source-config lacks ACLs in the source",
+                                     "grant them, or --exclude the topics"};
   problem.next += "; --no-check creates the mirror without this check";
   return problem;
 }
@@ -84,9 +78,7 @@ int mirror_create(const Context& context, const MirrorCreateOptions& options) {
   std::vector<std::string> warnings;
   verify::Report report;
   if (!options.no_check) {
-    const auto checked = check_before_create(context, link);
-    if (!checked.ok()) return output.fail(checked.problem());
-    const SourceFacts& facts = checked.value();
+    ASSIGN_OR_FAIL(output, const SourceFacts facts, check_before_create(context, link));
     link.cluster_id = facts.cluster_id;
     report = facts.report;
     text = source_summary(output, facts);
@@ -99,9 +91,7 @@ int mirror_create(const Context& context, const MirrorCreateOptions& options) {
                      {"verdict", report.verdict()},
                      {"findings", verify::findings_json(report, link.name)}});
   }
-  if (const auto problem = send_create_mirror(context.client, link, options.dry_run)) {
-    return output.fail(*problem);
-  }
+  TRY_OR_FAIL(output, send_create_mirror(context.client, link, options.dry_run));
   if (!options.dry_run) warnings = first_mirror_reports(context, link.name);
   json["warnings"] = Json::array();
   for (const verify::Finding& finding : report.findings()) {
@@ -143,14 +133,14 @@ void define_mirror_create(Command& command) {
                  "Bytes per second that each broker copies, such as 50MB (default: no limit)");
   command.option("--dry-run", options.dry_run, "Check both clusters, and create nothing");
   command.option("--no-check", options.no_check, "Do not contact the source from this machine");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     std::optional<int64_t> rate;
-    if (auto problem = client::parse_throttle(options.throttle, rate)) return problem;
+    TRY(client::parse_throttle(options.throttle, rate));
     link.throttle = rate.value_or(0);
     link.bootstrap = client::normalize_addresses(link.bootstrap);
     link.source_config = absolute_source_config(link.source_config);
     const absl::Status status = metadata::check_mirror(link);
-    if (status.ok()) return std::nullopt;
+    if (status.ok()) return {};
     return usage_problem(std::string(status.message()), "a setting of the mirror is not valid",
                          "barnabas mirror create --help");
   });

@@ -10,8 +10,8 @@ namespace barnabas::cli {
 const std::string& mirror_name_option(Command& command) {
   auto& name = command.store<std::string>();
   command.option("mirror", name, "Mirror name").required();
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!name.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!name.empty()) return {};
     return usage_problem("the mirror's name is empty", "this subcommand takes one mirror",
                          "barnabas mirror list");
   });
@@ -34,7 +34,7 @@ std::optional<proto::MirrorView> await_mirror(
   const Milliseconds deadline = context.patience.now() + limit;
   for (;;) {
     auto mirrors = client::describe_mirrors(context.client, name, detail, limit);
-    if (!mirrors.ok()) return std::nullopt;
+    if (!mirrors) return std::nullopt;
     proto::MirrorView& mirror = mirrors.value().front();
     if (is_ready(mirror) || context.patience.now() >= deadline) return std::move(mirror);
     context.patience.wait(kMirrorPollInterval);

@@ -57,12 +57,11 @@ class MirrorPromotion {
                [this] { return compare_for_promotion(context_, name_, topics_); }) {}
 
   int run() {
-    if (const auto problem = repeat_until_done()) {
+    if (const auto result = repeat_until_done(); !result) {
       // The promotion that replaced this one must go on.
-      const bool is_replaced =
-          problem->error_code == static_cast<int>(kafka::ErrorCode::kInvalidUpdateVersion);
+      const bool is_replaced = result.error().error_code == ErrorCode::kInvalidUpdateVersion;
       if (promotion_ != 0 && !is_replaced) cancel();
-      return context_.output.fail(*problem);
+      return context_.output.fail(result.error());
     }
     std::vector<std::string> warnings = answer_warnings_;
     if (!active_groups_.empty()) {
@@ -91,7 +90,7 @@ class MirrorPromotion {
   static constexpr Milliseconds kShortestRequest{1000};
   static constexpr Milliseconds kLongestRequest{10'000};  // an interrupt is seen between requests
 
-  std::optional<Problem> repeat_until_done() {
+  Result<void> repeat_until_done() {
     // --timeout begins after the first check, which may wait for a broker that cannot be reached.
     std::optional<PromotionCheck::Objection> objection = check_.objection();
     const Milliseconds deadline = context_.patience.now() + context_.common.timeout;
@@ -112,11 +111,11 @@ class MirrorPromotion {
       const auto answer = client::call_for_mirror(
           context_.client, std::move(request), name_, tried_,
           std::clamp(deadline - context_.patience.now(), kShortestRequest, kLongestRequest));
-      if (answer.ok()) {
+      if (answer) {
         take(answer.value().promote_mirror());
-        if (answer.value().promote_mirror().done()) return std::nullopt;
-      } else if (promotion_ == 0 || answer.problem().exit != ExitCode::kTimedOut) {
-        return answer.problem();
+        if (answer.value().promote_mirror().done()) return {};
+      } else if (promotion_ == 0 || answer.error().exit != ExitCode::kTimedOut) {
+        return answer.error();
       } else {
         show_waiting("an active controller");
       }
@@ -159,7 +158,8 @@ class MirrorPromotion {
   void cancel() const {
     proto::AdminRequest request;
     request.mutable_alter_mirror()->set_name(name_);
-    context_.client.call(std::move(request), "end the promotion", 3 * kShortestRequest);
+    static_cast<void>(
+        context_.client.call(std::move(request), "end the promotion", 3 * kShortestRequest));
   }
 
   const Context& context_;
@@ -225,9 +225,8 @@ struct FailoverPreview {
 
 Result<FailoverPreview> preview_failover(AdminClient& client, const std::string& name,
                                          const TopicList& chosen) {
-  const auto mirrors = client::describe_mirrors(client, name, MirrorDetail::kPartitions);
-  if (!mirrors.ok()) return mirrors.problem();
-  const proto::MirrorView& mirror = mirrors.value().front();
+  TRY_ASSIGN(const auto mirrors, client::describe_mirrors(client, name, MirrorDetail::kPartitions));
+  const proto::MirrorView& mirror = mirrors.front();
   FailoverPreview preview;
   preview.warnings.assign(mirror.problems().begin(), mirror.problems().end());
   if (mirror.state() == "paused") {
@@ -254,9 +253,9 @@ Result<FailoverLoss> send_failover(AdminClient& client, const std::string& name,
   request.mutable_failover_mirror()->set_name(name);
   request.mutable_failover_mirror()->mutable_topics()->Add(topics.begin(), topics.end());
   for (FailoverLoss loss;;) {
-    const auto answer = client::call_for_mirror(client, request, name, "fail over mirror " + name);
-    if (!answer.ok()) return answer.problem();
-    const proto::FailoverMirrorAnswer& step = answer.value().failover_mirror();
+    TRY_ASSIGN(const auto answer,
+               client::call_for_mirror(client, request, name, "fail over mirror " + name));
+    const proto::FailoverMirrorAnswer& step = answer.failover_mirror();
     loss.topics += step.topics();
     loss.missing_records += step.missing_records();
     loss.unknown_partitions += step.unknown_partitions();
@@ -269,24 +268,21 @@ Result<FailoverLoss> send_failover(AdminClient& client, const std::string& name,
 int mirror_failover(const Context& context, const std::string& name,
                     const FailoverOptions& options) {
   const Output& output = context.output;
-  const auto preview = preview_failover(context.client, name, options.topics);
-  if (!preview.ok()) return output.fail(preview.problem());
-  FailoverLoss loss = preview.value().loss;
-  if (!output.data() && !output.quiet && loss.topics > 0) output.print(preview.value().table);
-  std::vector<std::string> warnings = preview.value().warnings;
+  ASSIGN_OR_FAIL(output, const auto preview,
+                 preview_failover(context.client, name, options.topics));
+  FailoverLoss loss = preview.loss;
+  if (!output.data() && !output.quiet && loss.topics > 0) output.print(preview.table);
+  std::vector<std::string> warnings = preview.warnings;
   warnings.emplace_back(
       "records that the source took after it was last reached may be missing too, and open "
       "transactions are aborted");
   if (!options.dry_run) {
     if (!options.yes) {
       if (!output.data()) print_mirror_warnings(output, warnings);
-      const auto refusal =
-          confirm(output, absl::StrCat("fail over mirror ", name, " with ", loss.text()));
-      if (refusal.has_value()) return output.fail(*refusal);
+      TRY_OR_FAIL(output,
+                  confirm(output, absl::StrCat("fail over mirror ", name, " with ", loss.text())));
     }
-    const auto done = send_failover(context.client, name, options.topics, warnings);
-    if (!done.ok()) return output.fail(done.problem());
-    loss = done.value();
+    ASSIGN_OR_FAIL(output, loss, send_failover(context.client, name, options.topics, warnings));
     await_writable(context, name, options.topics, warnings);
   }
   output.succeed({{"name", name},
@@ -295,7 +291,7 @@ int mirror_failover(const Context& context, const std::string& name,
                   {"missing_records", loss.missing_records},
                   {"unknown_partitions", loss.unknown_partitions},
                   {"open_transactions", loss.open_transactions},
-                  {"partitions", preview.value().partitions},
+                  {"partitions", preview.partitions},
                   {"warnings", warnings}},
                  absl::StrCat(options.dry_run ? "would fail over " : "failed over ",
                               counted(loss.topics, "topic", "topics"), " of mirror ", name, ": ",

@@ -35,8 +35,8 @@ Problem other_cluster_problem(const absl::Status& status, const std::string& tri
             "--from is not a Barnabas cluster with mirrors, and a reversal needs two",
             "use MirrorMaker 2 to copy back to Apache Kafka; see docs/guide/migrating.md"};
   }
-  Problem problem = client::tls_problem(status, tried)
-                        .value_or(Problem{ExitCode::kUnreachable, tried, message,
+  Problem problem = client::rule_out_tls_error(status, tried)
+                        .error_or(Problem{ExitCode::kUnreachable, tried, message,
                                           "the broker is not running, or listens elsewhere", ""});
   problem.next = "check --from, and the TLS and SASL settings in --source-config";
   return problem;
@@ -46,17 +46,16 @@ Problem other_cluster_problem(const absl::Status& status, const std::string& tri
 Result<PromotedMirror> read_promoted_mirror(const Context& context, const std::string& name,
                                             const ReverseOptions& options) {
   const std::string tried = absl::StrCat("describe mirror ", name, " at ", options.from);
-  const auto settings = source_connection(options.from, options.source_config, tried);
-  if (!settings.ok()) return settings.problem();
+  TRY_ASSIGN(const auto settings, source_connection(options.from, options.source_config, tried));
   const Milliseconds timeout = context.common.timeout;
-  const auto relay = client::connect_relay(settings.value(), timeout);
+  const auto relay = client::connect_relay(settings, timeout);
   if (!relay.ok()) return other_cluster_problem(relay.status(), tried);
   const Milliseconds deadline = context.patience.now() + timeout;
   for (;;) {
-    const auto answer = (*relay)->call(
-        client::describe_mirrors_request(name, MirrorDetail::kPartitions), tried, timeout);
-    if (!answer.ok()) return answer.problem();
-    const auto& mirrors = answer.value().describe_mirrors().mirrors();
+    TRY_ASSIGN(const auto answer,
+               (*relay)->call(client::describe_mirrors_request(name, MirrorDetail::kPartitions),
+                              tried, timeout));
+    const auto& mirrors = answer.describe_mirrors().mirrors();
     if (mirrors.empty()) {
       return Problem{ExitCode::kNotFound, tried,
                      absl::StrCat("the other cluster has no mirror '", name, "'"),
@@ -108,13 +107,12 @@ struct Truncation {
 };
 
 // Before the truncation: a crash in between then repeats records, and skips none.
-std::optional<Problem> rewind_groups(const Context& context, const ReversePlan& plan,
-                                     const std::string& tried) {
+Result<void> rewind_groups(const Context& context, const ReversePlan& plan,
+                           const std::string& tried) {
   for (const auto& [group, offsets] : plan.rewound) {
-    const auto codes = context.brokers.commit(group, offsets);
-    if (!codes.ok()) return codes.problem();
-    for (const auto& [partition, code] : codes.value()) {
-      if (code == 0) continue;
+    TRY_ASSIGN(const auto codes, context.brokers.commit(group, offsets));
+    for (const auto& [partition, code] : codes) {
+      if (code == ErrorCode::kNone) continue;
       return Problem{ExitCode::kPrecondition, tried,
                      absl::StrCat("error ", code, " for the offset of group ", group, " in ",
                                   partition.topic, "-", partition.partition),
@@ -123,55 +121,53 @@ std::optional<Problem> rewind_groups(const Context& context, const ReversePlan& 
                      "stop the group's consumers, and run this again"};
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 int mirror_reverse(const Context& context, const std::string& name, const ReverseOptions& options) {
   const Output& output = context.output;
-  const auto promoted = read_promoted_mirror(context, name, options);
-  if (!promoted.ok()) return output.fail(promoted.problem());
-  const auto plan = plan_reversal(promoted.value().view, context.client, context.brokers);
-  if (!plan.ok()) return output.fail(plan.problem());
+  ASSIGN_OR_FAIL(output, const auto promoted, read_promoted_mirror(context, name, options));
+  ASSIGN_OR_FAIL(output, const auto plan,
+                 plan_reversal(promoted.view, context.client, context.brokers));
 
   proto::AdminRequest request;
   proto::CreateMirrorRequest& create = *request.mutable_create_mirror();
-  create = plan.value().request;
+  create = plan.request;
   create.mutable_settings()->set_bootstrap(options.from);
   create.mutable_settings()->set_source_config(options.source_config);
-  create.mutable_settings()->set_source_cluster_id(promoted.value().cluster_id);
+  create.mutable_settings()->set_source_cluster_id(promoted.cluster_id);
   const auto send = [&](bool validate_only) {
     create.set_validate_only(validate_only);
     return client::call_for_mirror(context.client, request, name, "reverse mirror " + name);
   };
-  if (const auto verdict = send(true); !verdict.ok()) return output.fail(verdict.problem());
+  TRY_OR_FAIL(output, send(true));
 
-  const Truncation truncation(plan.value().partitions);
+  const Truncation truncation(plan.partitions);
   if (!output.data() && !output.quiet && truncation.changed_partitions > 0) {
     output.print(truncation.table);
   }
-  std::vector<std::string> warnings = plan.value().warnings;
+  std::vector<std::string> warnings = plan.warnings;
   if (!options.dry_run) {
     if (!options.yes) {
       if (!output.data()) print_mirror_warnings(output, warnings);
-      const auto refusal = confirm(
-          output, absl::StrCat("make ", counted(create.reversed_size(), "topic", "topics"),
-                               " of this cluster read-only, and truncate ", truncation.text()));
-      if (refusal.has_value()) return output.fail(*refusal);
+      TRY_OR_FAIL(
+          output,
+          confirm(output,
+                  absl::StrCat("make ", counted(create.reversed_size(), "topic", "topics"),
+                               " of this cluster read-only, and truncate ", truncation.text())));
     }
     // Clients may have written, begun a transaction or committed offsets meanwhile.
-    const auto now = plan_reversal(promoted.value().view, context.client, context.brokers);
-    if (!now.ok()) return output.fail(now.problem());
-    if (now.value().request.SerializeAsString() != plan.value().request.SerializeAsString()) {
+    ASSIGN_OR_FAIL(output, const auto now,
+                   plan_reversal(promoted.view, context.client, context.brokers));
+    if (now.request.SerializeAsString() != plan.request.SerializeAsString()) {
       return output.fail({ExitCode::kPrecondition, "reverse mirror " + name,
                           "the topics have changed since the truncation was shown",
                           "producers still write to this cluster; nothing was changed",
                           "stop them, and run this again"});
     }
-    warnings = now.value().warnings;
-    if (const auto problem = rewind_groups(context, now.value(), "reverse mirror " + name)) {
-      return output.fail(*problem);
-    }
-    if (const auto created = send(false); !created.ok()) return output.fail(created.problem());
+    warnings = now.warnings;
+    TRY_OR_FAIL(output, rewind_groups(context, now, "reverse mirror " + name));
+    TRY_OR_FAIL(output, send(false));
     for (std::string& report : first_mirror_reports(context, name)) {
       warnings.push_back(std::move(report));
     }
@@ -204,11 +200,11 @@ void define_mirror_reverse(Command& command) {
                  "broker");
   command.option("--dry-run", options.dry_run, "Show what would be truncated, and change nothing");
   command.option("-y,--yes", options.yes, "Do not ask for confirmation");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     options.from = client::normalize_addresses(options.from);
     options.source_config = absolute_source_config(options.source_config);
     const absl::Status status = metadata::parse_bootstrap(options.from).status();
-    if (status.ok()) return std::nullopt;
+    if (status.ok()) return {};
     return usage_problem(absl::StrCat("--from: ", status.message()), "it is a list of brokers",
                          "--from HOST:PORT,...");
   });

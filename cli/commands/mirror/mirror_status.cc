@@ -154,9 +154,9 @@ void print_mirrors(const Output& output, const std::vector<proto::MirrorView>& m
 void define_mirror_list(Command& command) {
   command.watchable = true;
   command.run = [](const Context& context) {
-    const auto mirrors = client::describe_mirrors(context.client, "", MirrorDetail::kSummary);
-    if (!mirrors.ok()) return context.output.fail(mirrors.problem());
-    print_mirrors(context.output, mirrors.value(), MirrorDetail::kSummary);
+    ASSIGN_OR_FAIL(context.output, const auto mirrors,
+                   client::describe_mirrors(context.client, "", MirrorDetail::kSummary));
+    print_mirrors(context.output, mirrors, MirrorDetail::kSummary);
     return 0;
   };
 }
@@ -169,11 +169,10 @@ void define_mirror_status(Command& command) {
   command.option("--partitions", partitions, "Show each partition");
   command.run = [&](const Context& context) {
     const MirrorDetail detail = partitions ? MirrorDetail::kPartitions : MirrorDetail::kTopics;
-    const auto mirrors = client::describe_mirrors(context.client, name, detail);
-    if (!mirrors.ok()) return context.output.fail(mirrors.problem());
-    print_mirrors(context.output, mirrors.value(), detail);
-    return std::ranges::any_of(mirrors.value(), client::has_problems) ? kStatusDegraded
-                                                                      : kStatusHealthy;
+    ASSIGN_OR_FAIL(context.output, const auto mirrors,
+                   client::describe_mirrors(context.client, name, detail));
+    print_mirrors(context.output, mirrors, detail);
+    return std::ranges::any_of(mirrors, client::has_problems) ? kStatusDegraded : kStatusHealthy;
   };
 }
 

@@ -43,14 +43,13 @@ void print_verification(const Output& output, const std::string& name,
 
 int mirror_verify(const Context& context, const std::string& name,
                   const std::vector<std::string>& topics) {
-  const auto mirror =
-      describe_for_check(context, name, topics, verify::Purpose::kVerify, context.common.timeout);
-  if (!mirror.ok()) return context.output.fail(mirror.problem());
-  const MirrorCheck check =
-      run_mirror_check(context, mirror.value(), nullptr, context.common.timeout);
-  const std::optional<Problem>& failure = check.facts.source.failure;
-  if (failure.has_value() && failure->exit == ExitCode::kUnauthorised) {
-    return context.output.fail(*failure);
+  ASSIGN_OR_FAIL(
+      context.output, const auto mirror,
+      describe_for_check(context, name, topics, verify::Purpose::kVerify, context.common.timeout));
+  const MirrorCheck check = run_mirror_check(context, mirror, nullptr, context.common.timeout);
+  const Result<void>& result = check.facts.source.result;
+  if (!result && result.error().exit == ExitCode::kUnauthorised) {
+    return context.output.fail(result.error());
   }
   print_verification(context.output, name, check.report);
   return static_cast<int>(check.report.exit_code());

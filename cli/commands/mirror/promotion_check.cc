@@ -15,10 +15,9 @@ std::optional<PromotionCheck::Objection> PromotionCheck::objection() {
   Result<MirrorCheck> check = compare_();
   const Milliseconds now = context_.patience.now();
   valid_until_ = now + kRetryAfter;
-  if (!check.ok()) {
+  if (!check) {
     // A promotion that has begun outlasts an election of the controllers.
-    return last_ =
-               Objection{check.problem(), !is_first && check.problem().exit == ExitCode::kTimedOut};
+    return last_ = Objection{check.error(), !is_first && check.error().exit == ExitCode::kTimedOut};
   }
   report_ = std::move(check.value().report);
   last_ = judge();
@@ -36,13 +35,13 @@ std::optional<PromotionCheck::Objection> PromotionCheck::objection() {
                true};
   }
   const verify::Facts& facts = check.value().facts;
-  const std::optional<Problem>& unseen = facts.source.failure;
+  const Result<void>& seen = facts.source.result;
   if (check.value().is_skipped) {
     valid_until_ = now;
-  } else if (facts.here.failure.has_value()) {
+  } else if (!facts.here.result) {
     valid_until_ = Milliseconds::max();  // each further attempt would cost a timeout
-  } else if (!unseen.has_value() || unseen->exit == ExitCode::kUnauthorised ||
-             unseen->exit == ExitCode::kPrecondition) {
+  } else if (seen || seen.error().exit == ExitCode::kUnauthorised ||
+             seen.error().exit == ExitCode::kPrecondition) {
     valid_until_ = now + kValidFor;  // otherwise soon: the source may return, and end the wait
   }
   for (const verify::Finding& finding : report_.findings()) {
@@ -85,10 +84,8 @@ std::vector<std::string> PromotionCheck::warnings() const {
 Result<MirrorCheck> compare_for_promotion(const Context& context, const std::string& name,
                                           const std::vector<std::string>& topics) {
   const Milliseconds limit = std::min(context.common.timeout, Milliseconds(10'000));
-  const auto described =
-      describe_for_check(context, name, topics, verify::Purpose::kPromote, limit);
-  if (!described.ok()) return described.problem();
-  const verify::MirrorFacts& mirror = described.value();
+  TRY_ASSIGN(const verify::MirrorFacts mirror,
+             describe_for_check(context, name, topics, verify::Purpose::kPromote, limit));
   const auto is_promoted = [&](const std::string& topic) {
     return mirror.copies.at(topic).is_promoted;
   };

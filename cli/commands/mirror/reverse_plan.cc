@@ -27,12 +27,12 @@ class ReversePlanner {
   Result<ReversePlan> plan() {
     for (const auto step : {&ReversePlanner::check_promoted, &ReversePlanner::match_topics,
                             &ReversePlanner::read_offsets, &ReversePlanner::check_transactions}) {
-      if (auto problem = (this->*step)()) return *std::move(problem);
+      TRY((this->*step)());
     }
     for (const proto::MirroredTopic* copy : copies_) {
-      if (auto problem = add_topic(*copy)) return *std::move(problem);
+      TRY(add_topic(*copy));
     }
-    if (auto problem = find_offsets_to_rewind()) return *std::move(problem);
+    TRY(find_offsets_to_rewind());
     plan_.request.set_name(promoted_.name());
     proto::MirrorSettings& settings = *plan_.request.mutable_settings();
     settings.set_topics(promoted_.settings().topics());
@@ -47,14 +47,13 @@ class ReversePlanner {
     return {ExitCode::kPrecondition, tried_, std::move(why), std::move(cause), std::move(next)};
   }
 
-  std::optional<Problem> check_promoted() {
+  Result<void> check_promoted() {
     const std::string& name = promoted_.name();
-    const auto cluster = client_.describe_cluster(tried_);
-    if (!cluster.ok()) return cluster.problem();
+    TRY_ASSIGN(const auto cluster, client_.describe_cluster(tried_));
     const std::string& source = promoted_.settings().source_cluster_id();
-    if (source != cluster.value().cluster_id()) {
+    if (source != cluster.cluster_id()) {
       return refuse(absl::StrCat("the other cluster's mirror has the source '", source,
-                                 "', but this cluster is '", cluster.value().cluster_id(), "'"),
+                                 "', but this cluster is '", cluster.cluster_id(), "'"),
                     "reverse runs on the old source, and --from names the cluster that promoted",
                     "check --bootstrap and --from");
     }
@@ -76,21 +75,18 @@ class ReversePlanner {
                     "a partition of that topic has no leader there",
                     "on the other cluster: barnabas status");
     }
-    return std::nullopt;
+    return {};
   }
 
-  std::optional<Problem> match_topics() {
+  Result<void> match_topics() {
     std::map<std::string, proto::TopicView> local;
-    if (auto problem =
-            client::for_each_topic(client_, /*partitions=*/false,
-                                   [&](const auto& topic) { local[topic.name()] = topic; })) {
-      return problem;
-    }
+    TRY(client::for_each_topic(client_, /*partitions=*/false,
+                               [&](const auto& topic) { local[topic.name()] = topic; }));
     for (const proto::MirroredTopic& copy : promoted_.topics()) {
       const auto found = local.find(copy.name());
       if (found == local.end()) {
         const auto seen = brokers_.partitions({copy.name()});
-        if (!seen.ok() && seen.problem().exit != ExitCode::kNotFound) return seen.problem();
+        if (!seen && seen.error().exit != ExitCode::kNotFound) return seen.error();
         continue;  // no ACL hides it, so the new mirror creates it
       }
       const proto::TopicView& own = found->second;
@@ -118,40 +114,37 @@ class ReversePlanner {
       }
       copies_.push_back(&copy);
     }
-    return std::nullopt;
+    return {};
   }
 
-  std::optional<Problem> read_offsets() {
+  Result<void> read_offsets() {
     std::set<TopicPartition> partitions;
     for (const proto::MirroredTopic* copy : copies_) {
       for (const auto& one : copy->partitions()) partitions.insert({copy->name(), one.index()});
     }
     for (const auto& [time, out] : {std::pair(kAtStart, &starts_), std::pair(kAtEnd, &ends_)}) {
-      auto offsets = brokers_.offsets_at(partitions, time);
-      if (!offsets.ok()) return offsets.problem();
-      *out = std::move(offsets.value());
+      TRY_ASSIGN(auto offsets, brokers_.offsets_at(partitions, time));
+      *out = std::move(offsets);
       for (const TopicPartition& one : partitions) {
         const OffsetAnswer& found = (*out)[one];
-        if (found.code == 0 && found.offset >= 0) continue;
-        constexpr int kNoLeader = static_cast<int>(kafka::ErrorCode::kLeaderNotAvailable);
-        return problem_of(found.code == 0 ? kNoLeader : found.code,
-                          absl::StrCat(one.topic, "-", one.partition, " reports no offsets"),
-                          tried_, one.topic);
+        if (found.code == ErrorCode::kNone && found.offset >= 0) continue;
+        return problem_of(
+            found.code == ErrorCode::kNone ? ErrorCode::kLeaderNotAvailable : found.code,
+            absl::StrCat(one.topic, "-", one.partition, " reports no offsets"), tried_, one.topic);
       }
     }
-    return std::nullopt;
+    return {};
   }
 
   // The coordinator would still commit such a transaction, although its records are gone. One that
   // begins later makes the log longer than was confirmed.
-  std::optional<Problem> check_transactions() {
+  Result<void> check_transactions() {
     std::set<TopicPartition> partitions;
     for (const auto& [one, end] : ends_) partitions.insert(one);
-    const auto found = brokers_.transactions().producers(partitions, std::nullopt);
-    if (!found.ok()) return found.problem();
-    for (const auto& [one, state] : found.value()) {
+    TRY_ASSIGN(const auto found, brokers_.transactions().producers(partitions, std::nullopt));
+    for (const auto& [one, state] : found) {
       const std::string name = absl::StrCat(one.topic, "-", one.partition);
-      if (state.code != 0) {
+      if (state.code != ErrorCode::kNone) {
         return problem_of(state.code, name + " reports no producers", tried_, one.topic);
       }
       const auto is_open = [](const auto& producer) { return producer.transaction_start >= 0; };
@@ -160,26 +153,24 @@ class ReversePlanner {
                     "its producer could commit it after its records are truncated",
                     "barnabas txn list, then: barnabas txn abort ID");
     }
-    return std::nullopt;
+    return {};
   }
 
   // The other cluster's records take those offsets, and the group has not read them.
-  std::optional<Problem> find_offsets_to_rewind() {
+  Result<void> find_offsets_to_rewind() {
     std::map<TopicPartition, int64_t> limits;
     for (const ReversedPartition& one : plan_.partitions) {
       if (one.end > one.copied_end) limits[one.partition] = one.copied_end;
     }
-    if (limits.empty()) return std::nullopt;
-    const auto groups = brokers_.list_groups();
-    if (!groups.ok()) return groups.problem();
+    if (limits.empty()) return {};
+    TRY_ASSIGN(const auto groups, brokers_.list_groups());
     std::set<std::string> names;
-    for (const client::GroupListing& group : groups.value()) {
+    for (const client::GroupListing& group : groups) {
       if (group.type != "share") names.insert(group.id);
     }
-    const auto committed = brokers_.committed_by_group(names);
-    if (!committed.ok()) return committed.problem();
-    if (auto problem = check_members({names.begin(), names.end()}, limits)) return problem;
-    for (const auto& [group, offsets] : committed.value()) {
+    TRY_ASSIGN(const auto committed, brokers_.committed_by_group(names));
+    TRY(check_members({names.begin(), names.end()}, limits));
+    for (const auto& [group, offsets] : committed) {
       for (const auto& [one, at] : offsets) {
         const auto limit = limits.find(one);
         if (limit != limits.end() && at.offset > limit->second) plan_.rewound[group].insert(*limit);
@@ -190,15 +181,14 @@ class ReversePlanner {
           absl::StrCat("the offsets of ", counted(std::ssize(plan_.rewound), "group", "groups"),
                        " point into the truncated records, and go back to the end of the copy"));
     }
-    return std::nullopt;
+    return {};
   }
 
   // A member may have read further than it has committed.
-  std::optional<Problem> check_members(const std::vector<std::string>& names,
-                                       const std::map<TopicPartition, int64_t>& truncated) {
-    const auto groups = brokers_.describe_groups(names);
-    if (!groups.ok()) return groups.problem();
-    for (const client::GroupView& group : groups.value()) {
+  Result<void> check_members(const std::vector<std::string>& names,
+                             const std::map<TopicPartition, int64_t>& truncated) {
+    TRY_ASSIGN(const auto groups, brokers_.describe_groups(names));
+    for (const client::GroupView& group : groups) {
       if (exit_of(group.code) == ExitCode::kUnauthorised) {
         return problem_of(group.code, "group " + group.id, tried_, "");
       }
@@ -213,26 +203,26 @@ class ReversePlanner {
         }
       }
     }
-    return std::nullopt;
+    return {};
   }
 
   Result<bool> is_compacted(const std::string& topic) const {
     std::string unused;
-    const auto settings =
-        client::settings_of(client_, nullptr, {client::ConfigTarget::Kind::kTopic, topic}, unused);
-    if (!settings.ok()) return settings.problem();
-    return std::ranges::any_of(settings.value(), [](const client::Setting& setting) {
+    TRY_ASSIGN(
+        const auto settings,
+        client::settings_of(client_, nullptr, {client::ConfigTarget::Kind::kTopic, topic}, unused));
+    return std::ranges::any_of(settings, [](const client::Setting& setting) {
       return setting.key == "cleanup.policy" && absl::StrContains(setting.value, "compact");
     });
   }
 
-  std::optional<Problem> add_topic(const proto::MirroredTopic& copy) {
+  Result<void> add_topic(const proto::MirroredTopic& copy) {
     const auto is_ahead = [&](const proto::MirroredPartition& one) {
       return ends_.at({copy.name(), one.index()}).offset > one.end();
     };
-    const Result<bool> compacted =
-        std::ranges::any_of(copy.partitions(), is_ahead) ? is_compacted(copy.name()) : false;
-    if (!compacted.ok()) return compacted.problem();
+    TRY_ASSIGN(const bool compacted, std::ranges::any_of(copy.partitions(), is_ahead)
+                                         ? is_compacted(copy.name())
+                                         : false);
     proto::ReversedTopic& topic = *plan_.request.add_reversed();
     topic.set_id(copy.source_id());
     topic.set_source_id(copy.id());
@@ -240,7 +230,7 @@ class ReversePlanner {
       const TopicPartition id{copy.name(), one.index()};
       ReversedPartition own{id, starts_.at(id).offset, ends_.at(id).offset, one.end()};
       // Compaction may have removed earlier values in favour of the records that are truncated.
-      own.emptied = (compacted.value() && is_ahead(one)) || own.start > own.copied_end;
+      own.emptied = (compacted && is_ahead(one)) || own.start > own.copied_end;
       proto::ReversedTopic::Partition& cut = *topic.add_partitions();
       cut.set_kept_end(own.kept_end());
       cut.set_kept_epoch(one.source_epoch());
@@ -248,7 +238,7 @@ class ReversePlanner {
       cut.set_synced_ms(one.synced_ms());
       plan_.partitions.push_back(std::move(own));
     }
-    return std::nullopt;
+    return {};
   }
 
   const proto::MirrorView& promoted_;

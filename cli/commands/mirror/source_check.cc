@@ -35,7 +35,7 @@ std::string why_brokers_refuse(const Properties& file, const std::string& bootst
 int64_t source_bytes(client::WireCluster& source, const std::vector<std::string>& topics) {
   if (topics.empty()) return 0;
   const auto directories = source.log_dirs({topics.begin(), topics.end()});
-  if (!directories.ok() || directories.value().replicas.empty()) return -1;
+  if (!directories || directories.value().replicas.empty()) return -1;
   std::map<TopicPartition, int64_t> largest;
   for (const ReplicaOnDisk& replica : directories.value().replicas) {
     largest[replica.partition] = std::max(largest[replica.partition], replica.bytes);
@@ -108,15 +108,14 @@ Result<ConnectionSettings> source_connection(const std::string& bootstrap,
 Result<SourceFacts> check_source(const Context& context, const verify::MirrorFacts& mirror) {
   const metadata::MirrorLink& link = mirror.link;
   const Milliseconds timeout = context.common.timeout;
-  auto settings = source_connection(link.bootstrap, link.source_config, "check the source");
-  if (!settings.ok()) return settings.problem();
-  client::WireCluster source(std::move(settings.value()),
-                             {.timeout = timeout, .per_request = true});
+  TRY_ASSIGN(auto settings,
+             source_connection(link.bootstrap, link.source_config, "check the source"));
+  client::WireCluster source(std::move(settings), {.timeout = timeout, .per_request = true});
   verify::DirectChannel channel(source.pool());
   MirrorCheck check = run_mirror_check(context, mirror, &channel, timeout);
-  if (check.facts.source.failure.has_value()) {
+  if (!check.facts.source.result) {
     // The usual advice is about this cluster's flags.
-    Problem problem = *check.facts.source.failure;
+    Problem problem = check.facts.source.result.error();
     problem.tried = "check the source at " + link.bootstrap;
     problem.next = "check --from, and the TLS and SASL settings in --source-config";
     return problem;

@@ -71,17 +71,16 @@ int cancel_all_moves(const Context& context) {
 
 int balance(const Context& context, const BalanceOptions& options, const MoveOptions& moving) {
   const Output& output = context.output;
-  const auto answer = client::plan_balance(move_requests(context));
-  if (!answer.ok()) return output.fail(answer.problem());
-  const proto::PlanBalanceAnswer& plan = answer.value();
+  ASSIGN_OR_FAIL(output, const proto::PlanBalanceAnswer plan,
+                 client::plan_balance(move_requests(context)));
   print_plan(output, plan);
   if (plan.moves_in_progress() > 0) output.note(client::in_progress_note(plan));
   if (const std::string note = client::uneven_note(plan); !note.empty()) output.note(note);
   if (options.plan_only || (plan.moves().empty() && plan.moves_in_progress() == 0)) return 0;
   if (!plan.moves().empty() && !options.yes) {
-    if (auto refusal = confirm(output, "balance the cluster")) {
-      refusal->cause = "a balance copies data between brokers, so it needs confirmation";
-      return output.fail(*refusal);
+    if (auto confirmed = confirm(output, "balance the cluster"); !confirmed) {
+      confirmed.error().cause = "a balance copies data between brokers, so it needs confirmation";
+      return output.fail(confirmed.error());
     }
   }
   const auto started = client::start_balance(move_requests(context), plan, moving.throttle);
@@ -89,9 +88,7 @@ int balance(const Context& context, const BalanceOptions& options, const MoveOpt
   output.note(client::kBalanceStarted);
   if (moving.no_wait) return 0;
   const Waiting waiting{"finish the balance", "move", "moves", "barnabas balance"};
-  if (const auto problem = wait_for_moves(context, {}, waiting, remaining_moves)) {
-    return output.fail(*problem);
-  }
+  TRY_OR_FAIL(output, wait_for_moves(context, {}, waiting, remaining_moves));
   if (!output.data() && !output.quiet) output.out << "no moves are left\n";
   return 0;
 }
@@ -140,38 +137,36 @@ void print_disk_plan(const Output& output, const std::vector<BrokerDisks>& broke
 int balance_disks(const Context& context, const BalanceOptions& options,
                   const MoveOptions& moving) {
   const Output& output = context.output;
-  const auto brokers = describe_disks(context);
-  if (!brokers.ok()) return output.fail(brokers.problem());
+  ASSIGN_OR_FAIL(output, const auto brokers, describe_disks(context));
   DiskMoves planned, all;
-  for (const BrokerDisks& disks : brokers.value()) {
+  for (const BrokerDisks& disks : brokers) {
     for (const DiskMove& move : moves_under_way(disks)) all.push_back(move);
     if (moving.cancel) continue;
-    const auto reserve = disk_reserve(context, disks.broker);
-    if (!reserve.ok()) return output.fail(reserve.problem());
-    for (const DiskMove& move : plan_disk_balance(disks, reserve.value())) {
+    ASSIGN_OR_FAIL(output, const auto reserve, disk_reserve(context, disks.broker));
+    for (const DiskMove& move : plan_disk_balance(disks, reserve)) {
       planned.push_back(move);
       all.push_back(move);
     }
   }
   if (moving.cancel) {
-    const auto problem = cancel_disk_moves(context, all);
-    return problem.has_value() ? output.fail(*problem) : report_disk_moves(output, all, moving);
+    TRY_OR_FAIL(output, cancel_disk_moves(context, all));
+    return report_disk_moves(output, all, moving);
   }
-  print_disk_plan(output, brokers.value(), planned, all);
+  print_disk_plan(output, brokers, planned, all);
   if (const int64_t earlier = std::ssize(all) - std::ssize(planned); earlier > 0) {
     output.note(counted(earlier, "move is", "moves are") + " already under way");
   }
   if (options.plan_only) return 0;
   if (!planned.empty() && !options.yes) {
-    if (auto refusal = confirm(output, "balance the disks")) {
-      refusal->cause = "a balance copies data between disks, so it needs confirmation";
-      return output.fail(*refusal);
+    if (auto confirmed = confirm(output, "balance the disks"); !confirmed) {
+      confirmed.error().cause = "a balance copies data between disks, so it needs confirmation";
+      return output.fail(confirmed.error());
     }
   }
-  for (const BrokerDisks& disks : brokers.value()) {
-    if (auto problem = throttle_disks(context, disks.broker, moving)) return output.fail(*problem);
+  for (const BrokerDisks& disks : brokers) {
+    TRY_OR_FAIL(output, throttle_disks(context, disks.broker, moving));
   }
-  if (const auto problem = run_disk_moves(context, all, moving)) return output.fail(*problem);
+  TRY_OR_FAIL(output, run_disk_moves(context, all, moving));
   if (!output.data() && !all.empty()) report_disk_moves(output, all, moving);
   return 0;
 }

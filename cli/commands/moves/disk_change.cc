@@ -27,7 +27,7 @@ struct DiskChoice {
 // The broker's directories, if the chosen one is among them.
 Result<BrokerDisks> describe_choice(const Context& context, const DiskChoice& choice) {
   auto disks = context.brokers.directories().describe(choice.broker);
-  if (!disks.ok() || disks.value().find(choice.path) != nullptr) return disks;
+  if (!disks || disks.value().find(choice.path) != nullptr) return disks;
   std::vector<std::string> paths;
   for (const LogDirectory& one : disks.value().directories) paths.push_back(one.path);
   return Problem{ExitCode::kNotFound, "find " + choice.name(),
@@ -37,26 +37,24 @@ Result<BrokerDisks> describe_choice(const Context& context, const DiskChoice& ch
 }
 
 // Returns once the broker has applied the change.
-std::optional<Problem> set_cordon(const Context& context, const DiskChoice& choice, bool cordoned) {
+Result<void> set_cordon(const Context& context, const DiskChoice& choice, bool cordoned) {
   constexpr Milliseconds kCheckEvery{20};
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   for (bool is_sent = false; !is_sent || context.patience.now() < deadline; is_sent = true) {
-    const auto disks = describe_choice(context, choice);
-    if (!disks.ok()) return disks.problem();
-    const LogDirectory* chosen = disks.value().find(choice.path);
-    if (chosen->cordoned == cordoned) return std::nullopt;
+    TRY_ASSIGN(const auto disks, describe_choice(context, choice));
+    const LogDirectory* chosen = disks.find(choice.path);
+    if (chosen->cordoned == cordoned) return {};
     if (is_sent) {
       context.patience.wait(kCheckEvery);
       continue;
     }
     // The new value replaces the one in the broker's file, so it repeats the other cordons.
     std::vector<std::string> paths;
-    for (const LogDirectory& one : disks.value().directories) {
+    for (const LogDirectory& one : disks.directories) {
       if (&one == chosen ? cordoned : one.cordoned) paths.push_back(one.path);
     }
-    auto problem = context.brokers.directories().configure(
-        choice.broker, metadata::kCordonedLogDirs, absl::StrJoin(paths, ","));
-    if (problem.has_value()) return problem;
+    TRY(context.brokers.directories().configure(choice.broker, metadata::kCordonedLogDirs,
+                                                absl::StrJoin(paths, ",")));
   }
   return Problem{ExitCode::kTimedOut, (cordoned ? "cordon " : "uncordon ") + choice.name(),
                  "the setting is stored, but the broker does not show it",
@@ -65,11 +63,11 @@ std::optional<Problem> set_cordon(const Context& context, const DiskChoice& choi
 }
 
 // Also removes the cordon of a directory that is no longer in log.dirs.
-std::optional<Problem> uncordon_disk(const Context& context, const DiskChoice& choice) {
-  auto problem = set_cordon(context, choice, false);
-  if (!problem.has_value() || problem->exit != ExitCode::kNotFound) return problem;
+Result<void> uncordon_disk(const Context& context, const DiskChoice& choice) {
+  auto result = set_cordon(context, choice, false);
+  if (result || result.error().exit != ExitCode::kNotFound) return result;
   const auto settings = context.brokers.node_config(choice.broker);
-  if (!settings.ok()) return problem;
+  if (!settings) return result;
   const BrokerDisks removed{choice.broker, {{choice.path}}};
   for (const ConfigValue& setting : settings.value()) {
     if (setting.key != metadata::kCordonedLogDirs) continue;
@@ -82,15 +80,14 @@ std::optional<Problem> uncordon_disk(const Context& context, const DiskChoice& c
     return context.brokers.directories().configure(choice.broker, setting.key,
                                                    absl::StrJoin(paths, ","));
   }
-  return problem;
+  return result;
 }
 
 Result<DiskMoves> move_replicas(const Context& context, const DiskChoice& to,
                                 const TopicChoice& replicas, const MoveOptions& options) {
-  const auto described = options.cancel ? context.brokers.directories().describe(to.broker)
-                                        : describe_choice(context, to);
-  if (!described.ok()) return described.problem();
-  const BrokerDisks& disks = described.value();
+  TRY_ASSIGN(const BrokerDisks disks, options.cancel
+                                          ? context.brokers.directories().describe(to.broker)
+                                          : describe_choice(context, to));
   DiskMoves moves;
   for (const int32_t partition : std::set(replicas.partitions.begin(), replicas.partitions.end())) {
     const TopicPartition replica{replicas.topic, partition};
@@ -106,10 +103,8 @@ Result<DiskMoves> move_replicas(const Context& context, const DiskChoice& to,
     if (target == nullptr) continue;
     moves.push_back({to.broker, replica, from->path, target->path, from->replicas.at(replica)});
   }
-  if (auto problem = throttle_disks(context, to.broker, options)) return *problem;
-  const auto problem =
-      options.cancel ? cancel_disk_moves(context, moves) : run_disk_moves(context, moves, options);
-  if (problem.has_value()) return *problem;
+  TRY(throttle_disks(context, to.broker, options));
+  TRY(options.cancel ? cancel_disk_moves(context, moves) : run_disk_moves(context, moves, options));
   std::erase_if(moves, [](const DiskMove& move) { return move.from == move.to; });
   return moves;
 }
@@ -129,15 +124,14 @@ DrainPlan drain_under_way(const BrokerDisks& disks, const LogDirectory& director
 }
 
 Result<DrainPlan> plan_drain(const Context& context, const DiskChoice& choice, int64_t reserve) {
-  const auto disks = describe_choice(context, choice);
-  if (!disks.ok()) return disks.problem();
-  const LogDirectory& directory = *disks.value().find(choice.path);
+  TRY_ASSIGN(const auto disks, describe_choice(context, choice));
+  const LogDirectory& directory = *disks.find(choice.path);
   if (!directory.online) {
     return Problem{ExitCode::kPrecondition, "drain " + choice.name(), "the directory is offline",
                    "its replicas cannot be read; the broker rebuilds them from other brokers",
                    "barnabas status shows whether any replica still waits for this disk"};
   }
-  const auto moves = plan_disk_drain(disks.value(), directory, reserve);
+  const auto moves = plan_disk_drain(disks, directory, reserve);
   if (!moves.has_value()) {
     return Problem{
         ExitCode::kPrecondition, "drain " + choice.name(),
@@ -147,32 +141,31 @@ Result<DrainPlan> plan_drain(const Context& context, const DiskChoice& choice, i
         "add or uncordon a directory, or move replicas to other brokers with barnabas partition "
         "move"};
   }
-  DrainPlan plan = drain_under_way(disks.value(), directory);
+  DrainPlan plan = drain_under_way(disks, directory);
   plan.leaving.insert(plan.leaving.end(), moves->begin(), moves->end());
   return plan;
 }
 
 // DescribeLogDirs lists only open replicas, so a directory that looks empty may hold others.
 // Replicas that are just being created get until the timeout.
-std::optional<Problem> check_drained(const Context& context, const DiskChoice& choice) {
+Result<void> check_drained(const Context& context, const DiskChoice& choice) {
   constexpr Milliseconds kCheckEvery{500};
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   for (;; context.patience.wait(kCheckEvery)) {
-    const auto disks = describe_choice(context, choice);
-    if (!disks.ok()) return disks.problem();
-    const LogDirectory* drained = disks.value().find(choice.path);
+    TRY_ASSIGN(const auto disks, describe_choice(context, choice));
+    const LogDirectory* drained = disks.find(choice.path);
     std::vector<TopicPartition> missing;
-    auto problem = client::for_each_topic(
+    auto result = client::for_each_topic(
         context.client, /*partitions=*/true, [&](const proto::TopicView& topic) {
           for (const proto::PartitionView& partition : topic.partitions()) {
             const auto& brokers = partition.replicas();
             if (std::find(brokers.begin(), brokers.end(), choice.broker) == brokers.end()) continue;
             const TopicPartition replica{topic.name(), partition.index()};
-            const LogDirectory* holder = disks.value().holder_of(replica);
+            const LogDirectory* holder = disks.holder_of(replica);
             if (holder == nullptr || holder == drained) missing.push_back(replica);
           }
         });
-    if (problem.has_value() || missing.empty()) return problem;
+    if (!result || missing.empty()) return result;
     if (context.patience.now() < deadline) continue;
     return Problem{
         ExitCode::kPartial, "drain " + choice.name(),
@@ -186,35 +179,30 @@ std::optional<Problem> check_drained(const Context& context, const DiskChoice& c
 
 Result<DiskMoves> drain_disk(const Context& context, const DiskChoice& choice,
                              const MoveOptions& options) {
-  const auto reserve = disk_reserve(context, choice.broker);
-  if (!reserve.ok()) return reserve.problem();
-  if (const auto plan = plan_drain(context, choice, reserve.value()); !plan.ok()) {
-    return plan.problem();
-  }
-  if (auto problem = set_cordon(context, choice, true)) return *problem;
-  if (auto problem = throttle_disks(context, choice.broker, options)) return *problem;
+  TRY_ASSIGN(const auto reserve, disk_reserve(context, choice.broker));
+  TRY(plan_drain(context, choice, reserve));
+  TRY(set_cordon(context, choice, true));
+  TRY(throttle_disks(context, choice.broker, options));
   // Replicas that were assigned before the cordon may still arrive, so this plans again.
   for (DiskMoves all;;) {
-    const auto plan = plan_drain(context, choice, reserve.value());
-    if (!plan.ok()) return plan.problem();
-    const auto& [leaving, arriving] = plan.value();
-    if (auto problem = cancel_disk_moves(context, arriving)) return *problem;
-    if (auto problem = run_disk_moves(context, leaving, options)) return *problem;
+    TRY_ASSIGN(const auto plan, plan_drain(context, choice, reserve));
+    const auto& [leaving, arriving] = plan;
+    TRY(cancel_disk_moves(context, arriving));
+    TRY(run_disk_moves(context, leaving, options));
     all.insert(all.end(), leaving.begin(), leaving.end());
     if (options.no_wait) return all;
     if (!leaving.empty() || !arriving.empty()) continue;
-    if (auto problem = check_drained(context, choice)) return *problem;
+    TRY(check_drained(context, choice));
     return all;
   }
 }
 
 Result<DiskMoves> cancel_drain(const Context& context, const DiskChoice& choice) {
-  const auto disks = describe_choice(context, choice);
-  if (!disks.ok()) return disks.problem();
+  TRY_ASSIGN(const auto disks, describe_choice(context, choice));
   // First, because a replica whose move has just committed must be able to return.
-  if (auto problem = set_cordon(context, choice, false)) return *problem;
-  DiskMoves moves = drain_under_way(disks.value(), *disks.value().find(choice.path)).leaving;
-  if (auto problem = cancel_disk_moves(context, moves)) return *problem;
+  TRY(set_cordon(context, choice, false));
+  DiskMoves moves = drain_under_way(disks, *disks.find(choice.path)).leaving;
+  TRY(cancel_disk_moves(context, moves));
   return moves;
 }
 
@@ -229,9 +217,8 @@ const DiskChoice& disk_arguments(Command& command) {
 void define_cordon_change(Command& command, bool cordoned) {
   const DiskChoice& choice = disk_arguments(command);
   command.run = [&choice, cordoned](const Context& context) {
-    const auto problem =
-        cordoned ? set_cordon(context, choice, true) : uncordon_disk(context, choice);
-    if (problem.has_value()) return context.output.fail(*problem);
+    TRY_OR_FAIL(context.output,
+                cordoned ? set_cordon(context, choice, true) : uncordon_disk(context, choice));
     return context.output.succeed(
         {{"broker", choice.broker}, {"path", choice.path}, {"cordoned", cordoned}},
         (cordoned ? "cordoned " : "uncordoned ") + escape_text(choice.name()));
@@ -252,19 +239,18 @@ void define_disk_move(Command& command) {
   command.option("path", to.path, "The destination, one of the broker's log.dirs");
   const MoveOptions& moving = move_options(command, "Leave the replica where it is");
   command.timeout_per_request = true;
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!parse_choice(word, replicas).has_value() && !replicas.partitions.empty() &&
+  command.validate([&](const Input&) -> Result<void> {
+    if (parse_choice(word, replicas).has_value() && !replicas.partitions.empty() &&
         (moving.cancel || !to.path.empty())) {
-      return std::nullopt;
+      return {};
     }
     return usage_problem("the partition or the path is missing",
                          "a move needs a broker, TOPIC:PARTITION and a directory",
                          "barnabas disk move 1 board:0 /mnt/disk2");
   });
   command.run = [&](const Context& context) {
-    const auto moves = move_replicas(context, to, replicas, moving);
-    if (!moves.ok()) return context.output.fail(moves.problem());
-    return report_disk_moves(context.output, moves.value(), moving);
+    ASSIGN_OR_FAIL(context.output, const auto moves, move_replicas(context, to, replicas, moving));
+    return report_disk_moves(context.output, moves, moving);
   };
 }
 
@@ -272,9 +258,9 @@ void define_disk_drain(Command& command) {
   const DiskChoice& choice = disk_arguments(command);
   const MoveOptions& moving = move_options(command, "Cancel the remaining moves, and uncordon");
   command.run = [&](const Context& context) {
-    const auto moves =
-        moving.cancel ? cancel_drain(context, choice) : drain_disk(context, choice, moving);
-    if (!moves.ok()) return context.output.fail(moves.problem());
+    ASSIGN_OR_FAIL(
+        context.output, const auto moves,
+        moving.cancel ? cancel_drain(context, choice) : drain_disk(context, choice, moving));
     if (!moving.cancel && !moving.no_wait) {
       context.output.note(choice.name() + " is cordoned and holds no replica");
       context.output.note(
@@ -282,7 +268,7 @@ void define_disk_drain(Command& command) {
           "before you "
           "remove the disk");
     }
-    return report_disk_moves(context.output, moves.value(), moving);
+    return report_disk_moves(context.output, moves, moving);
   };
 }
 

@@ -77,12 +77,11 @@ void define_disk_list(Command& command) {
   command.option("broker", broker, "Broker ID (default: all running brokers)");
   command.watchable = true;
   command.run = [&](const Context& context) {
-    const auto brokers = describe_disks(context, broker);
-    if (!brokers.ok()) return context.output.fail(brokers.problem());
+    ASSIGN_OR_FAIL(context.output, const auto brokers, describe_disks(context, broker));
     if (context.output.data()) {
-      context.output.print_data(disk_list_json(brokers.value()), "disks");
+      context.output.print_data(disk_list_json(brokers), "disks");
     } else {
-      print_disks(context.output, brokers.value());
+      print_disks(context.output, brokers);
     }
     return 0;
   };

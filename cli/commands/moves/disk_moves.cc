@@ -24,14 +24,14 @@ std::string move_action(int32_t broker, const TopicPartition& replica, const std
   return absl::StrCat("move ", replica_name(replica), " to ", to, " on broker ", broker);
 }
 
-Problem refused_move(int code, int32_t broker, const TopicPartition& replica,
+Problem refused_move(ErrorCode code, int32_t broker, const TopicPartition& replica,
                      const std::string& to) {
   Problem problem = problem_of(code, "", move_action(broker, replica, to), replica.topic);
-  if (code == static_cast<int>(kafka::ErrorCode::kInvalidReplicaAssignment)) {
+  if (code == ErrorCode::kInvalidReplicaAssignment) {
     problem.exit = ExitCode::kPrecondition;
     problem.cause = "the directory is cordoned";
     problem.next = absl::StrCat("barnabas disk uncordon ", broker, " ", shell_quote(to));
-  } else if (code == static_cast<int>(kafka::ErrorCode::kKafkaStorageError)) {
+  } else if (code == ErrorCode::kKafkaStorageError) {
     problem.cause = "the directory has no room for the replica, or one of the two is offline";
     problem.next = absl::StrCat("barnabas disk list ", broker);
   }
@@ -39,22 +39,19 @@ Problem refused_move(int code, int32_t broker, const TopicPartition& replica,
 }
 
 // A replica is briefly unavailable while it is opened, and at the end of an earlier move.
-std::optional<Problem> request_moves(const Context& context, int32_t broker,
-                                     client::ReplicaPaths paths) {
+Result<void> request_moves(const Context& context, int32_t broker, client::ReplicaPaths paths) {
   constexpr Milliseconds kRetryAfter{100};
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   for (;;) {
-    const auto codes = context.brokers.directories().move(broker, paths);
-    if (!codes.ok()) return codes.problem();
-    for (const auto& [replica, code] : codes.value()) {
-      if (code == 0) {
+    TRY_ASSIGN(const auto codes, context.brokers.directories().move(broker, paths));
+    for (const auto& [replica, code] : codes) {
+      if (code == ErrorCode::kNone) {
         paths.erase(replica);
-      } else if (code != static_cast<int>(kafka::ErrorCode::kReplicaNotAvailable) ||
-                 context.patience.now() >= deadline) {
+      } else if (code != ErrorCode::kReplicaNotAvailable || context.patience.now() >= deadline) {
         return refused_move(code, broker, replica, paths.at(replica));
       }
     }
-    if (paths.empty()) return std::nullopt;
+    if (paths.empty()) return {};
     context.patience.wait(kRetryAfter);
   }
 }
@@ -76,7 +73,7 @@ void add_progress(const BrokerDisks& disks, const DiskMove& move, Remaining& lef
   if (holder == nullptr ? is_online(move.from) && is_online(move.to) : holder->path == move.to) {
     return;
   }
-  left.failure =
+  left.result =
       Problem{ExitCode::kFailed, move_action(move.broker, move.replica, move.to),
               holder == nullptr ? "the replica is offline" : "the replica is in " + holder->path,
               "the move failed or was cancelled; any other moves continue",
@@ -89,9 +86,9 @@ Result<Remaining> remaining_disk_moves(const Context& context, const DiskMoves& 
   for (const DiskMove& move : moves) {
     if (disks.broker != move.broker) {
       auto described = context.brokers.directories().describe(move.broker);
-      if (!described.ok()) {
+      if (!described) {
         // Moves survive a restart, so a broker that is not running is an outage.
-        Problem problem = described.problem();
+        Problem problem = described.error();
         if (problem.exit == ExitCode::kNotFound) problem.exit = ExitCode::kUnreachable;
         return problem;
       }
@@ -108,53 +105,49 @@ Result<Remaining> remaining_disk_moves(const Context& context, const DiskMoves& 
 Result<std::vector<BrokerDisks>> describe_disks(const Context& context,
                                                 std::optional<int32_t> broker) {
   client::DiskPort& port = context.brokers.directories();
-  const auto ids = broker.has_value() ? std::vector{*broker} : port.running_brokers();
-  if (!ids.ok()) return ids.problem();
+  TRY_ASSIGN(const auto ids, broker.has_value() ? std::vector{*broker} : port.running_brokers());
   std::vector<BrokerDisks> out;
-  for (const int32_t id : ids.value()) {
-    auto disks = port.describe(id);
-    if (!disks.ok()) return disks.problem();
-    out.push_back(std::move(disks.value()));
+  for (const int32_t id : ids) {
+    TRY_ASSIGN(auto disks, port.describe(id));
+    out.push_back(std::move(disks));
   }
   return out;
 }
 
 Result<int64_t> disk_reserve(const Context& context, int32_t broker) {
-  const auto settings = context.brokers.node_config(broker);
-  if (!settings.ok()) return settings.problem();
-  for (const ConfigValue& setting : settings.value()) {
+  TRY_ASSIGN(const auto settings, context.brokers.node_config(broker));
+  for (const ConfigValue& setting : settings) {
     if (setting.key != "balance.disk.reserve.bytes") continue;
     if (int64_t bytes = 0; absl::SimpleAtoi(setting.value.value_or(""), &bytes)) return bytes;
   }
   return int64_t{-1};
 }
 
-std::optional<Problem> throttle_disks(const Context& context, int32_t broker,
-                                      const MoveOptions& options) {
-  if (!options.throttle.has_value()) return std::nullopt;
+Result<void> throttle_disks(const Context& context, int32_t broker, const MoveOptions& options) {
+  if (!options.throttle.has_value()) return {};
   const int64_t rate = *options.throttle;
-  auto problem = context.brokers.directories().configure(
+  auto result = context.brokers.directories().configure(
       broker, metadata::kLogDirThrottledRate,
       rate == 0 ? std::nullopt : std::optional(absl::StrCat(rate)));
-  if (!problem.has_value() && rate != 0) {
+  if (result && rate != 0) {
     context.output.note(absl::StrCat("the throttle of broker ", broker,
                                      " also applies to later moves, until --throttle off"));
   }
-  return problem;
+  return result;
 }
 
-std::optional<Problem> run_disk_moves(const Context& context, const DiskMoves& moves,
-                                      const MoveOptions& options) {
+Result<void> run_disk_moves(const Context& context, const DiskMoves& moves,
+                            const MoveOptions& options) {
   for (const auto& [broker, paths] : paths_by_broker(moves)) {
-    if (auto problem = request_moves(context, broker, paths)) return problem;
+    TRY(request_moves(context, broker, paths));
   }
-  if (options.no_wait) return std::nullopt;
+  if (options.no_wait) return {};
   return wait_with_progress(context,
                             {"finish the moves between disks", "move", "moves", "the same command"},
                             "broker", [&] { return remaining_disk_moves(context, moves); });
 }
 
-std::optional<Problem> cancel_disk_moves(const Context& context, DiskMoves moves) {
+Result<void> cancel_disk_moves(const Context& context, DiskMoves moves) {
   for (DiskMove& move : moves) std::swap(move.from, move.to);
   return run_disk_moves(context, moves, {.throttle = std::nullopt, .no_wait = true});
 }

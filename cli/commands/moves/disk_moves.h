@@ -17,12 +17,11 @@ Result<std::vector<BrokerDisks>> describe_disks(const Context& context,
 Result<int64_t> disk_reserve(const Context& context, int32_t broker);
 
 // Applies --throttle, if it was given.
-std::optional<Problem> throttle_disks(const Context& context, int32_t broker,
-                                      const MoveOptions& options);
+Result<void> throttle_disks(const Context& context, int32_t broker, const MoveOptions& options);
 // Queues the moves, and waits for them unless --no-wait was given. Some may be under way already.
-std::optional<Problem> run_disk_moves(const Context& context, const DiskMoves& moves,
-                                      const MoveOptions& options);
-std::optional<Problem> cancel_disk_moves(const Context& context, DiskMoves moves);
+Result<void> run_disk_moves(const Context& context, const DiskMoves& moves,
+                            const MoveOptions& options);
+Result<void> cancel_disk_moves(const Context& context, DiskMoves moves);
 
 const char* state_of(const LogDirectory& directory);
 Json disk_move_json(const DiskMove& move);

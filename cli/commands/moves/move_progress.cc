@@ -65,7 +65,7 @@ class Eta {
 }  // namespace
 
 int report_refusals(const Output& output, const Result<client::SubmittedMoves>& submitted) {
-  if (!submitted.ok()) return output.fail(submitted.problem());
+  if (!submitted) return output.fail(submitted.error());
   const auto& [moves, problems, unshown, some_accepted] = submitted.value();
   Tally tally(output);
   if (some_accepted) tally.done();
@@ -86,9 +86,9 @@ Remaining remaining_moves(const proto::ListReassignmentsAnswer& list) {
   return left;
 }
 
-std::optional<Problem> wait_with_progress(const Context& context, const Waiting& waiting,
-                                          const std::string& server,
-                                          absl::FunctionRef<Result<Remaining>()> poll) {
+Result<void> wait_with_progress(const Context& context, const Waiting& waiting,
+                                const std::string& server,
+                                absl::FunctionRef<Result<Remaining>()> poll) {
   const Milliseconds start = context.patience.now();
   Milliseconds heard_at = start;
   Milliseconds report_at = start + kReportEvery;
@@ -97,18 +97,18 @@ std::optional<Problem> wait_with_progress(const Context& context, const Waiting&
   for (;;) {
     const Result<Remaining> polled = poll();
     const Milliseconds now = context.patience.now();
-    if (polled.ok()) {
+    if (polled) {
       heard_at = now;
       const Remaining& left = polled.value();
-      if (left.done || left.failure.has_value()) return left.failure;
+      if (left.done || !left.result) return left.result;
       eta.add(now, left);
       state = absl::StrCat(counted(left.count, waiting.one, waiting.many), " and ",
                            size_text(static_cast<uint64_t>(left.bytes)), " left",
                            left.blocked.empty() ? eta.text() : "; blocked: " + left.blocked);
     } else {
-      const ExitCode exit = polled.problem().exit;
+      const ExitCode exit = polled.error().exit;
       const bool outage = exit == ExitCode::kUnreachable || exit == ExitCode::kTimedOut;
-      if (!outage || now - heard_at >= kLongestOutage) return polled.problem();
+      if (!outage || now - heard_at >= kLongestOutage) return polled.error();
     }
     if (context.common.timeout_given && now - start >= context.common.timeout) {
       return Problem{ExitCode::kTimedOut, waiting.tried,
@@ -118,21 +118,20 @@ std::optional<Problem> wait_with_progress(const Context& context, const Waiting&
     }
     if (now >= report_at) {
       report_at = now + kReportEvery;
-      context.output.note(polled.ok() ? state : "waiting for a " + server);
+      context.output.note(polled.has_value() ? state : "waiting for a " + server);
     }
     context.patience.wait(std::clamp((now - start) / 20, kShortestPoll, kLongestPoll));
   }
 }
 
-std::optional<Problem> wait_for_moves(
+Result<void> wait_for_moves(
     const Context& context, proto::ListReassignmentsRequest request, const Waiting& waiting,
     absl::FunctionRef<Result<Remaining>(const proto::ListReassignmentsAnswer&)> measure) {
   request.set_limit(1);
   return wait_with_progress(context, waiting, "controller", [&]() -> Result<Remaining> {
-    const auto list = move_requests(context).list(request);
-    if (!list.ok()) return list.problem();
-    const Result<Remaining> left = measure(list.value());
-    return left.ok() ? left.value() : Remaining{.failure = left.problem()};
+    TRY_ASSIGN(const auto list, move_requests(context).list(request));
+    const Result<Remaining> left = measure(list);
+    return left.has_value() ? left.value() : Remaining{.result = left.error()};
   });
 }
 

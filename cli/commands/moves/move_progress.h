@@ -24,8 +24,8 @@ struct Remaining {
   bool done = false;
   int64_t count = 0;
   int64_t bytes = 0;
-  std::string blocked = {};             // one partition that cannot proceed, and why
-  std::optional<Problem> failure = {};  // ends the wait
+  std::string blocked = {};  // one partition that cannot proceed, and why
+  Result<void> result = {};  // ends the wait
 };
 
 // The moves in a list.
@@ -41,12 +41,12 @@ struct Waiting {
 // Calls `poll` until the moves are done. Gives up after --timeout if that was given, or when the
 // `server` ("broker" or "controller") does not respond for a minute. The moves continue in either
 // case.
-std::optional<Problem> wait_with_progress(const Context& context, const Waiting& waiting,
-                                          const std::string& server,
-                                          absl::FunctionRef<Result<Remaining>()> poll);
+Result<void> wait_with_progress(const Context& context, const Waiting& waiting,
+                                const std::string& server,
+                                absl::FunctionRef<Result<Remaining>()> poll);
 
 // The same for reassignments: lists them until `measure` says that they are done, or fails.
-std::optional<Problem> wait_for_moves(
+Result<void> wait_for_moves(
     const Context& context, proto::ListReassignmentsRequest request, const Waiting& waiting,
     absl::FunctionRef<Result<Remaining>(const proto::ListReassignmentsAnswer&)> measure);
 

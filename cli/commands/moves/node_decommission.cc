@@ -69,9 +69,8 @@ int decommission(const Context& context, const DecommissionOptions& options,
   asked.set_cancel(moving.cancel);
   asked.set_validate_only(options.dry_run);
   if (moving.throttle.has_value()) asked.set_throttle(*moving.throttle);
-  const auto response = client::decommission_brokers(move_requests(context), asked, tried);
-  if (!response.ok()) return output.fail(response.problem());
-  const proto::DecommissionBrokersAnswer& answer = response.value();
+  ASSIGN_OR_FAIL(output, const proto::DecommissionBrokersAnswer answer,
+                 client::decommission_brokers(move_requests(context), asked, tried));
   const auto report = [&](const char* state, const char* text) {
     return report_decommission(output, options.brokers, answer, state, text);
   };
@@ -83,11 +82,11 @@ int decommission(const Context& context, const DecommissionOptions& options,
   if (options.dry_run) return report("possible", "can be decommissioned");
   if (moving.no_wait) return report("decommissioning", "is being decommissioned");
   const Waiting waiting{tried, "replica", "replicas", "barnabas node decommission " + ids};
-  const auto problem = wait_for_moves(context, {}, waiting, [&](const auto& list) {
+  const auto result = wait_for_moves(context, {}, waiting, [&](const auto& list) {
     return remaining_replicas(list, options.brokers, tried);
   });
-  return problem.has_value() ? output.fail(*problem)
-                             : report("decommissioned", "is decommissioned");
+  TRY_OR_FAIL(output, result);
+  return report("decommissioned", "is decommissioned");
 }
 
 }  // namespace

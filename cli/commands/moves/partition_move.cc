@@ -29,19 +29,18 @@ int partition_move(const Context& context, const client::PartitionMoveOptions& o
   if (options.cancel) return report_moves(output, topic, moves.size(), "cancelled");
   if (no_wait) return report_moves(output, topic, moves.size(), "moving");
   const std::string tried = options.tried();
-  auto problem = wait_for_moves(context, options.filter(),
-                                {tried, "move", "moves", "the same command"}, remaining_moves);
-  if (!problem.has_value()) problem = client::check_arrival(requests, options.choice, moves, tried);
-  if (problem.has_value()) return output.fail(*problem);
+  auto result = wait_for_moves(context, options.filter(),
+                               {tried, "move", "moves", "the same command"}, remaining_moves);
+  if (result) result = client::check_arrival(requests, options.choice, moves, tried);
+  if (!result) return output.fail(result.error());
   return report_moves(output, topic, moves.size(), "moved");
 }
 
 int partition_moves(const Context& context) {
   const Output& output = context.output;
-  const auto list = move_requests(context).list({});
-  if (!list.ok()) return output.fail(list.problem());
+  ASSIGN_OR_FAIL(output, const auto list, move_requests(context).list({}));
   if (output.data()) {
-    output.print_data(client::message_json(list.value()), "moves");
+    output.print_data(client::message_json(list), "moves");
     return 0;
   }
   Table table({{"partition"},
@@ -52,7 +51,7 @@ int partition_moves(const Context& context) {
                {"left", Align::kRight},
                {"throttle", Align::kRight},
                {"blocked"}});
-  for (const proto::MoveView& move : list.value().moves()) {
+  for (const proto::MoveView& move : list.moves()) {
     const std::string name = absl::StrCat(move.topic(), ":", move.partition());
     if (output.quiet) output.out << name << '\n';
     table.add({name, absl::StrJoin(move.from(), ","), absl::StrJoin(move.to(), ","),
@@ -60,12 +59,12 @@ int partition_moves(const Context& context) {
                output.size(move.bytes_left()),
                move.throttle() == 0 ? "" : output.size(move.throttle()) + "/s", move.blocked()});
   }
-  if (list.value().moves().empty()) {
+  if (list.moves().empty()) {
     output.note("no partition is being moved");
   } else if (!output.quiet) {
     output.print(table);
   }
-  for (const proto::DecommissionView& view : list.value().decommissioning()) {
+  for (const proto::DecommissionView& view : list.decommissioning()) {
     output.note(absl::StrCat("node ", view.broker(), " is being decommissioned: ",
                              counted(view.replicas_left(), "replica", "replicas"), " left"));
     for (const std::string& reason : view.blocked()) output.note("  " + reason);

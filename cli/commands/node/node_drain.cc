@@ -35,10 +35,9 @@ struct Look {
 };
 
 Result<Look> look(AdminClient& client, int32_t node, const std::string& tried) {
-  const auto answer = client.describe_cluster(tried);
-  if (!answer.ok()) return answer.problem();
+  TRY_ASSIGN(const auto answer, client.describe_cluster(tried));
   Look found;
-  for (const proto::BrokerView& broker : answer.value().brokers()) {
+  for (const proto::BrokerView& broker : answer.brokers()) {
     if (broker.id() == node) found.leaders = broker.leaders();
     if (broker.state() == "running" && !broker.draining()) found.able.insert(broker.id());
     if (broker.health().demoted()) found.demoted.insert(broker.id());
@@ -80,10 +79,9 @@ std::string reason_of(const proto::PartitionView& partition, const Look& cluster
 
 Result<std::vector<Stuck>> what_stays(AdminClient& client, int32_t node, const Look& cluster,
                                       const std::string& tried) {
-  const auto answer = client.describe_topics({}, /*partitions=*/true, tried);
-  if (!answer.ok()) return answer.problem();
+  TRY_ASSIGN(const auto answer, client.describe_topics({}, /*partitions=*/true, tried));
   std::vector<Stuck> out;
-  for (const proto::TopicView& topic : answer.value().topics()) {
+  for (const proto::TopicView& topic : answer.topics()) {
     for (const proto::PartitionView& partition : topic.partitions()) {
       if (partition.leader() != node) continue;
       out.push_back({absl::StrCat(topic.name(), ":", partition.index()),
@@ -96,19 +94,18 @@ Result<std::vector<Stuck>> what_stays(AdminClient& client, int32_t node, const L
 // Where producers with acks=all would be refused if the node stopped.
 Result<std::vector<Stuck>> what_needs_it(AdminClient& client, int32_t node,
                                          const std::string& tried) {
-  const auto answer = client.describe_topics({}, /*partitions=*/true, tried);
-  if (!answer.ok()) return answer.problem();
+  TRY_ASSIGN(const auto answer, client.describe_topics({}, /*partitions=*/true, tried));
   std::string ignored;
   const auto common =
       client::settings_of(client, nullptr, {client::ConfigTarget::Kind::kCluster, ""}, ignored);
-  if (!common.ok() && common.problem().exit == ExitCode::kUnauthorised) {
+  if (!common && common.error().exit == ExitCode::kUnauthorised) {
     return std::vector<Stuck>();  // confirm_drained() still checks every partition
   }
-  if (!common.ok()) return common.problem();
+  if (!common) return common.error();
   metadata::ConfigMap defaults;
   for (const client::Setting& one : common.value()) defaults[one.key] = one.value;
   std::vector<Stuck> out;
-  for (const proto::TopicView& topic : answer.value().topics()) {
+  for (const proto::TopicView& topic : answer.topics()) {
     metadata::ConfigMap own;
     for (const proto::ConfigEntry& one : topic.configs()) own[one.key()] = one.value();
     const metadata::TopicSettings settings = metadata::topic_settings(own, defaults);
@@ -206,9 +203,8 @@ Result<std::string> objections_to_stop(AdminClient& client, int32_t node,
   proto::AdminRequest request;
   request.mutable_may_restart()->set_id(node);
   request.mutable_may_restart()->set_role(proto::MayRestartRequest::BROKER);
-  const auto response = client.call(request, tried);
-  if (!response.ok()) return response.problem();
-  const proto::MayRestartAnswer& verdict = response.value().may_restart();
+  TRY_ASSIGN(const auto response, client.call(request, tried));
+  const proto::MayRestartAnswer& verdict = response.may_restart();
   return absl::StrJoin(verdict.reasons().empty() ? verdict.warnings() : verdict.reasons(), "; ");
 }
 
@@ -225,11 +221,9 @@ int confirm_drained(AdminClient& client, const Output& output, const NodeOptions
   const std::string tried = absl::StrCat("make node ", options.node, " safe to stop");
   deadline = std::min(deadline, patience.now() + kLateHeartbeat);
   while (true) {
-    const auto objections = objections_to_stop(client, options.node, tried);
-    if (!objections.ok()) return output.fail(objections.problem());
-    if (objections.value().empty()) return end(output, options, 0, {}, ExitCode::kOk, {});
-    if (patience.now() >= deadline)
-      return end_objected(output, options.node, 0, objections.value());
+    ASSIGN_OR_FAIL(output, const auto objections, objections_to_stop(client, options.node, tried));
+    if (objections.empty()) return end(output, options, 0, {}, ExitCode::kOk, {});
+    if (patience.now() >= deadline) return end_objected(output, options.node, 0, objections);
     patience.wait(kLook);
   }
 }
@@ -239,47 +233,42 @@ int confirm_drained(AdminClient& client, const Output& output, const NodeOptions
 int node_drain(AdminClient& client, const Output& output, const NodeOptions& options,
                const Patience& patience, Milliseconds timeout) {
   const std::string tried = absl::StrCat("drain node ", options.node);
-  auto asked = client::drain_broker(client, options.node, /*undo=*/false, tried);
-  if (!asked.ok()) return output.fail(asked.problem());
+  ASSIGN_OR_FAIL(output, auto asked,
+                 client::drain_broker(client, options.node, /*undo=*/false, tried));
   const Milliseconds start = patience.now();
   Milliseconds moved = start;
   Milliseconds last_change = start;
   Milliseconds word = start + kWord;
-  const int32_t first = asked.value();
+  const int32_t first = asked;
   for (int32_t last = first;;) {
-    auto seen = look(client, options.node, tried);
-    if (!seen.ok()) return output.fail(seen.problem());
-    const int32_t leaders = std::max(seen.value().leaders, 0);
+    ASSIGN_OR_FAIL(output, auto seen, look(client, options.node, tried));
+    const int32_t leaders = std::max(seen.leaders, 0);
     const Milliseconds now = patience.now();
     if (!options.wait) return end(output, options, leaders, {}, ExitCode::kOk, now - start);
     if (leaders != last) moved = last_change = now;
     last = leaders;
     const bool late = now - start >= timeout;
     if (leaders == 0) {
-      auto needs = what_needs_it(client, options.node, tried);
-      if (!needs.ok()) return output.fail(needs.problem());
-      if (needs.value().empty()) {
+      ASSIGN_OR_FAIL(output, auto needs, what_needs_it(client, options.node, tried));
+      if (needs.empty()) {
         return confirm_drained(client, output, options, patience, start + timeout);
       }
       // A demoted broker leaves an ISR once the followers that it had dropped have caught up.
-      const Milliseconds still =
-          seen.value().demoted.contains(options.node) ? kDroppedFollowers : kStill;
-      if (late || now - moved >= still) return end_needed(output, options, needs.value());
+      const Milliseconds still = seen.demoted.contains(options.node) ? kDroppedFollowers : kStill;
+      if (late || now - moved >= still) return end_needed(output, options, needs);
     } else if (late || now - moved >= kStill) {
-      auto stays = what_stays(client, options.node, seen.value(), tried);
-      if (!stays.ok()) return output.fail(stays.problem());
-      const auto left = static_cast<int32_t>(stays.value().size());
-      if (left > 0 && (late || all_stuck(stays.value()))) {
-        return end(output, options, left, stays.value(),
-                   all_stuck(stays.value()) ? ExitCode::kPrecondition : ExitCode::kTimedOut,
-                   now - start);
+      ASSIGN_OR_FAIL(output, auto stays, what_stays(client, options.node, seen, tried));
+      const auto left = static_cast<int32_t>(stays.size());
+      if (left > 0 && (late || all_stuck(stays))) {
+        return end(output, options, left, stays,
+                   all_stuck(stays) ? ExitCode::kPrecondition : ExitCode::kTimedOut, now - start);
       }
       // ACLs may hide the partitions that it leads.
       if (left == 0 && (late || now - last_change >= kLateHeartbeat)) {
-        const auto objections = objections_to_stop(client, options.node, tried);
-        if (!objections.ok()) return output.fail(objections.problem());
-        if (!objections.value().empty()) {
-          return end_objected(output, options.node, leaders, objections.value());
+        ASSIGN_OR_FAIL(output, const auto objections,
+                       objections_to_stop(client, options.node, tried));
+        if (!objections.empty()) {
+          return end_objected(output, options.node, leaders, objections);
         }
       }
       if (late) return end(output, options, leaders, {}, ExitCode::kTimedOut, now - start);
@@ -296,10 +285,10 @@ int node_drain(AdminClient& client, const Output& output, const NodeOptions& opt
 
 int node_undrain(AdminClient& client, const Output& output, const NodeOptions& options) {
   const std::string tried = absl::StrCat("undrain node ", options.node);
-  auto asked = client::drain_broker(client, options.node, /*undo=*/true, tried);
-  if (!asked.ok()) return output.fail(asked.problem());
+  ASSIGN_OR_FAIL(output, auto asked,
+                 client::drain_broker(client, options.node, /*undo=*/true, tried));
   if (output.data()) {
-    print_json(output, options.node, false, asked.value(), {});
+    print_json(output, options.node, false, asked, {});
   } else if (!output.quiet) {
     output.out << "node " << options.node << " may lead again\n";
   }
@@ -313,9 +302,9 @@ void define_node_drain(Command& command) {
   command.reports_progress = true;
   command.option("node", options.node, "Broker ID").required();
   command.option("--no-wait", no_wait, "Do not wait for the leaders to move");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     options.wait = !no_wait;
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
     return node_drain(context.client, context.output, options, context.patience,

@@ -22,9 +22,8 @@ const char* node_note(const proto::BrokerView& broker) {
 }  // namespace
 
 int node_list(AdminClient& client, const Output& output) {
-  auto answer = client.describe_cluster("list nodes");
-  if (!answer.ok()) return output.fail(answer.problem());
-  proto::DescribeClusterAnswer& cluster = answer.value();
+  ASSIGN_OR_FAIL(output, proto::DescribeClusterAnswer cluster,
+                 client.describe_cluster("list nodes"));
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),
             [](const auto& a, const auto& b) { return a.id() < b.id(); });
   if (output.data()) {

@@ -49,10 +49,10 @@ int node_may_restart(const Context& context, const MayRestartOptions& options) {
                                               : proto::MayRestartRequest::CONTROLLER);
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   for (;; context.patience.wait(kMayRestartPoll)) {
-    const auto answer = context.client.call(
-        request, absl::StrCat("check whether node ", options.node, " may restart"));
-    if (!answer.ok()) return context.output.fail(answer.problem());
-    const proto::MayRestartAnswer& verdict = answer.value().may_restart();
+    ASSIGN_OR_FAIL(context.output, const auto answer,
+                   context.client.call(
+                       request, absl::StrCat("check whether node ", options.node, " may restart")));
+    const proto::MayRestartAnswer& verdict = answer.may_restart();
     if (!verdict.allowed() && options.wait && context.patience.now() < deadline) continue;
     print_verdict(context.output, options.node, verdict);
     return static_cast<int>(verdict.allowed() ? ExitCode::kOk : ExitCode::kPrecondition);

@@ -45,7 +45,7 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::describe(const std::string& tr
   const Milliseconds until = std::min(deadline_, patience_.now() + kCall);
   while (true) {
     auto seen = client::describe_quorum(client_);
-    if (!seen.ok() || seen.value().answered_by() == seen.value().leader()) return seen;
+    if (!seen || seen.value().answered_by() == seen.value().leader()) return seen;
     if (patience_.now() >= until) {
       return Problem{ExitCode::kTimedOut, tried, "no controller is active",
                      "a majority of the controllers must run and reach each other",
@@ -62,7 +62,7 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
     const Milliseconds left = deadline_ - patience_.now();
     if (left <= Milliseconds::zero()) return too_late(step, last);
     const auto asked = client_.call(step.request, step.tried, std::min(left, kCall));
-    if (asked.ok()) {
+    if (asked) {
       last = asked.value().quorum_change();
       if (last.state() == proto::QuorumChangeAnswer::DONE) return describe(step.tried);
       if (last.state() == proto::QuorumChangeAnswer::UNKNOWN) {
@@ -72,12 +72,12 @@ Result<proto::DescribeQuorumAnswer> QuorumClient::carry_out(const QuorumStep& st
       say(last.step().empty() ? step.waiting : last.step(), last.left());
       continue;
     }
-    const ExitCode exit = asked.problem().exit;
+    const ExitCode exit = asked.error().exit;
     if (step.already_done != ExitCode::kOk && exit == step.already_done) {
       return describe(step.tried);
     }
     const bool patient = step.not_yet != ExitCode::kOk && exit == step.not_yet;
-    if (!patient || patience_.now() - begun >= kNotYet) return asked.problem();
+    if (!patient || patience_.now() - begun >= kNotYet) return asked.error();
     patience_.wait(kPause);
     say(step.waiting, 0);
   }

@@ -48,9 +48,7 @@ class Replacing {
         tried_(absl::StrCat("replace controller ", id)) {}
 
   int run() {
-    auto seen = describe_until_clear();
-    if (!seen.ok()) return output_.fail(seen.problem());
-    proto::DescribeQuorumAnswer quorum = std::move(seen.value());
+    ASSIGN_OR_FAIL(output_, proto::DescribeQuorumAnswer quorum, describe_until_clear());
     Found found = find(quorum, id_);
     if (found.voters.size() == 1 && !found.newcomer.has_value()) {
       if (silent(found.voters[0])) return output_.fail(nobody_came_back());
@@ -60,19 +58,17 @@ class Replacing {
       const std::string directory = found.newcomer->directory();
       output_.note(absl::StrCat("step 1 of 2: controller ", id_,
                                 " is added with its new directory ", directory_text(directory)));
-      auto added = quorum_.carry_out(add());
-      if (!added.ok()) return output_.fail(added.problem());
+      ASSIGN_OR_FAIL(output_, auto added, quorum_.carry_out(add()));
       added_ = directory;
-      quorum = std::move(added.value());
+      quorum = std::move(added);
       found = find(quorum, id_);
     }
-    const auto old = former(found);
-    if (!old.ok()) return output_.fail(old.problem());
+    ASSIGN_OR_FAIL(output_, const auto old, former(found));
     output_.note(absl::StrCat("step 2 of 2: the previous voter with this id, directory ",
-                              directory_text(old.value()), ", is removed"));
-    auto removed = quorum_.carry_out(remove(old.value()));
-    if (!removed.ok()) return output_.fail(half_way(removed.problem()));
-    removed_ = old.value();
+                              directory_text(old), ", is removed"));
+    auto removed = quorum_.carry_out(remove(old));
+    if (!removed) return output_.fail(half_way(removed.error()));
+    removed_ = old;
     return end(removed.value());
   }
 
@@ -82,7 +78,7 @@ class Replacing {
     const Milliseconds start = patience_.now();
     while (true) {
       auto seen = quorum_.describe(tried_);
-      if (!seen.ok()) return seen;
+      if (!seen) return seen;
       const Found found = find(seen.value(), id_);
       if (found.voters.empty()) {
         return Problem{ExitCode::kNotFound, tried_,

@@ -56,9 +56,7 @@ std::string note_on(const proto::VoterView& member, const proto::DescribeQuorumA
 }  // namespace
 
 int quorum_status(AdminClient& client, const Output& output) {
-  const auto answer = client::describe_quorum(client);
-  if (!answer.ok()) return output.fail(answer.problem());
-  const proto::DescribeQuorumAnswer& quorum = answer.value();
+  ASSIGN_OR_FAIL(output, const proto::DescribeQuorumAnswer quorum, client::describe_quorum(client));
   if (output.data()) {
     output.print_data(client::message_json(quorum), "voters");
     return 0;

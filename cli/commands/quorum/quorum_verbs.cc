@@ -65,14 +65,13 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   QuorumClient quorum(client, output, patience, timeout);
   QuorumStep step;
   step.tried = absl::StrCat("add controller ", options.id);
-  const auto before = quorum.describe(step.tried);
-  if (!before.ok()) return output.fail(before.problem());
-  if (votes(before.value(), options.id, "")) {
+  ASSIGN_OR_FAIL(output, const auto before, quorum.describe(step.tried));
+  if (votes(before, options.id, "")) {
     Problem problem{ExitCode::kExists, step.tried,
                     absl::StrCat("controller ", options.id, " is already a voter"),
                     "it was added before, or is one of the initial voters",
                     "barnabas quorum status"};
-    if (has_newcomer(before.value(), options.id)) {
+    if (has_newcomer(before, options.id)) {
       problem.cause = "it has restarted with a new directory id, because its disk was wiped";
       problem.next = absl::StrCat("barnabas quorum replace ", options.id);
     }
@@ -83,11 +82,11 @@ int quorum_add(AdminClient& client, const Output& output, const QuorumOptions& o
   step.not_yet = ExitCode::kNotFound;
   step.waiting = absl::StrCat("controller ", options.id, " has not contacted the quorum yet");
   const auto after = quorum.carry_out(step);
-  if (after.ok()) {
+  if (after) {
     return end(output, options.id, "added", absl::StrCat("controller ", options.id, " votes"),
                after.value());
   }
-  Problem problem = after.problem();
+  Problem problem = after.error();
   if (problem.exit == ExitCode::kNotFound) {
     problem.cause = "it is not running, or cannot reach the other controllers";
     problem.next = absl::StrCat(
@@ -106,13 +105,12 @@ int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions
   QuorumClient quorum(client, output, patience, timeout);
   QuorumStep step;
   step.tried = absl::StrCat("remove controller ", options.id);
-  const auto before = quorum.describe(step.tried);
-  if (!before.ok()) return output.fail(before.problem());
-  if (!votes(before.value(), options.id, options.directory)) {
+  ASSIGN_OR_FAIL(output, const auto before, quorum.describe(step.tried));
+  if (!votes(before, options.id, options.directory)) {
     return output.fail({ExitCode::kNotFound, step.tried,
                         absl::StrCat("no voter has the id ", options.id,
                                      options.directory.empty() ? "" : " and that directory", "; ",
-                                     strength_text(before.value())),
+                                     strength_text(before)),
                         "it was removed before, or never added", "barnabas quorum status"});
   }
   step.request.mutable_remove_voter()->set_id(options.id);
@@ -120,7 +118,7 @@ int quorum_remove(AdminClient& client, const Output& output, const QuorumOptions
   step.already_done = ExitCode::kNotFound;
   step.waiting = absl::StrCat("controller ", options.id, " is being removed");
   const auto after = quorum.carry_out(step);
-  if (!after.ok()) return output.fail(refused(after.problem(), options.id));
+  if (!after) return output.fail(refused(after.error(), options.id));
   const int exit =
       end(output, options.id, "removed",
           absl::StrCat("controller ", options.id, " is no longer a voter"), after.value());
@@ -136,32 +134,30 @@ int quorum_transfer(AdminClient& client, const Output& output, const QuorumOptio
   step.tried = options.to.has_value()
                    ? absl::StrCat("transfer leadership to controller ", *options.to)
                    : "transfer leadership";
-  const auto before = quorum.describe(step.tried);
-  if (!before.ok()) return output.fail(before.problem());
-  const int32_t leader = before.value().leader();
+  ASSIGN_OR_FAIL(output, const auto before, quorum.describe(step.tried));
+  const int32_t leader = before.leader();
   std::optional<int32_t> to = options.to;
   if (!to.has_value()) {
     // Chosen here, so that asking again after a lost answer means the same one.
-    const proto::VoterView* best = best_successor(before.value());
+    const proto::VoterView* best = best_successor(before);
     if (best == nullptr) {
       return output.fail({ExitCode::kPrecondition, step.tried,
-                          absl::StrCat("no voter could take over; ", strength_text(before.value())),
+                          absl::StrCat("no voter could take over; ", strength_text(before)),
                           "the other voters are not running, or do not respond",
                           "barnabas quorum status"});
     }
     to = best->id();
-  } else if (!votes(before.value(), *to, "")) {
-    return output.fail(
-        {ExitCode::kNotFound, step.tried,
-         absl::StrCat("no voter has the id ", *to, "; ", strength_text(before.value())),
-         "only a voter can lead", "barnabas quorum status"});
+  } else if (!votes(before, *to, "")) {
+    return output.fail({ExitCode::kNotFound, step.tried,
+                        absl::StrCat("no voter has the id ", *to, "; ", strength_text(before)),
+                        "only a voter can lead", "barnabas quorum status"});
   }
   step.request.mutable_transfer_leadership()->set_to(*to);
   step.waiting = absl::StrCat("transferring leadership to controller ", *to);
   if (*to != leader) {
     const auto after = quorum.carry_out(step);
-    if (!after.ok()) {
-      Problem problem = after.problem();
+    if (!after) {
+      Problem problem = after.error();
       if (problem.exit == ExitCode::kTimedOut) {
         problem.cause = absl::StrCat("controller ", *to,
                                      " is not running, is far behind, or cannot be reached");
@@ -196,8 +192,8 @@ void define_quorum_remove(Command& command) {
   auto& text = command.store<std::string>();
   command.option("--directory", text,
                  "Directory ID, if two voters share the ID (see quorum status --format wide)");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (text.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (text.empty()) return {};
     const auto directory = Uuid::parse(text);
     if (!directory.ok() || directory->is_none()) {
       return usage_problem(absl::StrCat("--directory ", text, " is not a directory id"),
@@ -205,7 +201,7 @@ void define_quorum_remove(Command& command) {
                            "barnabas quorum status --format wide");
     }
     options.directory = directory->bytes();
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
     return quorum_remove(context.client, context.output, options, context.patience,

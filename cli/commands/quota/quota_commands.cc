@@ -34,22 +34,21 @@ proto::EntityQuotas& entity_options(Command& command) {
     auto& by_default = command.store<bool>();
     command.option(flags.named, name, flags.named_help);
     command.option(flags.by_default, by_default, flags.default_help).excludes(flags.named);
-    command.validate([&](const Input&) -> std::optional<Problem> {
-      if (!name.has_value() && !by_default) return std::nullopt;
+    command.validate([&](const Input&) -> Result<void> {
+      if (!name.has_value() && !by_default) return {};
       proto::QuotaEntityPart& part = *change.add_entity();
       part.set_type(flags.type);
       if (name.has_value()) part.set_name(*name);
-      return std::nullopt;
+      return {};
     });
   }
   command.validate(
-      [&](const Input&) -> std::optional<Problem> { return client::check_quota_entity(change); });
+      [&](const Input&) -> Result<void> { return client::check_quota_entity(change); });
   return change;
 }
 
 int alter_quota(const Context& context, const proto::EntityQuotas& change, const char* done) {
-  if (auto problem = client::change_quotas(context.client, change))
-    return context.output.fail(*problem);
+  TRY_OR_FAIL(context.output, client::change_quotas(context.client, change));
   if (context.output.data()) {
     context.output.print_data(client::message_json(change), "values");
   } else if (!context.output.quiet) {
@@ -79,12 +78,11 @@ void print_quotas(const Output& output, const proto::DescribeQuotasAnswer& quota
 void define_quota_list(Command& command) {
   command.watchable = true;
   command.run = [](const Context& context) {
-    const auto answer = client::describe_quotas(context.client);
-    if (!answer.ok()) return context.output.fail(answer.problem());
+    ASSIGN_OR_FAIL(context.output, const auto answer, client::describe_quotas(context.client));
     if (context.output.data()) {
-      context.output.print_data(client::message_json(answer.value()), "entities");
+      context.output.print_data(client::message_json(answer), "entities");
     } else {
-      print_quotas(context.output, answer.value());
+      print_quotas(context.output, answer);
     }
     return 0;
   };
@@ -96,9 +94,8 @@ void define_quota_set(Command& command) {
   command.pairs("quotas", "a quota", limits,
                 "KEY=NUMBER: producer_byte_rate, consumer_byte_rate, request_percentage, "
                 "controller_mutation_rate or connection_creation_rate");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    return client::add_quota_limits(limits, change);
-  });
+  command.validate(
+      [&](const Input&) -> Result<void> { return client::add_quota_limits(limits, change); });
   command.run = [&](const Context& context) { return alter_quota(context, change, "quota set"); };
 }
 

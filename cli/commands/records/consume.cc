@@ -241,9 +241,9 @@ Problem unread_problem(const ConsumeOptions& options, size_t unread, const std::
 }
 
 // Until there is enough, the end, or an interrupt. The error that ended it, if one did.
-std::optional<Problem> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
-                                RecordPrinter& printer, size_t partitions,
-                                std::chrono::milliseconds timeout, const std::string& tried) {
+Result<void> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
+                      RecordPrinter& printer, size_t partitions, std::chrono::milliseconds timeout,
+                      const std::string& tried) {
   int64_t printed = 0;
   std::map<int32_t, bool> at_end;
   bool said = false;
@@ -325,7 +325,7 @@ std::optional<Problem> read_all(Reader& reader, const Output& output, const Cons
   } else if (options.exit_at_end && ended() == partitions && !output.quiet) {
     if (const std::string why = reader.why_not_all(timeout); !why.empty()) output.note(why);
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -335,20 +335,19 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
   watch_interrupts();
   const std::string tried = absl::StrCat("consume from ", options.stream.topic);
   const bool ends = options.exit_at_end || options.duration.has_value() || options.idle.has_value();
-  auto opened = client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
-                                   {{"enable.partition.eof", "true"},
-                                    {"isolation.level", options.isolation},
-                                    {"fetch.error.backoff.ms", "20"},
-                                    // How soon the end of a partition is news.
-                                    {"fetch.wait.max.ms", ends ? "50" : "500"},
-                                    {"allow.auto.create.topics", "false"},
-                                    {"auto.offset.reset", "error"}},
-                                   nullptr, nullptr);
-  if (!opened.ok()) return output.fail(opened.problem());
-  rd_kafka_t* handle = opened.value().get();
-  auto partitions = partitions_of(handle, options.stream, timeout, tried, interrupted);
-  if (!partitions.ok()) return output.fail(partitions.problem());
-  std::vector<int32_t>& wanted = partitions.value();
+  ASSIGN_OR_FAIL(output, auto opened,
+                 client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
+                                    {{"enable.partition.eof", "true"},
+                                     {"isolation.level", options.isolation},
+                                     {"fetch.error.backoff.ms", "20"},
+                                     // How soon the end of a partition is news.
+                                     {"fetch.wait.max.ms", ends ? "50" : "500"},
+                                     {"allow.auto.create.topics", "false"},
+                                     {"auto.offset.reset", "error"}},
+                                    nullptr, nullptr));
+  rd_kafka_t* handle = opened.get();
+  ASSIGN_OR_FAIL(output, std::vector<int32_t> wanted,
+                 partitions_of(handle, options.stream, timeout, tried, interrupted));
   if (options.stream.partition >= 0) {
     wanted = {options.stream.partition};
   }
@@ -358,10 +357,11 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
       error != RD_KAFKA_RESP_ERR_NO_ERROR) {
     return output.fail(kafka_problem(error, tried, options.stream));
   }
-  const auto problem = read_all(reader, output, options, printer, count, timeout, tried);
+  const auto result = read_all(reader, output, options, printer, count, timeout, tried);
   output.out.flush();
   const int exit = printer.finish();
-  return problem.has_value() ? output.fail(*problem) : exit;
+  TRY_OR_FAIL(output, result);
+  return exit;
 }
 
 void define_consume(Command& command) {
@@ -385,22 +385,20 @@ void define_consume(Command& command) {
                  "timestamp in ms %d date %K key size %V value size \\n \\t");
   auto& decoding = command.store<DecodeOptions>();
   decode_options(command, decoding);
-  command.validate([&](const Input& input) -> std::optional<Problem> {
-    if (auto problem = parse_place("-o", from, input.now_ms, false, options.from)) return problem;
+  command.validate([&](const Input& input) -> Result<void> {
+    TRY(parse_place("-o", from, input.now_ms, false, options.from));
     options.times_out = input.common.timeout_given && options.count >= 0;
     const std::string mistake = check_layout(options.layout);
-    if (mistake.empty()) return std::nullopt;
+    if (mistake.empty()) return {};
     return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),
                          "% and \\ start a field or an escape; %% and \\\\ print these characters",
                          "-f '%p %o %k %v\\n'");
   });
   command.run = [&](const Context& context) {
-    if (const auto problem = find_bootstrap(context.client, options.stream)) {
-      return context.output.fail(*problem);
-    }
-    auto printer = RecordPrinter::open(context, decoding, options.layout);
-    if (!printer.ok()) return context.output.fail(printer.problem());
-    return consume(context.output, options, printer.value(), context.common.timeout);
+    TRY_OR_FAIL(context.output, find_bootstrap(context.client, options.stream));
+    ASSIGN_OR_FAIL(context.output, auto printer,
+                   RecordPrinter::open(context, decoding, options.layout));
+    return consume(context.output, options, printer, context.common.timeout);
   };
 }
 

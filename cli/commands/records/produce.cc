@@ -63,7 +63,7 @@ class Sender {
 
   // Waits while the local queue is full: the pipe that feeds us waits, too. A problem, without
   // `tried`, if the line does not fit the layout or a schema.
-  std::optional<Problem> send(std::string_view line, uint64_t number) {
+  Result<void> send(std::string_view line, uint64_t number) {
     const auto bad_line = [&](const std::string& why, const char* cause) {
       return Problem{ExitCode::kFailed, "", absl::StrCat("line ", number, why), cause,
                      absl::StrCat("the lines from ", number, " on again, corrected")};
@@ -92,12 +92,12 @@ class Sender {
       if (error == RD_KAFKA_RESP_ERR_NO_ERROR) break;
       if (error != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
         if (tally_.failed++ == 0) tally_.first_error = error;
-        return std::nullopt;
+        return {};
       }
       rd_kafka_poll(handle_, 100);
     }
     if (tally_.sent % 256 == 0) rd_kafka_poll(handle_, 0);
-    return std::nullopt;
+    return {};
   }
 
  private:
@@ -179,15 +179,15 @@ std::string summary(const DeliveryCounts& tally, double seconds, const Output& o
 }
 
 // Why the input could not be read to its end.
-std::optional<Problem> input_problem(const std::istream& in, const LineReader& reader,
-                                     uint64_t lines, const std::string& tried) {
+Result<void> check_input(const std::istream& in, const LineReader& reader, uint64_t lines,
+                         const std::string& tried) {
   if (in.bad()) {
     return Problem{ExitCode::kFailed, tried,
                    absl::StrCat("stdin could not be read after line ", lines),
                    "it is a directory, or its device is failing",
                    "send the remaining lines again, from a readable file"};
   }
-  if (reader.status().ok()) return std::nullopt;
+  if (reader.status().ok()) return {};
   return Problem{ExitCode::kFailed, tried, std::string(reader.status().message()),
                  "the file is cut off, or it is binary data",
                  "save it as UTF-8, or send its exact bytes with -f %v"};
@@ -198,7 +198,7 @@ std::string mirror_of_topic(AdminClient& client, const std::string& topic) {
   proto::AdminRequest request;
   request.mutable_describe_topics()->add_names(topic);
   const auto answer = client.call(std::move(request), "describe " + topic, Milliseconds(2000));
-  if (!answer.ok() || answer.value().describe_topics().topics().empty()) return "";
+  if (!answer || answer.value().describe_topics().topics().empty()) return "";
   return answer.value().describe_topics().topics(0).mirror();
 }
 
@@ -233,17 +233,17 @@ Problem delivery_problem(AdminClient& client, rd_kafka_resp_err_t error, const s
 }
 
 // Commits only if the whole input was read and acknowledged.
-std::optional<Problem> end_transaction(ProducerTransaction& transaction,
-                                       std::optional<Problem> problem, const std::string& tried) {
-  if (!problem.has_value() && !interrupted()) return transaction.commit();
+Result<void> end_transaction(ProducerTransaction& transaction, Result<void> result,
+                             const std::string& tried) {
+  if (result && !interrupted()) return transaction.commit();
   transaction.abort();
-  if (!problem.has_value()) {
-    problem = {ExitCode::kFailed, tried, "interrupted before the end of the input",
-               "a transaction commits at the end of its input (Ctrl-D)", ""};
+  if (result) {
+    result = Problem{ExitCode::kFailed, tried, "interrupted before the end of the input",
+                     "a transaction commits at the end of its input (Ctrl-D)", ""};
   }
-  if (problem->error_code == 0)
-    problem->next = "no record was committed; send the whole input again";
-  return problem;
+  if (result.error().error_code == ErrorCode::kNone && result.error().registry_code == 0)
+    result.error().next = "no record was committed; send the whole input again";
+  return result;
 }
 
 }  // namespace
@@ -264,23 +264,23 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   if (!options.codec.empty()) properties.emplace_back("compression.codec", options.codec);
   DeliveryCounts tally;
   tally.creates_topic = client::is_unknown_topic(options.stream);
-  auto opened =
-      client::open_kafka(RD_KAFKA_PRODUCER, options.stream, properties, &tally, on_delivery);
-  if (!opened.ok()) return output.fail(opened.problem());
-  rd_kafka_t* handle = opened.value().get();
+  ASSIGN_OR_FAIL(
+      output, auto opened,
+      client::open_kafka(RD_KAFKA_PRODUCER, options.stream, properties, &tally, on_delivery));
+  rd_kafka_t* handle = opened.get();
   const auto partitions =
       partitions_of(handle, options.stream, std::min(timeout, kFirstAnswer), tried, interrupted);
   // The new topic may lack the chosen partition.
   if (tally.creates_topic &&
-      (partitions.ok() || (partitions.problem().exit == ExitCode::kNotFound &&
-                           !client::is_unknown_topic(options.stream)))) {
+      (partitions.has_value() || (partitions.error().exit == ExitCode::kNotFound &&
+                                  !client::is_unknown_topic(options.stream)))) {
     note_created_topic(output, options.stream.topic);
   }
-  if (!partitions.ok()) return output.fail(partitions.problem());
+  if (!partitions) return output.fail(partitions.error());
   std::optional<ProducerTransaction> transaction;
   if (options.transactional_id.has_value()) {
     transaction.emplace(handle, options.stream, *options.transactional_id, timeout);
-    if (const auto problem = transaction->begin()) return output.fail(*problem);
+    TRY_OR_FAIL(output, transaction->begin());
   }
 
   const auto start = SteadyClock::now();
@@ -289,7 +289,7 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   LineReader reader(in, is_text ? LineReader::Mode::kText : LineReader::Mode::kExact);
   uint64_t lines = 0;
   int64_t blank_lines = 0;
-  std::optional<Problem> problem;
+  Result<void> result;
   {
     Sender sender(handle, options, schemas, tally);
     std::optional<Pace> pace;
@@ -301,9 +301,9 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
         continue;
       }
       if (pace.has_value()) pace->wait(handle);
-      problem = sender.send(line, lines);
-      if (problem.has_value()) {
-        problem->tried = tried;
+      result = sender.send(line, lines);
+      if (!result) {
+        result.error().tried = tried;
         break;
       }
       if (transaction.has_value() && tally.failed > 0) break;
@@ -321,14 +321,14 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   if (blank_lines > 0 && !output.data()) {
     output.note("skipped " + counted(blank_lines, "blank line", "blank lines"));
   }
-  if (!problem.has_value()) problem = input_problem(in, reader, lines, tried);
-  if (!problem.has_value() && tally.acked != tally.sent) {
-    problem = delivery_problem(client, cause_of(handle, tally.first_error), tried, options.stream);
+  if (result) result = check_input(in, reader, lines, tried);
+  if (result && tally.acked != tally.sent) {
+    result = delivery_problem(client, cause_of(handle, tally.first_error), tried, options.stream);
   }
   if (transaction.has_value()) {
-    problem = end_transaction(*transaction, std::move(problem), tried);
-  } else if (problem.has_value() && tally.acked > 0) {
-    problem->exit = ExitCode::kPartial;
+    result = end_transaction(*transaction, std::move(result), tried);
+  } else if (!result && tally.acked > 0) {
+    result.error().exit = ExitCode::kPartial;
   }
   const double seconds = std::chrono::duration<double>(SteadyClock::now() - start).count();
   const std::string text = summary(tally, seconds, output, options.stream.topic, transaction);
@@ -337,7 +337,8 @@ int produce(AdminClient& client, std::istream& in, const Output& output,
   } else {
     output.note(text);
   }
-  return problem.has_value() ? output.fail(*problem) : 0;
+  TRY_OR_FAIL(output, result);
+  return 0;
 }
 
 void define_produce(Command& command) {
@@ -361,7 +362,7 @@ void define_produce(Command& command) {
                  "Transactional ID: commit all records or none, within --timeout");
   auto& schemas = command.store<RecordSchemas>();
   schemas.declare(command);
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     if (options.transactional_id == "") {
       return usage_problem("--txn is empty", "a transaction needs an id", "--txn loader");
     }
@@ -384,13 +385,11 @@ void define_produce(Command& command) {
       return usage_problem("--key-schema needs -k or -f", "a line has no key without them",
                            "-k '\\t'");
     }
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
-    if (const auto problem = find_bootstrap(context.client, options.stream)) {
-      return context.output.fail(*problem);
-    }
-    if (const auto problem = schemas.load(context)) return context.output.fail(*problem);
+    TRY_OR_FAIL(context.output, find_bootstrap(context.client, options.stream));
+    TRY_OR_FAIL(context.output, schemas.load(context));
     return produce(context.client, std::cin, context.output, options, schemas,
                    context.common.timeout);
   };

@@ -33,25 +33,24 @@ int ProducerTransaction::timeout_ms() const {
   return static_cast<int>(std::min<int64_t>(timeout_.count(), INT32_MAX));
 }
 
-std::optional<Problem> ProducerTransaction::begin() {
+Result<void> ProducerTransaction::begin() {
   // librdkafka retries a refused FindCoordinator until its timeout, and drops the broker's message.
   client::WireCluster cluster(stream_.connection, {.timeout = timeout_});
-  auto problem = cluster.pool().ask_coordinator(
+  TRY(cluster.pool().ask_coordinator(
       id_, absl::StrCat("begin the transaction of ", id_),
       [](client::Connection&) { return client::CoordinatorReply{}; },
-      client::CoordinatorType::kTransaction);
-  if (problem.has_value()) return problem;
+      client::CoordinatorType::kTransaction));
   rd_kafka_error_t* error = rd_kafka_init_transactions(handle_, timeout_ms());
   if (error == nullptr) error = rd_kafka_begin_transaction(handle_);
-  if (error == nullptr) return std::nullopt;
+  if (error == nullptr) return {};
   return problem_from(error, "begin");
 }
 
-std::optional<Problem> ProducerTransaction::commit() {
+Result<void> ProducerTransaction::commit() {
   rd_kafka_error_t* error = rd_kafka_commit_transaction(handle_, timeout_ms());
   if (error == nullptr) {
     outcome_ = "committed";
-    return std::nullopt;
+    return {};
   }
   const bool requires_abort = rd_kafka_error_txn_requires_abort(error) != 0;
   Problem problem = problem_from(error, "commit");

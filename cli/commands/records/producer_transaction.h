@@ -24,9 +24,9 @@ class ProducerTransaction {
       : handle_(handle), stream_(stream), id_(std::move(id)), timeout_(timeout) {}
 
   // Fences earlier producers with this id.
-  std::optional<Problem> begin();
+  Result<void> begin();
   // Aborts the transaction if it can no longer commit.
-  std::optional<Problem> commit();
+  Result<void> commit();
   void abort();
 
   // "committed", "aborted", or "unknown" after a commit that got no definite response.

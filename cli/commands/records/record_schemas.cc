@@ -16,32 +16,29 @@ void RecordSchemas::declare(Command& command) {
   command.option("--avro-json", is_avro_json_,
                  "Read Avro's own JSON encoding, in which a decimal's string holds its bytes");
   registry_ = &registry_option(command);
-  command.validate([this](const Input&) -> std::optional<Problem> {
+  command.validate([this](const Input&) -> Result<void> {
     const bool lacks_schema =
         (!value_.message.empty() && !has_value_schema()) ||
         (!key_.message.empty() && !has_key_schema()) ||
         ((!registry_->empty() || is_avro_json_) && !has_value_schema() && !has_key_schema());
-    if (!lacks_schema) return std::nullopt;
+    if (!lacks_schema) return {};
     return usage_problem("--message, --key-message, --avro-json or --registry has no schema",
                          "records are encoded only with --schema or --key-schema",
                          "--schema TOPIC-value");
   });
 }
 
-std::optional<Problem> RecordSchemas::load(const Context& context) {
-  if (!has_key_schema() && !has_value_schema()) return std::nullopt;
-  auto registry = open_registry(context, *registry_);
-  if (!registry.ok()) return registry.problem();
+Result<void> RecordSchemas::load(const Context& context) {
+  if (!has_key_schema() && !has_value_schema()) return {};
+  TRY_ASSIGN(auto registry, open_registry(context, *registry_));
   for (Part* part : {&key_, &value_}) {
     if (part->name.subject.empty()) continue;
-    auto encoder = client::SchemaEncoder::create(registry.value(), part->name, part->message);
-    if (!encoder.ok()) return encoder.problem();
-    part->encoder = std::move(encoder.value());
+    TRY_ASSIGN(part->encoder, client::SchemaEncoder::create(registry, part->name, part->message));
     if (const std::string cause = part->encoder->parsed().unenforceable_part(); !cause.empty()) {
       warn_of_unenforceable_part(context.output, part->encoder->name(), cause);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 absl::Status RecordSchemas::Part::encode(const char* label, bool is_avro_json,

@@ -19,7 +19,7 @@ class RecordSchemas {
   bool has_value_schema() const { return !value_.name.subject.empty(); }
 
   // Fetches the schemas, if any were named.
-  std::optional<Problem> load(const Context& context);
+  Result<void> load(const Context& context);
   // Replaces the JSON in `record`. An error names the part, the schema and the field.
   absl::Status encode(InputRecord& record) const;
 

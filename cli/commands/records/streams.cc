@@ -11,10 +11,10 @@ void stream_options(Command& command, client::StreamOptions& stream) {
   command.takes_properties = true;
   command.option("topic", stream.topic, "Topic name").required();
   command.option("-p,--partition", stream.partition, "Use only this partition");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     stream.connection = input.common.connection;
     stream.properties = input.common.properties;
-    return std::nullopt;
+    return {};
   });
 }
 
@@ -25,12 +25,10 @@ void note_created_topic(const Output& output, const std::string& topic) {
                            "auto.create.topics.enable)"));
 }
 
-std::optional<Problem> find_bootstrap(AdminClient& client, client::StreamOptions& stream) {
-  if (!stream.connection.bootstrap.empty()) return std::nullopt;
-  auto found = find_brokers(client);
-  if (!found.ok()) return found.problem();
-  stream.connection.bootstrap = std::move(found.value());
-  return std::nullopt;
+Result<void> find_bootstrap(AdminClient& client, client::StreamOptions& stream) {
+  if (!stream.connection.bootstrap.empty()) return {};
+  TRY_ASSIGN(stream.connection.bootstrap, find_brokers(client));
+  return {};
 }
 
 }  // namespace barnabas::cli

@@ -48,6 +48,6 @@ void stream_options(Command& command, client::StreamOptions& stream);
 // After a producer has made the brokers create its topic.
 void note_created_topic(const Output& output, const std::string& topic);
 // Asks the controllers for bootstrap addresses if none was given: librdkafka needs them to start.
-std::optional<Problem> find_bootstrap(AdminClient& client, client::StreamOptions& stream);
+Result<void> find_bootstrap(AdminClient& client, client::StreamOptions& stream);
 
 }  // namespace barnabas::cli

@@ -34,9 +34,9 @@ VisibleRecords::Offsets VisibleRecords::high_watermarks(const std::vector<int32_
   for (const int32_t partition : of) wanted[{topic_, partition}] = client::kAtEnd;
   const auto found = cluster_.offsets(wanted);
   Offsets out;
-  if (!found.ok()) return out;
+  if (!found) return out;
   for (const auto& [partition, result] : found.value()) {
-    if (result.code == 0) out[partition.partition] = result.offset;
+    if (result.code == kafka::ErrorCode::kNone) out[partition.partition] = result.offset;
   }
   return out;
 }

@@ -23,7 +23,7 @@ Result<std::string> download_backup(AdminClient& client) {
   proto::BackupMetadataRequest& next = *request.mutable_backup_metadata();
   for (int attempt = 1;;) {
     const auto answer = client.call(request, kBackUp);
-    if (answer.ok()) {
+    if (answer) {
       const proto::BackupMetadataAnswer& page = answer.value().backup_metadata();
       bytes += page.data();
       if (page.next_page_token().empty()) return bytes;
@@ -31,8 +31,8 @@ Result<std::string> download_backup(AdminClient& client) {
       continue;
     }
     // A controller that refuses a later page has lost this backup, for example in a failover.
-    const bool lost = !next.page_token().empty() && answer.problem().error_code != 0;
-    if (!lost || attempt++ == kMaxBackupAttempts) return answer.problem();
+    const bool lost = !next.page_token().empty() && answer.error().error_code != ErrorCode::kNone;
+    if (!lost || attempt++ == kMaxBackupAttempts) return answer.error();
     bytes.clear();
     next.clear_page_token();
   }
@@ -66,9 +66,8 @@ int quorum_backup(const Context& context, const std::string& path) {
                         to_stdout ? "stdout is a terminal" : path + " exists and is not a backup",
                         "only an earlier backup is replaced", "give another file name"});
   }
-  const Result<std::string> bytes = download_backup(context.client);
-  if (!bytes.ok()) return output.fail(bytes.problem());
-  const absl::StatusOr<controller::Backup> backup = controller::decode_backup(bytes.value());
+  ASSIGN_OR_FAIL(output, const std::string bytes, download_backup(context.client));
+  const absl::StatusOr<controller::Backup> backup = controller::decode_backup(bytes);
   if (!backup.ok()) {
     return output.fail({ExitCode::kFailed, kBackUp, std::string(backup.status().message()),
                         "the controller runs another release than this command",
@@ -76,8 +75,8 @@ int quorum_backup(const Context& context, const std::string& path) {
   }
   absl::Status written;
   if (!to_stdout) {
-    written = write_private_file(path, bytes.value());
-  } else if (!(output.out << bytes.value() << std::flush)) {
+    written = write_private_file(path, bytes);
+  } else if (!(output.out << bytes << std::flush)) {
     written = absl::UnavailableError("stdout cannot be written");
   }
   if (!written.ok()) {
@@ -87,7 +86,7 @@ int quorum_backup(const Context& context, const std::string& path) {
   if (to_stdout) return 0;
   Json summary = summary_json(*backup);
   summary["file"] = path;
-  summary["bytes"] = bytes.value().size();
+  summary["bytes"] = bytes.size();
   return output.succeed(summary, "wrote " + escape_text(path) + ": " + summary_text(*backup));
 }
 

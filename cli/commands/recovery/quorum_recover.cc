@@ -117,8 +117,8 @@ void add_general_risks(RecoverySource& source) {
 }
 
 // A second quorum beside the recovered one would split the cluster.
-std::optional<Problem> check_controllers_stopped(const Context& context,
-                                                 const controller::ControllerConfig& config) {
+Result<void> check_controllers_stopped(const Context& context,
+                                       const controller::ControllerConfig& config) {
   client::ConnectionSettings settings = context.common.connection;
   settings.controllers.clear();
   settings.controllers_are_guessed = false;
@@ -130,7 +130,7 @@ std::optional<Problem> check_controllers_stopped(const Context& context,
   request.mutable_describe_quorum();
   for (const std::string& endpoint : settings.controllers) {
     const auto answer = voters.call_any(request, kRecover, endpoint);
-    if (!answer.ok() || answer.value().describe_quorum().cluster_id().empty()) continue;
+    if (!answer || answer.value().describe_quorum().cluster_id().empty()) continue;
     const bool has_leader = answer.value().describe_quorum().leader() >= 0;
     return Problem{ExitCode::kPrecondition, kRecover,
                    absl::StrCat("the controller at ", endpoint, " is running"),
@@ -138,7 +138,7 @@ std::optional<Problem> check_controllers_stopped(const Context& context,
                               : "it could form a second quorum beside the recovered one",
                    "barnabas quorum status; to recover, stop all controllers first"};
   }
-  return std::nullopt;
+  return {};
 }
 
 absl::StatusOr<std::unique_ptr<storage::Lock>> lock_directory(storage::Disk& disk,
@@ -188,8 +188,8 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
   }
   std::unique_ptr<storage::Lock> lock;
   if (!options.dry_run) {
-    if (const auto running = check_controllers_stopped(context, *config)) {
-      return output.fail(*running);
+    if (const auto stopped = check_controllers_stopped(context, *config); !stopped) {
+      return output.fail(stopped.error());
     }
     auto locked = lock_directory(disk, config->directory);
     if (!locked.ok()) {
@@ -200,9 +200,8 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
     lock = *std::move(locked);
   }
   const WallTime now = system_clock().wall();
-  Result<RecoverySource> read = read_source(disk, config->directory, options.from, now);
-  if (!read.ok()) return output.fail(read.problem());
-  RecoverySource& source = read.value();
+  ASSIGN_OR_FAIL(output, RecoverySource source,
+                 read_source(disk, config->directory, options.from, now));
   add_general_risks(source);
   const bool asks = !options.dry_run && !options.yes;
   if (asks || (!output.data() && !output.quiet)) {
@@ -215,7 +214,7 @@ int quorum_recover(const Context& context, const RecoverOptions& options) {
   if (asks) {
     Output prompt = output;
     prompt.name_cluster = [&] { return "cluster " + source.metadata.cluster_id; };
-    if (const auto refusal = confirm(prompt, kRecover)) return output.fail(*refusal);
+    TRY_OR_FAIL(output, confirm(prompt, kRecover));
   }
   const absl::StatusOr<std::string> archive = controller::install_recovery(
       disk, config->directory, config->node, source.metadata, now, *system_random(), options.above);

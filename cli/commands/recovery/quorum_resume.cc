@@ -30,9 +30,8 @@ Result<proto::ResumeClusterAnswer> ask_to_resume(AdminClient& client, const Resu
   proto::AdminRequest request;
   *request.mutable_resume_cluster() = options.request;
   request.mutable_resume_cluster()->set_validate_only(validate_only);
-  const auto answer = client.call(std::move(request), kResume);
-  if (!answer.ok()) return answer.problem();
-  return answer.value().resume_cluster();
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), kResume));
+  return answer.resume_cluster();
 }
 
 std::vector<int32_t> awaited_brokers(const proto::ResumeClusterAnswer& plan,
@@ -99,12 +98,12 @@ int quorum_resume(const Context& context, const ResumeOptions& options) {
   const Output& output = context.output;
   const Milliseconds deadline = context.patience.now() + context.common.timeout;
   auto plan = ask_to_resume(context.client, options, /*validate_only=*/true);
-  while (plan.ok() && !options.dry_run && !awaited_brokers(plan.value(), options).empty() &&
+  while (plan && !options.dry_run && !awaited_brokers(plan.value(), options).empty() &&
          context.patience.now() < deadline) {
     context.patience.wait(kReportPoll);
     plan = ask_to_resume(context.client, options, /*validate_only=*/true);
   }
-  if (!plan.ok()) return output.fail(plan.problem());
+  if (!plan) return output.fail(plan.error());
   if (plan.value().done()) {
     if (output.data()) output.print_data(client::message_json(plan.value()), "topics");
     output.note("no recovery is pending");
@@ -121,13 +120,11 @@ int quorum_resume(const Context& context, const ResumeOptions& options) {
          absl::StrCat("start them; if they are lost: barnabas quorum resume --without ",
                       absl::StrJoin(awaited, " --without "))});
   }
-  if (!options.yes) {
-    if (const auto refusal = confirm(output, kResume)) return output.fail(*refusal);
-  }
+  if (!options.yes) TRY_OR_FAIL(output, confirm(output, kResume));
   for (bool done = false; !done;) {
-    const auto step = ask_to_resume(context.client, options, /*validate_only=*/false);
-    if (!step.ok()) return output.fail(step.problem());
-    done = step.value().done();
+    ASSIGN_OR_FAIL(output, const auto step,
+                   ask_to_resume(context.client, options, /*validate_only=*/false));
+    done = step.done();
   }
   output.note("the cluster has resumed; barnabas status shows the brokers as they start");
   return 0;
@@ -144,7 +141,7 @@ void define_quorum_resume(Command& command) {
                  "Deleted topic to bring back from its remaining logs; repeatable");
   command.option("--dry-run", options.dry_run, "Show the plan, and change nothing");
   command.option("-y,--yes", options.yes, "Do not ask for confirmation");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     for (const std::string& word : without) {
       int32_t id = 0;
       if (!absl::SimpleAtoi(word, &id)) {
@@ -154,7 +151,7 @@ void define_quorum_resume(Command& command) {
       options.request.add_without(id);
     }
     for (const std::string& topic : revive) options.request.add_revive(topic);
-    return std::nullopt;
+    return {};
   });
   command.reports_progress = true;
   command.run = [&](const Context& context) { return quorum_resume(context, options); };

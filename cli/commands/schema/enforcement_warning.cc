@@ -26,8 +26,8 @@ Result<StrictSubjectNames> strict_subjects_of(AdminClient& client,
     std::string note;
     const auto settings =
         client::settings_of(client, nullptr, {client::ConfigTarget::Kind::kTopic, topic}, note);
-    if (!settings.ok() && settings.problem().exit == ExitCode::kNotFound) continue;
-    if (!settings.ok()) return settings.problem();
+    if (!settings && settings.error().exit == ExitCode::kNotFound) continue;
+    if (!settings) return settings.error();
     metadata::ConfigMap values;
     for (const client::Setting& setting : settings.value()) values[setting.key] = setting.value;
     const metadata::SchemaRules rules = metadata::schema_rules(values);
@@ -40,11 +40,10 @@ Result<StrictSubjectNames> strict_subjects_of(AdminClient& client,
   return subjects;
 }
 
-std::optional<Problem> add_record_subjects(RegistryClient& registry, StrictSubjectNames& subjects) {
-  if (subjects.prefixes.empty()) return std::nullopt;
-  const auto all = client::list_subjects(registry, client::Deleted::kHide);
-  if (!all.ok()) return all.problem();
-  for (const std::string& subject : all.value()) {
+Result<void> add_record_subjects(RegistryClient& registry, StrictSubjectNames& subjects) {
+  if (subjects.prefixes.empty()) return {};
+  TRY_ASSIGN(const auto all, client::list_subjects(registry, client::Deleted::kHide));
+  for (const std::string& subject : all) {
     for (const std::string& prefix : subjects.prefixes) {
       if (subject.starts_with(prefix) && metadata::may_end_in_record_name(subject) &&
           client::context_prefix(subject) == client::context_prefix(prefix)) {
@@ -52,30 +51,26 @@ std::optional<Problem> add_record_subjects(RegistryClient& registry, StrictSubje
       }
     }
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<Problem> print_unenforceable(const Context& context,
-                                           const std::vector<std::string>& topics) {
-  auto subjects = strict_subjects_of(context.client, topics);
-  if (!subjects.ok()) return subjects.problem();
-  if (subjects.value().names.empty() && subjects.value().prefixes.empty()) return std::nullopt;
-  auto opened = open_registry(context, "");
-  if (!opened.ok()) return opened.problem();
-  RegistryClient& registry = opened.value();
-  if (auto problem = add_record_subjects(registry, subjects.value())) return problem;
-  for (const std::string& subject : subjects.value().names) {
+Result<void> print_unenforceable(const Context& context, const std::vector<std::string>& topics) {
+  TRY_ASSIGN(auto subjects, strict_subjects_of(context.client, topics));
+  if (subjects.names.empty() && subjects.prefixes.empty()) return {};
+  TRY_ASSIGN(RegistryClient registry, open_registry(context, ""));
+  TRY(add_record_subjects(registry, subjects));
+  for (const std::string& subject : subjects.names) {
     const auto versions = client::list_versions(registry, subject, client::Deleted::kHide);
-    if (!versions.ok() && versions.problem().exit == ExitCode::kNotFound) continue;
-    if (!versions.ok()) return versions.problem();
+    if (!versions && versions.error().exit == ExitCode::kNotFound) continue;
+    if (!versions) return versions.error();
     for (const SchemaVersion& version : versions.value()) {
       const auto loaded = client::load_schema(version, client::versions_of(registry));
-      const std::string cause =
-          loaded.ok() ? loaded.value().parsed->unenforceable_part() : loaded.problem().came_back;
+      const std::string cause = loaded.has_value() ? loaded.value().parsed->unenforceable_part()
+                                                   : loaded.error().came_back;
       if (!cause.empty()) warn_of_unenforceable_part(context.output, version.name(), cause);
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -87,11 +82,11 @@ void warn_of_unenforceable_part(const Output& output, const std::string& version
 }
 
 void warn_of_unenforceable_schemas(const Context& context, const std::vector<std::string>& topics) {
-  const std::optional<Problem> problem = print_unenforceable(context, topics);
-  if (!problem.has_value()) return;
+  const Result<void> result = print_unenforceable(context, topics);
+  if (result) return;
   context.output.note(
       absl::StrCat("barnabas status will show whether the schemas can be enforced; could not ",
-                   problem->tried, ": ", problem->came_back));
+                   result.error().tried, ": ", result.error().came_back));
 }
 
 }  // namespace barnabas::cli

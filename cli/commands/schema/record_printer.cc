@@ -12,13 +12,13 @@ struct RecordPrinter::Decoding {
       : registry(std::move(opened)), raw_keys(skips_keys) {}
 
   // Points the record's key or value at `json`, and adds to the fields of the JSON output.
-  std::optional<Problem> decode(client::RecordPart part, RecordView& record, std::string& json,
-                                Json& fields) {
+  Result<void> decode(client::RecordPart part, RecordView& record, std::string& json,
+                      Json& fields) {
     const bool is_key = part == client::RecordPart::kKey;
     std::optional<std::string_view>& bytes = is_key ? record.key : record.value;
-    if (!bytes.has_value() || (is_key && raw_keys)) return std::nullopt;
+    if (!bytes.has_value() || (is_key && raw_keys)) return {};
     const auto frame = client::find_frame(part, *bytes, record.headers);
-    if (is_key && !frame.has_value()) return std::nullopt;
+    if (is_key && !frame.has_value()) return {};
     auto decoded = frame.has_value() ? decoder.decode(record.topic, *frame)
                                      : Problem{ExitCode::kFailed, "", "it has no schema id",
                                                "its producer used no schema registry",
@@ -26,11 +26,11 @@ struct RecordPrinter::Decoding {
     const std::string name = is_key ? "key" : "value";
     if (frame.has_value() && frame->guid.empty()) fields[name + "_schema_id"] = frame->id;
     if (frame.has_value() && !frame->guid.empty()) fields[name + "_schema_guid"] = frame->guid;
-    if (decoded.ok()) {
+    if (decoded) {
       bytes = json = std::move(decoded.value());
-      return std::nullopt;
+      return {};
     }
-    Problem problem = decoded.problem();
+    Problem problem = decoded.error();
     fields[name + "_error"] = problem.came_back;
     problem.came_back = absl::StrCat("the ", name, " in partition ", record.partition,
                                      " at offset ", record.offset, ": ", problem.came_back);
@@ -42,7 +42,7 @@ struct RecordPrinter::Decoding {
   const bool raw_keys;
   client::SchemaDecoder decoder{registry};
   int64_t failures = 0;
-  std::optional<Problem> first_failure;
+  Result<void> first_failure;
 };
 
 void decode_options(Command& command, DecodeOptions& options) {
@@ -56,9 +56,8 @@ Result<RecordPrinter> RecordPrinter::open(const Context& context, const DecodeOp
                                           std::string layout) {
   RecordPrinter printer(context.output, std::move(layout));
   if (!options.decode && !options.raw_keys && options.registry->empty()) return printer;
-  auto registry = open_registry(context, *options.registry);
-  if (!registry.ok()) return registry.problem();
-  printer.decoding_ = std::make_shared<Decoding>(std::move(registry.value()), options.raw_keys);
+  TRY_ASSIGN(auto registry, open_registry(context, *options.registry));
+  printer.decoding_ = std::make_shared<Decoding>(std::move(registry), options.raw_keys);
   return printer;
 }
 
@@ -70,18 +69,18 @@ void RecordPrinter::print(RecordView record) {
   const auto of_value = decoding_->decode(client::RecordPart::kValue, record, value, fields);
   record.more_fields = &fields;
   print_record(*output_, layout_, record);
-  const std::optional<Problem>& problem = of_value.has_value() ? of_value : of_key;
-  if (!problem.has_value()) return;
-  if (++decoding_->failures == 1) decoding_->first_failure = problem;
+  const Result<void>& result = of_value.has_value() ? of_key : of_value;
+  if (result) return;
+  if (++decoding_->failures == 1) decoding_->first_failure = result;
   if (decoding_->failures <= kMaxReportedRecords && !output_->data()) {
     output_->out.flush();
-    output_->note("cannot decode " + problem->came_back);
+    output_->note("cannot decode " + result.error().came_back);
   }
 }
 
 int RecordPrinter::finish() const {
   if (decoding_ == nullptr || decoding_->failures == 0) return 0;
-  Problem problem = *decoding_->first_failure;
+  Problem problem = decoding_->first_failure.error();
   problem.exit = ExitCode::kPartial;
   problem.tried = "decode " + counted(decoding_->failures, "record", "records");
   return output_->fail(problem);

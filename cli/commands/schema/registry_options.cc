@@ -19,7 +19,7 @@ Result<client::RegistrySettings> registry_settings(const std::string& flag,
                                                    const CommonOptions& common) {
   auto settings = client::read_registry_settings(flag.empty() ? common.registry_variable : flag,
                                                  common.given_properties);
-  if (settings.ok()) {
+  if (settings) {
     settings.value().may_be_another_clusters = flag.empty() && !common.brokers_of_registry.empty();
   }
   return settings;
@@ -27,32 +27,30 @@ Result<client::RegistrySettings> registry_settings(const std::string& flag,
 
 Result<RegistryClient> open_registry(const Context& context, const std::string& flag) {
   const CommonOptions& common = context.common;
-  const auto settings = registry_settings(flag, common);
-  if (!settings.ok()) return settings.problem();
+  TRY_ASSIGN(const auto settings, registry_settings(flag, common));
   client::ConnectionSettings cluster = common.connection;
-  if (settings.value().may_be_another_clusters && cluster.bootstrap.empty()) {
+  if (settings.may_be_another_clusters && cluster.bootstrap.empty()) {
     // The controllers did not respond at once, and the check needs those brokers, not theirs.
-    if (auto problem = identify_cluster(*cluster.cluster, context.client, common.timeout,
-                                        /*checks_registry=*/true)) {
-      return *std::move(problem);
-    }
+    TRY(identify_cluster(*cluster.cluster, context.client, common.timeout,
+                         /*checks_registry=*/true));
     cluster.bootstrap = common.brokers_of_registry;
   }
   client::BrokerPool brokers(cluster, {.timeout = common.timeout},
                              [&] { return find_brokers(context.client); });
-  return client::connect_registry(settings.value(), cluster, brokers, {.timeout = common.timeout});
+  return client::connect_registry(settings, cluster, brokers, {.timeout = common.timeout});
 }
 
 void run_with_registry(Command& command, std::function<int(const Context&, RegistryClient&)> run) {
   const std::string& flag = registry_option(command);
   command.target = [&flag](const CommonOptions& common) -> std::string {
     const auto settings = registry_settings(flag, common);
-    if (!settings.ok() || settings.value().urls.empty()) return "";
+    if (!settings || settings.value().urls.empty()) return "";
     return "registry " + settings.value().urls.front().text();
   };
   command.run = [&flag, run = std::move(run)](const Context& context) {
     auto registry = open_registry(context, flag);
-    return registry.ok() ? run(context, registry.value()) : context.output.fail(registry.problem());
+    return registry.has_value() ? run(context, registry.value())
+                                : context.output.fail(registry.error());
   };
 }
 
@@ -66,12 +64,10 @@ Result<VersionName> version_name(const std::string& word) {
 
 Option& version_option(Command& command, const char* names, VersionName& name, const char* help) {
   auto& word = command.store<std::optional<std::string>>();
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!word.has_value()) return std::nullopt;
-    const auto parsed = version_name(*word);
-    if (!parsed.ok()) return parsed.problem();
-    name = parsed.value();
-    return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!word.has_value()) return {};
+    TRY_ASSIGN(name, version_name(*word));
+    return {};
   });
   return command.option(names, word, help);
 }

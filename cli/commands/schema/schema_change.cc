@@ -21,44 +21,43 @@ struct ScopeChange {
 };
 
 // Removing the config is the only way to drop its level, so the other fields are set again.
-std::optional<Problem> inherit_level(RegistryClient& registry, const std::string& scope) {
-  auto own = client::get_settings(registry, scope, client::Inherited::kNo);
-  if (!own.ok()) return own.problem();
-  Json& rest = own.value().config;
-  if (rest.is_null()) return std::nullopt;
+Result<void> inherit_level(RegistryClient& registry, const std::string& scope) {
+  TRY_ASSIGN(auto own, client::get_settings(registry, scope, client::Inherited::kNo));
+  Json& rest = own.config;
+  if (rest.is_null()) return {};
   rest.erase("compatibilityLevel");
-  if (auto problem = client::set_config(registry, scope, nullptr)) return problem;
-  return rest.empty() ? std::nullopt : client::set_config(registry, scope, rest);
+  TRY(client::set_config(registry, scope, nullptr));
+  return rest.empty() ? Result<void>() : client::set_config(registry, scope, rest);
 }
 
-std::optional<Problem> change_scope(RegistryClient& registry, const ScopeChange& change) {
-  const auto set_config = [&]() -> std::optional<Problem> {
+Result<void> change_scope(RegistryClient& registry, const ScopeChange& change) {
+  const auto set_config = [&]() -> Result<void> {
     if (!change.validates.empty()) {
       const Json config{{"validateNewSchemas", change.validates == "true"}};
-      if (auto problem = client::set_config(registry, change.scope, config)) return problem;
+      TRY(client::set_config(registry, change.scope, config));
     }
-    if (change.level.empty()) return std::nullopt;
+    if (change.level.empty()) return {};
     if (change.level == kInherit) return inherit_level(registry, change.scope);
     return client::set_config(registry, change.scope, {{"compatibilityLevel", change.level}});
   };
   // The config cannot change while the scope is read-only.
   const bool locks = change.mode.starts_with("READONLY");
-  if (auto problem = locks ? set_config() : std::nullopt) return problem;
+  if (locks) TRY(set_config());
   if (!change.mode.empty()) {
     const std::string mode = change.mode == kInherit ? "" : change.mode;
-    if (auto problem = client::set_mode(registry, change.scope, mode, change.force)) return problem;
+    TRY(client::set_mode(registry, change.scope, mode, change.force));
   }
-  return locks ? std::nullopt : set_config();
+  return locks ? Result<void>() : set_config();
 }
 
 int print_scope(const Output& output, RegistryClient& registry, const std::string& scope) {
-  const auto own = client::get_settings(registry, scope, client::Inherited::kNo);
-  if (!own.ok()) return output.fail(own.problem());
-  const auto effective = client::get_settings(registry, scope, client::Inherited::kYes);
-  if (!effective.ok()) return output.fail(effective.problem());
-  const bool inherits_level = own.value().level().empty(), inherits_mode = own.value().mode.empty();
-  const std::string level = effective.value().level(), mode = effective.value().mode;
-  const bool is_lax = !effective.value().validates_new_schemas();
+  ASSIGN_OR_FAIL(output, const auto own,
+                 client::get_settings(registry, scope, client::Inherited::kNo));
+  ASSIGN_OR_FAIL(output, const auto effective,
+                 client::get_settings(registry, scope, client::Inherited::kYes));
+  const bool inherits_level = own.level().empty(), inherits_mode = own.mode.empty();
+  const std::string level = effective.level(), mode = effective.mode;
+  const bool is_lax = !effective.validates_new_schemas();
   return output.succeed(
       {{"subject", scope},
        {"compatibility", level},
@@ -83,16 +82,16 @@ void define_schema_register(Command& command) {
   command.option("file", path, "Schema file, or - for stdin").required();
   schema_file_options(command, file);
   command.option("--normalize", normalize, "Store the schema in its normal form");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!name.version.has_value()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!name.version.has_value()) return {};
     return usage_problem(
         "the subject has a version", "the registry numbers the versions",
         "repeat the command without it; add :all if it is part of the subject's name");
   });
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
     auto version = read_candidate(registry, name.subject, path, file);
-    if (version.ok()) version = client::register_version(registry, version.value(), normalize);
-    if (!version.ok()) return context.output.fail(version.problem());
+    if (version) version = client::register_version(registry, version.value(), normalize);
+    if (!version) return context.output.fail(version.error());
     const SchemaVersion& stored = version.value();
     return context.output.succeed(
         {{"subject", stored.subject}, {"version", stored.version}, {"id", stored.id}},
@@ -116,12 +115,12 @@ void define_schema_delete(Command& command) {
                         permanent ? " permanently: their records may become unreadable" : "");
   });
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
-    const auto numbers = client::delete_versions(registry, name, permanent);
-    if (!numbers.ok()) return context.output.fail(numbers.problem());
+    ASSIGN_OR_FAIL(context.output, const auto numbers,
+                   client::delete_versions(registry, name, permanent));
     return context.output.succeed(
-        {{"subject", name.subject}, {"versions", numbers.value()}, {"permanent", permanent}},
-        escape_text(absl::StrCat("deleted version", numbers.value().size() == 1 ? " " : "s ",
-                                 absl::StrJoin(numbers.value(), ", "), " of ", name.subject,
+        {{"subject", name.subject}, {"versions", numbers}, {"permanent", permanent}},
+        escape_text(absl::StrCat("deleted version", numbers.size() == 1 ? " " : "s ",
+                                 absl::StrJoin(numbers, ", "), " of ", name.subject,
                                  permanent ? " permanently" : "; records can still be decoded")));
   });
 }
@@ -141,14 +140,14 @@ void define_schema_config(Command& command) {
               "With false, accept invalid names, defaults and keywords in new versions")
       .one_of({"true", "false"});
   command.option("--force", change.force, "Allow --mode IMPORT where schemas exist");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     change.scope = scope.value_or("");
-    if (scope != "") return std::nullopt;
+    if (scope != "") return {};
     return usage_problem("the subject is empty", "a shell variable is not set",
                          "name a subject, or leave it out for the whole registry");
   });
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
-    if (const auto problem = change_scope(registry, change)) return context.output.fail(*problem);
+    TRY_OR_FAIL(context.output, change_scope(registry, change));
     return print_scope(context.output, registry, change.scope);
   });
 }

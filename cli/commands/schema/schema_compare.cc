@@ -46,15 +46,12 @@ Problem in_file(Problem problem, const std::string& path) {
 Result<NamedSchema> parse_file(const std::string& path, const std::string& type,
                                const std::vector<schema::Reference>& references,
                                schema::Strictness strictness) {
-  const auto file = read_schema_file(path, type);
-  if (!file.ok()) return file.problem();
-  const bool has_one_type = std::ranges::all_of(references, [&](const schema::Reference& one) {
-    return one.schema->type() == file.value().type;
-  });
-  const auto parsed =
-      has_one_type
-          ? schema::parse_schema(file.value().type, file.value().text, references, strictness)
-          : absl::InvalidArgumentError("a reference has another schema type");
+  TRY_ASSIGN(const auto file, read_schema_file(path, type));
+  const bool has_one_type = std::ranges::all_of(
+      references, [&](const schema::Reference& one) { return one.schema->type() == file.type; });
+  const auto parsed = has_one_type
+                          ? schema::parse_schema(file.type, file.text, references, strictness)
+                          : absl::InvalidArgumentError("a reference has another schema type");
   if (parsed.ok()) return NamedSchema{path, *parsed};
   return Problem{ExitCode::kFailed, "parse " + path, std::string(parsed.status().message()),
                  "the schema is not valid, or lacks a reference",
@@ -65,37 +62,29 @@ Result<CheckOutcome> check_files(const SchemaCheckOptions& options) {
   using enum schema::Strictness;
   std::vector<schema::Reference> references;
   for (const auto& [name, path] : options.file.references) {
-    const auto imported = parse_file(path, options.file.type, references, kStored);
-    if (!imported.ok()) return imported.problem();
-    references.push_back({name, imported.value().parsed});
+    TRY_ASSIGN(const auto imported, parse_file(path, options.file.type, references, kStored));
+    references.push_back({name, imported.parsed});
   }
-  const auto older = parse_file(options.against, options.file.type, references, kStored);
-  if (!older.ok()) return older.problem();
+  TRY_ASSIGN(const auto older, parse_file(options.against, options.file.type, references, kStored));
   // The successor of a schema from a laxer registry has the same names.
-  const bool is_lax = !schema::parse_schema(older.value().parsed->type(),
-                                            older.value().parsed->text(), references, kNew)
-                           .ok();
-  const auto newer =
-      parse_file(options.path, options.file.type, references, is_lax ? kStored : kNew);
-  if (!newer.ok()) return newer.problem();
+  const bool is_lax =
+      !schema::parse_schema(older.parsed->type(), older.parsed->text(), references, kNew).ok();
+  TRY_ASSIGN(const auto newer,
+             parse_file(options.path, options.file.type, references, is_lax ? kStored : kNew));
   CheckOutcome outcome{options.level.empty() ? "BACKWARD" : options.level};
-  outcome.breaks = client::find_breaks(older.value(), newer.value(), outcome.level);
+  outcome.breaks = client::find_breaks(older, newer, outcome.level);
   outcome.verdict.is_compatible = outcome.breaks.empty();
   return outcome;
 }
 
 Result<CheckOutcome> check_subject(const Context& context, const std::string& registry_flag,
                                    const SchemaCheckOptions& options) {
-  const auto name = version_name(options.against);
-  if (!name.ok()) return name.problem();
-  const auto& [subject, version] = name.value();
-  auto opened = open_registry(context, registry_flag);
-  if (!opened.ok()) return opened.problem();
-  RegistryClient& registry = opened.value();
-  const auto candidate = read_candidate(registry, subject, options.path, options.file);
-  if (!candidate.ok()) return candidate.problem();
-  auto outcome = client::check_candidate(registry, candidate.value(), version, options.normalize);
-  if (!outcome.ok()) return in_file(outcome.problem(), options.path);
+  TRY_ASSIGN(const auto name, version_name(options.against));
+  const auto& [subject, version] = name;
+  TRY_ASSIGN(RegistryClient registry, open_registry(context, registry_flag));
+  TRY_ASSIGN(const auto candidate, read_candidate(registry, subject, options.path, options.file));
+  auto outcome = client::check_candidate(registry, candidate, version, options.normalize);
+  if (!outcome) return in_file(outcome.error(), options.path);
   if (outcome.value().is_first) {
     context.output.note(subject + " has no versions, so any valid schema is compatible");
   }
@@ -136,12 +125,10 @@ Result<SchemaVersion> older_version(RegistryClient& registry, const SchemaDiffOp
     return client::get_version(registry, options.subject,
                                options.from.value_or(client::kLatestVersion));
   }
-  const auto numbers =
-      client::list_version_numbers(registry, newer.subject, client::Deleted::kHide);
-  if (!numbers.ok()) return numbers.problem();
-  const auto next = std::ranges::lower_bound(numbers.value(), newer.version);
-  if (next != numbers.value().begin())
-    return client::get_version(registry, newer.subject, next[-1]);
+  TRY_ASSIGN(const auto numbers,
+             client::list_version_numbers(registry, newer.subject, client::Deleted::kHide));
+  const auto next = std::ranges::lower_bound(numbers, newer.version);
+  if (next != numbers.begin()) return client::get_version(registry, newer.subject, next[-1]);
   return Problem{ExitCode::kNotFound, "compare the versions of " + options.subject,
                  absl::StrCat("there is no version before ", newer.version),
                  "the subject has only one", "--file FILE compares it with a file"};
@@ -149,18 +136,16 @@ Result<SchemaVersion> older_version(RegistryClient& registry, const SchemaDiffOp
 
 int diff_versions(const Output& output, RegistryClient& registry,
                   const SchemaDiffOptions& options) {
-  const auto newer = options.path.empty()
-                         ? client::get_version(registry, options.subject,
-                                               options.to.value_or(client::kLatestVersion))
-                         : read_candidate(registry, options.subject, options.path, options.file);
-  if (!newer.ok()) return output.fail(newer.problem());
-  const auto older = older_version(registry, options, newer.value());
-  if (!older.ok()) return output.fail(older.problem());
-  const auto changes =
-      client::compare_versions(older.value(), newer.value(), client::versions_of(registry));
-  if (!changes.ok()) return output.fail(in_file(changes.problem(), options.path));
-  const std::string from = older.value().name();
-  const std::string to = options.path.empty() ? newer.value().name() : options.path;
+  ASSIGN_OR_FAIL(output, const auto newer,
+                 options.path.empty()
+                     ? client::get_version(registry, options.subject,
+                                           options.to.value_or(client::kLatestVersion))
+                     : read_candidate(registry, options.subject, options.path, options.file));
+  ASSIGN_OR_FAIL(output, const auto older, older_version(registry, options, newer));
+  const auto changes = client::compare_versions(older, newer, client::versions_of(registry));
+  if (!changes) return output.fail(in_file(changes.error(), options.path));
+  const std::string from = older.name();
+  const std::string to = options.path.empty() ? newer.name() : options.path;
   if (output.data()) {
     Json json{{"from", from}, {"to", to}};
     json.update(client::changes_json(changes.value()));
@@ -193,16 +178,15 @@ void define_schema_check(Command& command) {
                  "Compare two files without a registry; a reference is then NAME=FILE");
   command.option("--compatibility", options.level, "The level for --files (default: BACKWARD)")
       .one_of(client::compatibility_levels());
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (options.files || options.level.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (options.files || options.level.empty()) return {};
     return usage_problem("--compatibility needs --files", "a subject has its own level",
                          "barnabas schema diff SUBJECT --file FILE   shows both directions");
   });
   command.run = [&, &flag = registry_option(command)](const Context& context) {
-    const auto outcome =
-        options.files ? check_files(options) : check_subject(context, flag, options);
-    if (!outcome.ok()) return context.output.fail(outcome.problem());
-    return print_outcome(context.output, options, outcome.value());
+    ASSIGN_OR_FAIL(context.output, const auto outcome,
+                   options.files ? check_files(options) : check_subject(context, flag, options));
+    return print_outcome(context.output, options, outcome);
   };
 }
 

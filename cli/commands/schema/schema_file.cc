@@ -49,11 +49,10 @@ Result<std::string> read_input(const std::string& path) {
 }
 
 Result<SchemaVersion> read_schema_file(const std::string& path, const std::string& type) {
-  auto text = read_input(path);
-  if (!text.ok()) return text.problem();
-  const auto known = type.empty() ? type_of_file(path, text.value())
-                                  : schema::type_named(absl::AsciiStrToUpper(type));
-  if (known.has_value()) return SchemaVersion{.type = *known, .text = std::move(text.value())};
+  TRY_ASSIGN(auto text, read_input(path));
+  const auto known =
+      type.empty() ? type_of_file(path, text) : schema::type_named(absl::AsciiStrToUpper(type));
+  if (known.has_value()) return SchemaVersion{.type = *known, .text = std::move(text)};
   return usage_problem("the schema type of " + path + " is not known",
                        "its name does not end with .avsc, .proto or .json",
                        "--type avro, --type protobuf or --type json");
@@ -62,16 +61,14 @@ Result<SchemaVersion> read_schema_file(const std::string& path, const std::strin
 Result<SchemaVersion> read_candidate(RegistryClient& registry, const std::string& subject,
                                      const std::string& path, const SchemaFileOptions& options) {
   auto candidate = read_schema_file(path, options.type);
-  if (!candidate.ok()) return candidate;
+  if (!candidate) return candidate;
   candidate.value().subject = subject;
   for (const auto& [name, word] : options.references) {
-    const auto target = version_name(word);
-    if (!target.ok()) return target.problem();
-    const auto found =
-        client::get_version(registry, client::referenced_subject(subject, target.value().subject),
-                            target.value().version.value_or(client::kLatestVersion));
-    if (!found.ok()) return found.problem();
-    candidate.value().references.push_back({name, target.value().subject, found.value().version});
+    TRY_ASSIGN(const auto target, version_name(word));
+    TRY_ASSIGN(const auto found,
+               client::get_version(registry, client::referenced_subject(subject, target.subject),
+                                   target.version.value_or(client::kLatestVersion)));
+    candidate.value().references.push_back({name, target.subject, found.version});
   }
   return candidate;
 }

@@ -16,15 +16,14 @@ Result<std::vector<SchemaVersion>> latest_versions(RegistryClient& registry,
   std::vector<SchemaVersion> versions;
   for (const std::string& subject : subjects) {
     auto latest = client::get_version(registry, subject, client::kLatestVersion);
-    const bool is_gone = !latest.ok() && latest.problem().exit == ExitCode::kNotFound;
+    const bool is_gone = !latest && latest.error().exit == ExitCode::kNotFound;
     if (is_gone && deleted == client::Deleted::kHide) continue;
     if (is_gone) {
-      const auto numbers = client::list_version_numbers(registry, subject, deleted);
-      if (!numbers.ok()) return numbers.problem();
-      if (numbers.value().empty()) continue;
-      latest = client::get_version(registry, subject, numbers.value().back());
+      TRY_ASSIGN(const auto numbers, client::list_version_numbers(registry, subject, deleted));
+      if (numbers.empty()) continue;
+      latest = client::get_version(registry, subject, numbers.back());
     }
-    if (!latest.ok()) return latest.problem();
+    if (!latest) return latest.error();
     const SchemaVersion& found = latest.value();
     versions.push_back({.subject = subject,
                         .version = found.version,
@@ -36,7 +35,7 @@ Result<std::vector<SchemaVersion>> latest_versions(RegistryClient& registry,
 }
 
 int print_versions(const Output& output, const Result<std::vector<SchemaVersion>>& versions) {
-  if (!versions.ok()) return output.fail(versions.problem());
+  if (!versions) return output.fail(versions.error());
   Table table(
       {{"subject"}, {"version", Align::kRight}, {"id", Align::kRight}, {"type"}, {"state"}});
   Json rows = Json::array();
@@ -73,12 +72,11 @@ void define_schema_list(Command& command) {
     if (!subject.empty()) {
       return print_versions(output, client::list_versions(registry, subject, deleted));
     }
-    const auto subjects = client::list_subjects(registry, deleted);
-    if (!subjects.ok()) return output.fail(subjects.problem());
+    ASSIGN_OR_FAIL(output, const auto subjects, client::list_subjects(registry, deleted));
     if (output.data() || !output.quiet) {
-      return print_versions(output, latest_versions(registry, subjects.value(), deleted));
+      return print_versions(output, latest_versions(registry, subjects, deleted));
     }
-    for (const std::string& name : subjects.value()) output.out << escape_text(name) << '\n';
+    for (const std::string& name : subjects) output.out << escape_text(name) << '\n';
     return 0;
   });
 }
@@ -90,19 +88,18 @@ void define_schema_get(Command& command) {
   command
       .option("--id", id, "Get the schema with this ID, in the subject's context if one is given")
       .range<int32_t>(1, INT32_MAX);
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (id.has_value() ? !name.version.has_value() : !name.subject.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (id.has_value() ? !name.version.has_value() : !name.subject.empty()) return {};
     return usage_problem("name either a version or an id", "each of them selects one schema",
                          "barnabas schema get orders-value:3   or   barnabas schema get --id 7");
   });
   run_with_registry(command, [&](const Context& context, RegistryClient& registry) {
     const Output& output = context.output;
-    const auto found = id.has_value()
-                           ? client::get_by_id(registry, *id, name.subject)
-                           : client::get_version(registry, name.subject,
-                                                 name.version.value_or(client::kLatestVersion));
-    if (!found.ok()) return output.fail(found.problem());
-    const SchemaVersion& version = found.value();
+    ASSIGN_OR_FAIL(output, const SchemaVersion version,
+                   id.has_value()
+                       ? client::get_by_id(registry, *id, name.subject)
+                       : client::get_version(registry, name.subject,
+                                             name.version.value_or(client::kLatestVersion)));
     if (output.data()) return output.succeed(client::schema_version_json(version), "");
     output.note(absl::StrCat(version.version > 0 ? version.name() + "   " : "", "id ", version.id,
                              "   ", schema::type_name(version.type),

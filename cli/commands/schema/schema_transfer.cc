@@ -53,9 +53,8 @@ void print_import(const Output& output, const client::ImportPlan& plan, size_t d
 int import_archive(const Output& output, RegistryClient& registry, const std::string& path,
                    bool dry_run, bool unchecked) {
   const std::string tried = "import " + path;
-  const auto text = read_input(path);
-  if (!text.ok()) return output.fail(text.problem());
-  const auto wanted = client::parse_archive(text.value());
+  ASSIGN_OR_FAIL(output, const auto text, read_input(path));
+  const auto wanted = client::parse_archive(text);
   if (!wanted.ok()) {
     return output.fail({ExitCode::kFailed, tried, std::string(wanted.status().message()),
                         "the file is cut off, or is not an export",
@@ -65,13 +64,12 @@ int import_archive(const Output& output, RegistryClient& registry, const std::st
   std::vector<std::string> scopes;
   for (const auto& [scope, own] : wanted->settings) scopes.push_back(scope);
   for (const SchemaVersion& version : wanted->versions) scopes.push_back(version.subject);
-  const auto present = client::read_registry(registry, scopes);
-  if (!present.ok()) return output.fail(present.problem());
+  ASSIGN_OR_FAIL(output, const auto present, client::read_registry(registry, scopes));
 
-  const client::ImportPlan plan = client::plan_import(*wanted, present.value(), unchecked);
-  std::optional<Problem> problem;
+  const client::ImportPlan plan = client::plan_import(*wanted, present, unchecked);
+  Result<void> result;
   if (!plan.conflicts.empty()) {
-    problem = {
+    result = Problem{
         ExitCode::kExists, tried,
         counted(std::ssize(plan.conflicts), "conflict", "conflicts") + "; nothing was changed",
         "the registry has other schemas with these ids or versions, or a schema does not parse",
@@ -79,16 +77,17 @@ int import_archive(const Output& output, RegistryClient& registry, const std::st
         "schemas that do not parse"};
   }
   size_t done = 0;
-  while (!dry_run && !problem.has_value() && done < plan.steps.size()) {
-    problem = client::run_import_step(registry, plan.steps[done]);
-    if (!problem.has_value()) ++done;
+  while (!dry_run && result.has_value() && done < plan.steps.size()) {
+    result = client::run_import_step(registry, plan.steps[done]);
+    if (result) ++done;
   }
   print_import(output, plan, done, dry_run);
-  if (problem.has_value() && done > 0) {
-    problem->exit = ExitCode::kPartial;
-    problem->next += "; then run the import again, which also ends IMPORT mode";
+  if (!result && done > 0) {
+    result.error().exit = ExitCode::kPartial;
+    result.error().next += "; then run the import again, which also ends IMPORT mode";
   }
-  return problem.has_value() ? output.fail(*problem) : 0;
+  TRY_OR_FAIL(output, result);
+  return 0;
 }
 
 }  // namespace
@@ -96,11 +95,9 @@ int import_archive(const Output& output, RegistryClient& registry, const std::st
 void define_schema_export(Command& command) {
   command.reports_progress = true;
   run_with_registry(command, [](const Context& context, RegistryClient& registry) {
-    const auto archive = client::read_registry(registry);
-    if (!archive.ok()) return context.output.fail(archive.problem());
-    context.output.out << client::archive_text(archive.value());
-    context.output.note("exported " +
-                        counted(std::ssize(archive.value().versions), "version", "versions"));
+    ASSIGN_OR_FAIL(context.output, const auto archive, client::read_registry(registry));
+    context.output.out << client::archive_text(archive);
+    context.output.note("exported " + counted(std::ssize(archive.versions), "version", "versions"));
     return 0;
   });
 }

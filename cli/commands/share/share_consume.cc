@@ -27,11 +27,10 @@ struct ShareConsumeOptions {
 
 int share_consume(const Context& context, const ShareConsumeOptions& options) {
   const Output& output = context.output;
-  auto printer = RecordPrinter::open(context, options.decoding, options.layout);
-  if (!printer.ok()) return output.fail(printer.problem());
+  ASSIGN_OR_FAIL(output, auto printer,
+                 RecordPrinter::open(context, options.decoding, options.layout));
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
-  const auto topics = shares.cluster.partitions({options.topics.begin(), options.topics.end()});
-  if (!topics.ok()) return output.fail(topics.problem());
+  TRY_OR_FAIL(output, shares.cluster.partitions({options.topics.begin(), options.topics.end()}));
   const client::Acknowledgement outcome =
       options.outcome == "accept"    ? client::Acknowledgement::kAccept
       : options.outcome == "release" ? client::Acknowledgement::kRelease
@@ -44,7 +43,7 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
       {.stopped = interrupted,
        .process =
            [&](const client::ShareRecord& record) {
-             printer.value().print(record_view(record));
+             printer.print(record_view(record));
              ++printed;
              return outcome;
            },
@@ -54,8 +53,8 @@ int share_consume(const Context& context, const ShareConsumeOptions& options) {
              output.note("an acknowledgement failed, so records may be delivered again: " +
                          escape_text(problem.came_back));
            }});
-  const int exit = printer.value().finish();
-  if (!status.ok()) return output.fail(client::share_problem(status.problem(), options.group));
+  const int exit = printer.finish();
+  if (!status) return output.fail(client::share_problem(status.error(), options.group));
   if (printed == 0 && status.value() == client::ShareConsumer::End::kIdle) {
     output.note(
         "no records were available. A new group starts at the end of the topic, unless it has "
@@ -81,7 +80,7 @@ void define_share_consume(Command& command) {
       .one_of({"accept", "release", "reject"});
   command.option("-f,--layout", options.layout, "Output format, as for consume");
   decode_options(command, options.decoding);
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     if (idle.has_value()) {
       options.idle = parse_duration(*idle);
       if (!options.idle.has_value()) {
@@ -90,7 +89,7 @@ void define_share_consume(Command& command) {
       }
     }
     const std::string mistake = check_layout(options.layout);
-    if (mistake.empty()) return std::nullopt;
+    if (mistake.empty()) return {};
     return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),
                          "barnabas consume --help lists the fields", "-f '%p %o %k %v\\n'");
   });

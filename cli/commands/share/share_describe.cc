@@ -33,7 +33,8 @@ ShareTotals totals_of(const ShareOffsets& offsets) {
   bool complete = true;
   for (const auto& [id, partition] : offsets) {
     if (partition.lag >= 0) totals.lag = std::max<int64_t>(totals.lag, 0) + partition.lag;
-    complete &= partition.code == 0 && (partition.lag >= 0 || partition.start_offset < 0);
+    complete &=
+        partition.code == ErrorCode::kNone && (partition.lag >= 0 || partition.start_offset < 0);
     totals.waiting += std::max<int64_t>(partition.waiting, 0);
     totals.dead_letters += std::max<int64_t>(partition.dead_letters_pending, 0);
   }
@@ -116,7 +117,7 @@ void print_description(const Output& output, const ShareGroupView& group,
     partitions.add({id.topic, absl::StrCat(id.partition), number_text(partition.start_offset),
                     number_text(partition.lag), number_text(partition.waiting),
                     number_text(partition.dead_letters_pending),
-                    partition.code == 0 ? "" : client::code_text(partition.code)});
+                    partition.code == ErrorCode::kNone ? "" : client::code_text(partition.code)});
     if (!partition.dead_letter_error.empty()) blocked.insert(partition.dead_letter_error);
   }
   if (!offsets.empty()) {
@@ -134,18 +135,15 @@ void print_description(const Output& output, const ShareGroupView& group,
 int share_list(const Context& context) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
-  const auto listed = shares.admin.list();
-  if (!listed.ok()) return output.fail(listed.problem());
+  ASSIGN_OR_FAIL(output, const auto listed, shares.admin.list());
   std::vector<std::string> names;
-  for (const GroupListing& group : listed.value()) names.push_back(group.id);
+  for (const GroupListing& group : listed) names.push_back(group.id);
   if (output.quiet && !output.data()) {
     for (const std::string& name : names) output.out << escape_text(name) << '\n';
     return 0;
   }
-  const auto groups = shares.admin.describe(names);
-  if (!groups.ok()) return output.fail(groups.problem());
-  auto offsets = shares.admin.offsets({names.begin(), names.end()});
-  if (!offsets.ok()) return output.fail(offsets.problem());
+  ASSIGN_OR_FAIL(output, const auto groups, shares.admin.describe(names));
+  ASSIGN_OR_FAIL(output, auto offsets, shares.admin.offsets({names.begin(), names.end()}));
   std::vector<Json> rows;
   Table table({{"group"},
                {"state"},
@@ -155,11 +153,12 @@ int share_list(const Context& context) {
                {"dead letters pending", Align::kRight},
                {"coordinator", Align::kRight}});
   for (size_t i = 0; i < names.size(); ++i) {
-    ShareGroupView group = groups.value()[i];
+    ShareGroupView group = groups[i];
     if (group.code == client::kGroupIdNotFound) continue;  // deleted meanwhile
-    group.state = group.code == 0 ? group.state : listed.value()[i].state;
-    const int64_t members = group.code == 0 ? std::ssize(group.members) : client::kUnknown;
-    const ShareTotals totals = totals_of(offsets.value()[group.id]);
+    group.state = group.code == ErrorCode::kNone ? group.state : listed[i].state;
+    const int64_t members =
+        group.code == ErrorCode::kNone ? std::ssize(group.members) : client::kUnknown;
+    const ShareTotals totals = totals_of(offsets[group.id]);
     Json object = summary_json(group, totals);
     object["members"] = number_or_null(members);
     rows.push_back(object);
@@ -180,21 +179,20 @@ int share_list(const Context& context) {
 int share_describe(const Context& context, const std::string& name) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
-  const auto group = shares.describe(name, absl::StrCat("describe share group ", name));
-  if (!group.ok()) return output.fail(group.problem());
-  auto offsets = shares.offsets(name);
-  if (!offsets.ok()) return output.fail(offsets.problem());
-  client::read_held_keys(shares.cluster, offsets.value());
+  ASSIGN_OR_FAIL(output, const auto group,
+                 shares.describe(name, absl::StrCat("describe share group ", name)));
+  ASSIGN_OR_FAIL(output, auto offsets, shares.offsets(name));
+  client::read_held_keys(shares.cluster, offsets);
   // Settings need a permission of their own, so they are optional.
   std::vector<ConfigValue> settings;
-  if (auto found = shares.admin.settings(name); found.ok()) settings = std::move(found.value());
-  const auto warnings = client::retention_warnings(shares.cluster, settings, offsets.value());
+  if (auto found = shares.admin.settings(name); found.has_value())
+    settings = std::move(found.value());
+  const auto warnings = client::retention_warnings(shares.cluster, settings, offsets);
   std::erase_if(settings, [](const ConfigValue& each) { return each.source != kSetOnGroup; });
   if (output.data()) {
-    output.print_data(description_json(group.value(), offsets.value(), settings, warnings),
-                      "partitions");
+    output.print_data(description_json(group, offsets, settings, warnings), "partitions");
   } else {
-    print_description(output, group.value(), offsets.value(), settings);
+    print_description(output, group, offsets, settings);
     for (const std::string& warning : warnings) output.note("warning: " + warning);
   }
   return 0;

@@ -23,7 +23,7 @@ void print_redrive(const Output& output, const client::RedriveOptions& options,
                << counted(records, "record", "records") << " from "
                << escape_text(options.dead_letter_topic) << " to " << escape_text(topic) << '\n';
   }
-  if (report.redriven.empty() && !report.problem.has_value()) {
+  if (report.redriven.empty() && report.result.has_value()) {
     output.note(
         absl::StrCat("no dead letters to send in ", escape_text(options.dead_letter_topic)));
   } else if (!options.execute) {
@@ -31,10 +31,10 @@ void print_redrive(const Output& output, const client::RedriveOptions& options,
   }
 }
 
-std::optional<Problem> skipped_letters(const client::RedriveOptions& options,
-                                       const client::RedriveReport& report) {
+Result<void> check_none_skipped(const client::RedriveOptions& options,
+                                const client::RedriveReport& report) {
   const int64_t skipped = report.missing + report.unknown_origin + report.refused;
-  if (skipped == 0) return std::nullopt;
+  if (skipped == 0) return {};
   Problem problem{
       ExitCode::kFailed, absl::StrCat("redrive ", counted(skipped, "dead letter", "dead letters")),
       absl::StrCat(report.missing, " without a copy whose original is gone, ",
@@ -54,14 +54,13 @@ int share_redrive(const Context& context, client::RedriveOptions options) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
   options.timestamp_ms = context.now_ms;
-  if (const auto problem = client::complete_redrive_options(shares, options))
-    return output.fail(*problem);
+  TRY_OR_FAIL(output, client::complete_redrive_options(shares, options));
   client::RedriveReport report = client::redrive(shares.cluster, options);
-  if (!report.problem.has_value()) report.problem = skipped_letters(options, report);
+  if (report.result) report.result = check_none_skipped(options, report);
   print_redrive(output, options, report);
-  if (!report.problem.has_value()) return 0;
-  if (!report.redriven.empty()) report.problem->exit = ExitCode::kPartial;
-  return output.fail(*report.problem);
+  if (report.result) return 0;
+  if (!report.redriven.empty()) report.result.error().exit = ExitCode::kPartial;
+  return output.fail(report.result.error());
 }
 
 }  // namespace

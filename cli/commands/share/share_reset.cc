@@ -14,26 +14,25 @@ namespace {
 int share_reset(const Context& context, const client::GroupSeekOptions& options) {
   const Output& output = context.output;
   client::ShareContext shares(context.client, context.common.connection, context.common.timeout);
-  const auto plan = client::reset_share_group(shares, options);
-  if (!plan.ok()) return output.fail(plan.problem());
+  ASSIGN_OR_FAIL(output, const auto plan, client::reset_share_group(shares, options));
   Tally tally(output);
   Table table({{"topic"},
                {"partition", Align::kRight},
                {"from", Align::kRight},
                {"to", Align::kRight},
                {"lag then", Align::kRight}});
-  for (const auto& [id, from, place, code, problem] : plan.value().offsets) {
+  for (const auto& [id, from, place, code, result] : plan.offsets) {
     table.add({id.topic, absl::StrCat(id.partition), number_text(from), number_text(place.offset),
-               code == 0 ? absl::StrCat(place.end - place.offset) : client::code_text(code)});
-    tally.add(problem);
+               code == ErrorCode::kNone ? absl::StrCat(place.end - place.offset)
+                                        : client::code_text(code)});
+    tally.add(result);
   }
   if (output.data()) {
-    output.print_data(client::offset_changes_json(options, plan.value(), /*with_bounds=*/false),
-                      "offsets");
+    output.print_data(client::offset_changes_json(options, plan, /*with_bounds=*/false), "offsets");
   } else if (!output.quiet) {
     output.print(table);
   }
-  if (!options.execute) output.note(plan.value().note);
+  if (!options.execute) output.note(plan.note);
   return tally.exit();
 }
 
@@ -44,12 +43,12 @@ int share_delete(const Context& context, const std::string& group,
   std::vector<std::string> deleted;
   Tally tally(output);
   if (topics.empty()) {
-    if (auto problem = client::delete_share_group(shares, group)) return output.fail(*problem);
+    TRY_OR_FAIL(output, client::delete_share_group(shares, group));
   } else {
     const auto errors = shares.admin.delete_offsets(group, {topics.begin(), topics.end()});
-    if (!errors.ok()) return output.fail(client::share_problem(errors.problem(), group));
+    if (!errors) return output.fail(client::share_problem(errors.error(), group));
     for (const auto& [topic, error] : errors.value()) {
-      if (error.code == 0) {
+      if (error.code == ErrorCode::kNone) {
         tally.done();
         deleted.push_back(topic);
       } else {
@@ -86,7 +85,7 @@ void define_share_reset(Command& command) {
   command.option("--execute", options.execute, "Set the new start offsets");
   command.option("--dry-run", command.store<bool>(), "Only show the new start offsets (default)")
       .excludes("--execute");
-  command.validate([&](const Input& input) -> std::optional<Problem> {
+  command.validate([&](const Input& input) -> Result<void> {
     return parse_place("--to", to, input.now_ms, true, options.to);
   });
   command.run = [&](const Context& context) { return share_reset(context, options); };

@@ -36,7 +36,7 @@ class FakeBrokers final : public ClusterPort {
     int64_t start = 0;
     int64_t end = 0;
     std::map<int64_t, int64_t> times;  // of records, by offset
-    int code = 0;
+    ErrorCode code = ErrorCode::kNone;
     client::HiddenOffsets hidden = {};
     int64_t local_start = 0;
   };
@@ -46,18 +46,19 @@ class FakeBrokers final : public ClusterPort {
 
   Result<std::map<std::string, std::vector<int32_t>>> partitions(
       const std::set<std::string>& topics) override {
-    if (problem) return *problem;
+    TRY(result);
     std::map<std::string, std::vector<int32_t>> found;
     for (const auto& [one, log] : logs) {
       if (topics.count(one.topic) != 0) found[one.topic].push_back(one.partition);
     }
     for (const std::string& topic : topics) {
-      if (found.count(topic) == 0) return problem_of(3, "", "ask for partitions", topic);
+      if (found.count(topic) == 0)
+        return problem_of(ErrorCode::kUnknownTopicOrPartition, "", "ask for partitions", topic);
     }
     return found;
   }
   Result<std::vector<GroupListing>> list_groups() override {
-    if (problem) return *problem;
+    TRY(result);
     std::vector<GroupListing> out;
     for (const auto& [name, group] : groups) {
       out.push_back({name, group.state, group.protocol_type, group.type, group.coordinator.id});
@@ -65,7 +66,7 @@ class FakeBrokers final : public ClusterPort {
     return out;
   }
   Result<std::vector<GroupView>> describe_groups(const std::vector<std::string>& names) override {
-    if (problem) return *problem;
+    TRY(result);
     std::vector<GroupView> out;
     for (const std::string& name : names) {
       const auto found = groups.find(name);
@@ -73,58 +74,61 @@ class FakeBrokers final : public ClusterPort {
       if (found != groups.end()) {
         view = found->second;
       } else {
-        view.code = 69;
+        view.code = ErrorCode::kGroupIdNotFound;
       }
       view.id = name;
     }
     return out;
   }
   Result<std::map<TopicPartition, CommittedOffset>> committed(const std::string& group) override {
-    if (problem) return *problem;
+    TRY(result);
     return offsets_of[group];
   }
   Result<client::OffsetsByGroup> committed_by_group(const std::set<std::string>& names) override {
-    if (problem) return *problem;
+    TRY(result);
     client::OffsetsByGroup out;
     for (const std::string& name : names) out[name] = offsets_of[name];
     return out;
   }
-  Result<std::map<TopicPartition, int>> commit(
+  Result<std::map<TopicPartition, ErrorCode>> commit(
       const std::string& group, const std::map<TopicPartition, int64_t>& offsets) override {
-    std::map<TopicPartition, int> codes;
+    std::map<TopicPartition, ErrorCode> codes;
     for (const auto& [one, offset] : offsets) {
       codes[one] = write_code;
-      if (write_code == 0) offsets_of[group][one].offset = offset;
+      if (write_code == ErrorCode::kNone) offsets_of[group][one].offset = offset;
     }
     return codes;
   }
-  Result<std::map<std::string, int>> delete_groups(const std::vector<std::string>& names) override {
-    if (problem) return *problem;
-    std::map<std::string, int> codes;
+  Result<std::map<std::string, ErrorCode>> delete_groups(
+      const std::vector<std::string>& names) override {
+    TRY(result);
+    std::map<std::string, ErrorCode> codes;
     for (const std::string& name : names) {
       const auto found = groups.find(name);
-      codes[name] = found == groups.end() ? 69 : found->second.members.empty() ? 0 : 68;
+      codes[name] = found == groups.end()           ? ErrorCode::kGroupIdNotFound
+                    : found->second.members.empty() ? ErrorCode::kNone
+                                                    : ErrorCode::kNonEmptyGroup;
     }
     return codes;
   }
-  Result<std::map<TopicPartition, int>> delete_offsets(
+  Result<std::map<TopicPartition, ErrorCode>> delete_offsets(
       const std::string& group, const std::set<TopicPartition>& partitions) override {
-    std::map<TopicPartition, int> codes;
+    std::map<TopicPartition, ErrorCode> codes;
     for (const TopicPartition& one : partitions) {
       codes[one] = write_code;
-      if (write_code == 0) offsets_of[group].erase(one);
+      if (write_code == ErrorCode::kNone) offsets_of[group].erase(one);
     }
     return codes;
   }
   Result<std::map<TopicPartition, OffsetAnswer>> offsets(
       const std::map<TopicPartition, int64_t>& at) override {
-    if (problem) return *problem;
+    TRY(result);
     std::map<TopicPartition, OffsetAnswer> out;
     for (const auto& [one, time] : at) {
       const auto log = logs.find(one);
       if (log == logs.end()) {
-        out[one].code = 3;
-      } else if (log->second.code != 0) {
+        out[one].code = ErrorCode::kUnknownTopicOrPartition;
+      } else if (log->second.code != ErrorCode::kNone) {
         out[one].code = log->second.code;
       } else if (time == kAtStart) {
         out[one].offset = log->second.start;
@@ -160,21 +164,21 @@ class FakeBrokers final : public ClusterPort {
     std::map<TopicPartition, OffsetAnswer> out;
     for (const auto& [one, offset] : before) {
       out[one] = {offset, write_code};
-      if (write_code == 0) logs[one].start = offset;
+      if (write_code == ErrorCode::kNone) logs[one].start = offset;
     }
     return out;
   }
   Result<client::ReplicaRecords> read_replica(int32_t node, const TopicPartition& /*partition*/,
                                               int64_t offset) override {
-    if (problem) return *problem;
+    TRY(result);
     return replica(node, offset);
   }
   Result<LogDirs> log_dirs(const std::set<std::string>& /*topics*/) override {
-    if (problem) return *problem;
+    TRY(result);
     return disks;
   }
   Result<std::vector<ConfigValue>> node_config(int32_t /*node*/) override {
-    if (problem) return *problem;
+    TRY(result);
     return node_values;
   }
 
@@ -186,8 +190,8 @@ class FakeBrokers final : public ClusterPort {
   LogDirs disks;
   std::function<client::ReplicaRecords(int32_t node, int64_t offset)> replica;
   std::vector<ConfigValue> node_values;
-  std::optional<Problem> problem;  // of everything
-  int write_code = 0;
+  Result<void> result;  // of everything
+  ErrorCode write_code = ErrorCode::kNone;
 };
 
 class VerbTest : public testing::Test {
@@ -204,7 +208,7 @@ class VerbTest : public testing::Test {
   int run(const std::vector<std::string>& words) {
     const Parsed parsed =
         parse(kCommands, words, [](const std::string&) { return std::nullopt; }, 0);
-    if (parsed.problem.has_value()) return output().fail(*parsed.problem);
+    if (!parsed.result) return output().fail(parsed.result.error());
     const CommandLine& line = parsed.line.value();
     return line.command->run(
         {client, brokers, output(line.common.format, line.common.quiet), line.common, patience, 0});

@@ -64,10 +64,9 @@ Result<std::vector<std::string>> choose_owners(tier::Store& store, const TargetC
 
 Result<FoldersByName> find_folders(tier::Store& store, const TargetCluster& cluster,
                                    const RestoreOptions& options, RestorePlan& plan) {
-  const auto owners = choose_owners(store, cluster, options.owner);
-  if (!owners.ok()) return owners.problem();
+  TRY_ASSIGN(const auto owners, choose_owners(store, cluster, options.owner));
   FoldersByName out;
-  for (const std::string& owner : owners.value()) {
+  for (const std::string& owner : owners) {
     auto found = find_stored_topics(store, owner, [&](const std::string& name) {
       return options.topics.empty() || std::ranges::count(options.topics, name) > 0;
     });
@@ -93,7 +92,7 @@ Result<FoldersByName> find_folders(tier::Store& store, const TargetCluster& clus
   return out;
 }
 
-std::optional<Problem> check_one_owner(const std::vector<StoredTopic>& folders) {
+Result<void> check_one_owner(const std::vector<StoredTopic>& folders) {
   std::set<std::string> seen;
   std::vector<std::string> owners;
   for (const StoredTopic& one : folders) {
@@ -101,7 +100,7 @@ std::optional<Problem> check_one_owner(const std::vector<StoredTopic>& folders) 
     owners.push_back(absl::StrCat(one.owner, " (cluster ", escape_text(one.cluster_id),
                                   ", last wrote it ", written_text(one.written_ms), ")"));
   }
-  if (owners.size() == 1) return std::nullopt;
+  if (owners.size() == 1) return {};
   return Problem{ExitCode::kUsage, kRestoreTried,
                  absl::StrCat("several owners have a topic ", escape_text(folders[0].name), ": ",
                               absl::StrJoin(owners, ", ")),
@@ -247,7 +246,7 @@ void check_complete(const proto::TopicView& existing, PlannedRestore& planned) {
     behind.push_back(index);
   }
   if (behind.empty()) return;
-  planned.problem = Problem{
+  planned.result = Problem{
       ExitCode::kExists, "restore topic " + existing.name(),
       absl::StrCat("an earlier restore created it, and it lacks ",
                    counted(planned.lacking, "record", "records"), " of ",
@@ -264,17 +263,17 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
   const StoredTopic& stored = planned.stored;
   if (const auto existing = cluster.topics.find(name); existing != cluster.topics.end()) {
     const Result<bool> restored = is_restored_from(store, existing->second, stored);
-    planned.exists = restored.ok() && restored.value();
+    planned.exists = restored.has_value() && restored.value();
     if (planned.exists) return check_complete(existing->second, planned);
-    planned.problem =
-        !restored.ok()
-            ? restored.problem()
+    planned.result =
+        !restored
+            ? restored.error()
             : Problem{ExitCode::kExists, tried,
                       "a topic of this name exists, and has no records of " + stored.folder,
                       "a client has created it, or retention has deleted the restored records",
                       "delete that topic, or restore under another name with --prefix"};
   } else if (!stored.damaged.empty()) {
-    planned.problem =
+    planned.result =
         Problem{ExitCode::kPrecondition, tried,
                 absl::StrCat("all manifests of ",
                              partitions_text(stored.damaged, std::ssize(stored.damaged)), " in ",
@@ -282,12 +281,12 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
                 "the store has changed them, or a newer release wrote them",
                 "put a sound copy back, or move them away to restore those partitions empty"};
   } else if (!stored.derive_error.empty()) {
-    planned.problem = Problem{
+    planned.result = Problem{
         ExitCode::kPrecondition, tried, stored.derive_error,
         "a partition has no manifest, and a damaged object prevents its rebuild",
         "put the manifest or the object back, or move the object away to restore the others"};
   } else if (stored.has_cut_objects && !cluster.has_repair_formats) {
-    planned.problem = Problem{
+    planned.result = Problem{
         ExitCode::kPrecondition, tried,
         stored.folder + " has repaired objects, which need metadata.version 10",
         "this cluster has not finalized that level, and the previous release cannot read them",
@@ -303,28 +302,23 @@ std::string written_text(int64_t ms) {
 
 Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
                                  const RestoreOptions& options) {
-  const auto described = context.client.describe_cluster("describe the cluster");
-  if (!described.ok()) return described.problem();
+  TRY_ASSIGN(const auto described, context.client.describe_cluster("describe the cluster"));
   TargetCluster cluster;
-  const auto& features = described.value().features();
+  const auto& features = described.features();
   const auto level = features.find(metadata::kMetadataVersion);
   cluster.has_repair_formats =
       level != features.end() && level->second >= static_cast<int>(metadata::Level::kTierRepairs);
   const auto add = [&](const proto::TopicView& topic) {
     cluster.add(topic);
     if (cluster.owner.empty() && client::is_tiered(topic)) {
-      cluster.owner = client::tier_owner(described.value(), {topic});
+      cluster.owner = client::tier_owner(described, {topic});
     }
   };
-  cluster.owner = client::tier_owner(described.value(), {});
-  if (auto problem = client::for_each_topic(context.client, /*partitions=*/true, add)) {
-    return *problem;
-  }
-  const auto defaults = client::default_retention(context.client);
-  if (!defaults.ok()) return defaults.problem();
+  cluster.owner = client::tier_owner(described, {});
+  TRY(client::for_each_topic(context.client, /*partitions=*/true, add));
+  TRY_ASSIGN(const auto defaults, client::default_retention(context.client));
   RestorePlan plan;
-  auto found = find_folders(store, cluster, options, plan);
-  if (!found.ok()) return found.problem();
+  TRY_ASSIGN(auto found, find_folders(store, cluster, options, plan));
   const auto not_found = [&](const std::string& what) {
     return Problem{
         ExitCode::kNotFound, kRestoreTried,
@@ -338,12 +332,12 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
         "records from before a quorum recovery, add --prefix"};
   };
   for (const std::string& name : options.topics) {
-    if (!found.value().contains(name)) return not_found("topic " + name);
+    if (!found.contains(name)) return not_found("topic " + name);
   }
-  if (found.value().empty()) return not_found("topic");
+  if (found.empty()) return not_found("topic");
 
-  for (auto& [name, folders] : found.value()) {
-    if (auto problem = check_one_owner(folders)) return *problem;
+  for (auto& [name, folders] : found) {
+    TRY(check_one_owner(folders));
     PlannedRestore& planned = plan.topics.emplace_back();
     planned.stored = std::move(folders.front());
     for (size_t i = 1; i < folders.size(); ++i) {
@@ -354,9 +348,9 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
     }
     define_new_topic(options, planned);
     check_restorable(store, cluster, planned);
-    if (planned.exists || planned.problem.has_value()) continue;
+    if (planned.exists || !planned.result) continue;
     warn_of_gaps(planned);
-    warn_of_retention(defaults.value(), context.now_ms, planned);
+    warn_of_retention(defaults, context.now_ms, planned);
   }
   return plan;
 }

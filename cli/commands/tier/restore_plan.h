@@ -27,7 +27,7 @@ struct PlannedRestore {
   proto::NewTopic topic;
   bool exists = false;  // an earlier run has created it from the same folder
   int64_t lacking = 0;  // offsets that the store has, and that earlier run did not import
-  std::optional<Problem> problem;
+  Result<void> result;
   std::vector<std::string> warnings;
 };
 

@@ -86,8 +86,8 @@ void run_with_store(Command& command, std::function<int(const Context&, tier::St
       .excludes("--broker-config");
   command.option("--region", options.region, "With --url: the bucket's region")
       .excludes("--broker-config");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!options.broker_config.empty() || !options.url.empty()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!options.broker_config.empty() || !options.url.empty()) return {};
     return usage_problem("no object store is named", "this command reads the store itself",
                          "add --broker-config FILE, or --url s3://BUCKET/PREFIX");
   });

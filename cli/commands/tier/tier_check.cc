@@ -120,14 +120,13 @@ class ManifestCheck {
 Result<proto::TierView> current_tier(AdminClient& client, const proto::TopicView& topic,
                                      int32_t partition) {
   const std::string tried = "describe topic " + topic.name();
-  const auto answer = client.describe_topics({topic.name()}, /*partitions=*/true, tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::TopicView& now : answer.value().topics()) {
-    const int code = now.error().code();
-    if (code != 0 && code != static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition)) {
+  TRY_ASSIGN(const auto answer, client.describe_topics({topic.name()}, /*partitions=*/true, tried));
+  for (const proto::TopicView& now : answer.topics()) {
+    const ErrorCode code = error_of(now);
+    if (code != ErrorCode::kNone && code != ErrorCode::kUnknownTopicOrPartition) {
       return problem_of(code, now.error().message(), tried, topic.name());
     }
-    if (code != 0 || now.id() != topic.id()) continue;
+    if (code != ErrorCode::kNone || now.id() != topic.id()) continue;
     for (const proto::PartitionView& view : now.partitions()) {
       if (view.index() == partition) return view.tier();
     }
@@ -161,9 +160,9 @@ TierCheck check_tier(AdminClient& client, tier::Store& store, const proto::Topic
     if (out.findings.empty()) return out;
 
     const Result<proto::TierView> now = current_tier(client, topic, partition.index());
-    if (!now.ok()) {
+    if (!now) {
       out.findings.clear();
-      out.unchecked = "the findings could not be confirmed: " + now.problem().came_back;
+      out.unchecked = "the findings could not be confirmed: " + now.error().came_back;
       return out;
     }
     const bool manifest_failed = out.findings.front().key == view.manifest();

@@ -20,12 +20,11 @@ struct TierClaimOptions {
 
 int tier_claim(const Context& context, tier::Store& store, const TierClaimOptions& options) {
   const Output& output = context.output;
-  const auto cluster = context.client.describe_cluster("ask for the cluster's owner ID");
-  if (!cluster.ok()) return output.fail(cluster.problem());
-  const auto topics = client::tiered_topics(context.client, {});
-  if (!topics.ok()) return output.fail(topics.problem());
+  ASSIGN_OR_FAIL(output, const auto cluster,
+                 context.client.describe_cluster("ask for the cluster's owner ID"));
+  ASSIGN_OR_FAIL(output, const auto topics, client::tiered_topics(context.client, {}));
   const std::optional<Uuid> owner =
-      metadata::owner_of_tier_key(client::tier_owner(cluster.value(), topics.value()));
+      metadata::owner_of_tier_key(client::tier_owner(cluster, topics));
   const auto finish = [&](bool claimed, const std::string& text) {
     if (output.data()) {
       output.print_data(
@@ -47,10 +46,7 @@ int tier_claim(const Context& context, tier::Store& store, const TierClaimOption
               " lacks the cluster's marker. With a new one, the brokers treat every object that is "
               "not there as lost, and upload the records that they still have. Do not continue if "
               "the URL is wrong, or a file system is not mounted");
-  if (!options.yes) {
-    if (const auto refused = confirm(output, "claim the object store"))
-      return output.fail(*refused);
-  }
+  if (!options.yes) TRY_OR_FAIL(output, confirm(output, "claim the object store"));
   if (const absl::Status claimed = store.claim(*owner); !claimed.ok()) {
     return output.fail({ExitCode::kFailed, "write to the object store " + store.url(),
                         std::string(claimed.message()),

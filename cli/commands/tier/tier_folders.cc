@@ -79,14 +79,13 @@ class FolderUses {
 
 int tier_folders(const Context& context, tier::Store& store) {
   const Output& output = context.output;
-  const auto cluster = context.client.describe_cluster("ask for the cluster's ID");
-  if (!cluster.ok()) return output.fail(cluster.problem());
-  const auto topics = client::tiered_topics(context.client, {});
-  if (!topics.ok()) return output.fail(topics.problem());
+  ASSIGN_OR_FAIL(output, const auto cluster,
+                 context.client.describe_cluster("ask for the cluster's ID"));
+  ASSIGN_OR_FAIL(output, const auto topics, client::tiered_topics(context.client, {}));
   const absl::StatusOr<std::vector<StoredTopic>> stored = all_stored_topics(store);
   if (!stored.ok()) return output.fail(store_problem(store, stored.status()));
 
-  const FolderUses uses(cluster.value(), topics.value(), *stored);
+  const FolderUses uses(cluster, topics, *stored);
   Table table({{"folder"}, {"topic"}, {"use"}, {"last written"}, {"cluster"}});
   Json folders = Json::array();
   bool any_unknown = false;

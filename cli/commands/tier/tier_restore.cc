@@ -26,8 +26,8 @@ constexpr char kNotInTheStore[] =
     "tiered, config changes after the last upload, group offsets, ACLs, users, quotas and schemas. "
     "Import the schemas before any is registered, or the restored records' ids name other schemas";
 
-std::optional<Problem> create_restored_topic(AdminClient& client, const PlannedRestore& planned,
-                                             bool validate_only) {
+Result<void> create_restored_topic(AdminClient& client, const PlannedRestore& planned,
+                                   bool validate_only) {
   const std::string& name = planned.topic.name();
   const std::string tried = "restore topic " + name;
   proto::AdminRequest request;
@@ -36,50 +36,48 @@ std::optional<Problem> create_restored_topic(AdminClient& client, const PlannedR
   proto::RestoreTopicsRequest::Topic& topic = *restore.add_topics();
   *topic.mutable_topic() = planned.topic;
   topic.set_folder(planned.stored.folder);
-  const auto answer = client.call(std::move(request), tried);
-  if (!answer.ok()) return answer.problem();
-  for (const proto::CreatedTopic& created : answer.value().restore_topics().topics()) {
-    const int code = created.error().code();
-    if (code == 0) continue;
+  TRY_ASSIGN(const auto answer, client.call(std::move(request), tried));
+  for (const proto::CreatedTopic& created : answer.restore_topics().topics()) {
+    const ErrorCode code = error_of(created);
+    if (code == ErrorCode::kNone) continue;
     Problem problem = problem_of(code, created.error().message(), tried, name);
-    if (code == static_cast<int>(kafka::ErrorCode::kInvalidReplicationFactor)) {
+    if (code == ErrorCode::kInvalidReplicationFactor) {
       problem.next = "start more brokers, or add --replication-factor N";
     }
     return problem;
   }
-  return std::nullopt;
+  return {};
 }
 
 // The partitions that wait for their import.
 Result<int64_t> count_imports(AdminClient& client, const std::vector<std::string>& names) {
-  const auto topics = client::tiered_topics(client, names);
-  if (!topics.ok()) return topics.problem();
+  TRY_ASSIGN(const auto topics, client::tiered_topics(client, names));
   int64_t count = 0;
-  for (const proto::TopicView& topic : topics.value()) {
+  for (const proto::TopicView& topic : topics) {
     count += std::ranges::count_if(topic.partitions(), client::awaits_import);
   }
   return count;
 }
 
-std::optional<Problem> wait_for_imports(const Context& context,
-                                        const std::vector<std::string>& names) {
+Result<void> wait_for_imports(const Context& context, const std::vector<std::string>& names) {
   const Milliseconds start = context.patience.now();
   Milliseconds progress_at = start;
   Milliseconds report_at = start + kImportReportInterval;
   for (int64_t fewest = INT64_MAX;; context.patience.wait(kImportPoll)) {
     const Result<int64_t> left = count_imports(context.client, names);
     const Milliseconds now = context.patience.now();
-    if (left.ok()) {
-      if (left.value() == 0) return std::nullopt;
+    if (left) {
+      if (left.value() == 0) return {};
       if (left.value() < fewest) progress_at = now;
       fewest = std::min(fewest, left.value());
-    } else if (left.problem().exit != ExitCode::kUnreachable &&
-               left.problem().exit != ExitCode::kTimedOut) {
-      return left.problem();
+    } else if (left.error().exit != ExitCode::kUnreachable &&
+               left.error().exit != ExitCode::kTimedOut) {
+      return left.error();
     }
     const std::string state =
-        left.ok() ? counted(left.value(), "partition waits", "partitions wait") + " for an import"
-                  : "no controller responds";
+        left.has_value()
+            ? counted(left.value(), "partition waits", "partitions wait") + " for an import"
+            : "no controller responds";
     if (context.common.timeout_given ? now - start >= context.common.timeout
                                      : now - progress_at >= kLongestImportStall) {
       return Problem{ExitCode::kTimedOut, "wait for the imports",
@@ -94,7 +92,7 @@ std::optional<Problem> wait_for_imports(const Context& context,
 }
 
 const char* restore_action(const PlannedRestore& planned) {
-  if (planned.problem.has_value()) return "refused";
+  if (!planned.result) return "refused";
   return planned.exists ? "already restored" : "restore";
 }
 
@@ -158,13 +156,11 @@ Json restore_json(const RestorePlan& plan, bool dry_run, bool imported) {
 
 int tier_restore(const Context& context, tier::Store& store, const RestoreOptions& options) {
   const Output& output = context.output;
-  Result<RestorePlan> planned = plan_restore(context, store, options);
-  if (!planned.ok()) return output.fail(planned.problem());
-  RestorePlan& plan = planned.value();
+  ASSIGN_OR_FAIL(output, RestorePlan plan, plan_restore(context, store, options));
   const auto create_all = [&](bool validate_only) {
     for (PlannedRestore& one : plan.topics) {
-      if (one.exists || one.problem.has_value()) continue;
-      one.problem = create_restored_topic(context.client, one, validate_only);
+      if (one.exists || !one.result) continue;
+      one.result = create_restored_topic(context.client, one, validate_only);
     }
   };
   create_all(/*validate_only=*/true);
@@ -174,15 +170,15 @@ int tier_restore(const Context& context, tier::Store& store, const RestoreOption
   Tally tally(output);
   std::vector<std::string> names;
   for (const PlannedRestore& one : plan.topics) {
-    if (tally.add(one.problem)) names.push_back(one.topic.name());
+    if (tally.add(one.result)) names.push_back(one.topic.name());
   }
   const bool imports = !options.dry_run && !names.empty();
-  const std::optional<Problem> unfinished =
-      imports ? wait_for_imports(context, names) : std::nullopt;
+  const Result<void> finished = imports ? wait_for_imports(context, names) : Result<void>();
   if (output.data()) {
-    output.print_data(restore_json(plan, options.dry_run, imports && !unfinished), "topics");
+    output.print_data(restore_json(plan, options.dry_run, imports && finished.has_value()),
+                      "topics");
   }
-  if (unfinished.has_value()) return output.fail(*unfinished);
+  if (!finished) return output.fail(finished.error());
   if (output.data()) return tally.exit();
   if (options.dry_run) output.note("dry run: nothing was changed");
   if (imports) {

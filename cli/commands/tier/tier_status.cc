@@ -153,20 +153,19 @@ class TierStatusReport {
 
 int tier_status(const Context& context, const std::vector<std::string>& names) {
   const Output& output = context.output;
-  const auto topics = client::tiered_topics(context.client, names);
-  if (!topics.ok()) return output.fail(topics.problem());
-  const auto cluster = context.client.describe_cluster("ask for the brokers' conditions");
-  if (!cluster.ok()) return output.fail(cluster.problem());
+  ASSIGN_OR_FAIL(output, const auto topics, client::tiered_topics(context.client, names));
+  ASSIGN_OR_FAIL(output, const auto cluster,
+                 context.client.describe_cluster("ask for the brokers' conditions"));
   std::set<TopicPartition> served;
-  for (const proto::TopicView& topic : topics.value()) {
+  for (const proto::TopicView& topic : topics) {
     for (const proto::PartitionView& partition : topic.partitions()) {
       if (client::is_served(partition)) served.insert({topic.name(), partition.index()});
     }
   }
   client::PartitionLogs logs = client::look_at_logs(context.brokers, served, served);
   TierStatusReport report(output);
-  for (const proto::TopicView& topic : topics.value()) report.add(topic, logs);
-  for (const proto::BrokerView& broker : cluster.value().brokers()) report.add(broker);
+  for (const proto::TopicView& topic : topics) report.add(topic, logs);
+  for (const proto::BrokerView& broker : cluster.brokers()) report.add(broker);
   const int exit = report.print(/*by_partition=*/!names.empty());
   const bool incomplete = std::ranges::any_of(
       served, [&](const TopicPartition& one) { return logs.logs[one].local_start < 0; });

@@ -101,13 +101,12 @@ class TierVerifyReport {
 
 int tier_verify(const Context& context, tier::Store& store, const TierVerifyOptions& options) {
   const Output& output = context.output;
-  const auto topics = client::tiered_topics(context.client, options.topics);
-  if (!topics.ok()) return output.fail(topics.problem());
+  ASSIGN_OR_FAIL(output, const auto topics, client::tiered_topics(context.client, options.topics));
   TierVerifyReport report;
   absl::Status store_error;
   int failures = 0;
   Milliseconds report_at = context.patience.now() + kVerifyReportInterval;
-  for (const proto::TopicView& topic : topics.value()) {
+  for (const proto::TopicView& topic : topics) {
     for (const proto::PartitionView& partition : topic.partitions()) {
       // A partition without a manifest needs no store.
       const bool reads_store = !partition.tier().manifest().empty();

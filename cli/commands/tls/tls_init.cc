@@ -29,8 +29,7 @@ struct TlsInitOptions {
 using NodeHosts = std::map<tls::NodeName, std::vector<std::string>>;
 
 // Each word is a list such as "1,2" or "1@kafka1.example.com,2@10.0.0.2".
-std::optional<Problem> parse_nodes(const std::vector<std::string>& words, tls::Role role,
-                                   NodeHosts& nodes) {
+Result<void> parse_nodes(const std::vector<std::string>& words, tls::Role role, NodeHosts& nodes) {
   const std::string flag = absl::StrCat("--", tls::role_name(role));
   for (const std::string& word : words) {
     for (const absl::string_view entry : absl::StrSplit(word, ',')) {
@@ -45,7 +44,7 @@ std::optional<Problem> parse_nodes(const std::vector<std::string>& words, tls::R
       if (at != absl::string_view::npos) hosts.emplace_back(entry.substr(at + 1));
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 // Without names, the command covers the certificates that exist, or else a cluster of three.
@@ -158,7 +157,7 @@ void define_tls_init(Command& command) {
   command.option("--days", plan.days, "How long certificates are valid (default: 825)")
       .range(1, 36'500);
   command.option("--renew", plan.renew, "Replace certificates that are still valid; keeps the CA");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     std::error_code error;
     plan.directory = std::filesystem::absolute(plan.directory, error).lexically_normal();
     if (plan.directory.size() > 1 && plan.directory.ends_with('/')) plan.directory.pop_back();
@@ -167,13 +166,12 @@ void define_tls_init(Command& command) {
                            "the path is written into settings files", "barnabas tls init ./tls");
     }
     NodeHosts nodes;
-    if (auto problem = parse_nodes(options.brokers, tls::Role::kBroker, nodes)) return problem;
-    if (auto problem = parse_nodes(options.controllers, tls::Role::kController, nodes))
-      return problem;
-    if (auto problem = parse_nodes(options.combined, tls::Role::kCombined, nodes)) return problem;
+    TRY(parse_nodes(options.brokers, tls::Role::kBroker, nodes));
+    TRY(parse_nodes(options.controllers, tls::Role::kController, nodes));
+    TRY(parse_nodes(options.combined, tls::Role::kCombined, nodes));
     if (nodes.empty() && plan.clients.empty()) choose_default_names(plan, nodes);
     for (const auto& [node, hosts] : nodes) plan.nodes.push_back({node, hosts});
-    return std::nullopt;
+    return {};
   });
   command.run_local = [&](const Output& output) { return run_tls_init(output, plan); };
 }

@@ -9,13 +9,12 @@ namespace barnabas::cli {
 
 int topic_add_partitions(AdminClient& client, const Output& output,
                          const AddPartitionsOptions& options) {
-  const auto added = client::add_partitions(client, options);
-  if (!added.ok()) return output.fail(added.problem());
-  const auto& [created, before, total] = added.value();
+  ASSIGN_OR_FAIL(output, const auto added, client::add_partitions(client, options));
+  const auto& [created, before, total] = added;
   if (output.data()) output.print_data(client::message_json(created), "topics");
   Tally tally(output);
   for (const proto::CreatedPartitions& topic : created.topics()) {
-    if (!tally.add(client::topic_problem(topic)) || output.data() || output.quiet) continue;
+    if (!tally.add(client::check_topic(topic)) || output.data() || output.quiet) continue;
     output.out << "topic " << topic.name() << (options.validate_only ? " could have " : " has ")
                << counted(total, "partition", "partitions") << ", before it had " << before << '\n';
     if (!options.validate_only) {

@@ -39,16 +39,15 @@ Result<ClusterTopics> read_cluster_topics(AdminClient& client,
   next.set_page_size(kTopicsPerPage);
   for (const std::string& name : names) next.add_names(name);
   do {
-    const auto answer = client.call(request, "list topics");
-    if (!answer.ok()) return answer.problem();
-    for (const proto::TopicView& topic : answer.value().describe_topics().topics()) {
-      if (const proto::Error& error = topic.error(); error.code() != 0) {
-        return problem_of(error.code(), error.message(), "describe topic " + topic.name(),
+    TRY_ASSIGN(const auto answer, client.call(request, "list topics"));
+    for (const proto::TopicView& topic : answer.describe_topics().topics()) {
+      if (const proto::Error& error = topic.error(); error_of(error) != ErrorCode::kNone) {
+        return problem_of(error_of(error), error.message(), "describe topic " + topic.name(),
                           topic.name());
       }
       topics[topic.name()] = topic;
     }
-    next.set_page_token(answer.value().describe_topics().next_page_token());
+    next.set_page_token(answer.describe_topics().next_page_token());
   } while (!next.page_token().empty());
   return topics;
 }
@@ -66,9 +65,8 @@ Result<proto::Error> send_change(AdminClient& client, const TopicChange& change,
   } else if (validate_only) {
     return proto::Error();  // DeleteTopics has no validation
   }
-  const auto sent = client.call(std::move(request), change.action + " topic " + change.topic);
-  if (!sent.ok()) return sent.problem();
-  const proto::AdminAnswer& answer = sent.value();
+  TRY_ASSIGN(const proto::AdminAnswer answer,
+             client.call(std::move(request), change.action + " topic " + change.topic));
   for (const auto& item : answer.create_topics().topics()) return item.error();
   for (const auto& item : answer.alter_configs().resources()) return item.error();
   for (const auto& item : answer.create_partitions().topics()) return item.error();
@@ -115,15 +113,15 @@ int apply_changes(const Context& context, const std::vector<TopicChange>& change
       break;
     }
     const Result<proto::Error> error = send_change(context.client, change, false);
-    if (!error.ok()) {
-      tally.failed(error.problem());
+    if (!error) {
+      tally.failed(error.error());
       break;
     }
-    applied.push_back(error.value().code() == 0);
+    applied.push_back(error_of(error.value()) == ErrorCode::kNone);
     if (applied.back()) {
       tally.done();
     } else {
-      tally.failed(problem_of(error.value().code(), error.value().message(),
+      tally.failed(problem_of(error_of(error.value()), error.value().message(),
                               change.action + " topic " + change.topic, change.topic));
     }
   }
@@ -139,26 +137,24 @@ int apply_changes(const Context& context, const std::vector<TopicChange>& change
 
 Result<TopicPlan> validated_plan(const Context& context, const TopicFile& file, bool prune) {
   AdminClient& client = context.client;
-  const Result<ClusterTopics> existing = read_cluster_topics(client, {});
-  if (!existing.ok()) return existing.problem();
+  TRY_ASSIGN(const ClusterTopics existing, read_cluster_topics(client, {}));
   std::vector<const proto::TopicView*> listed;
   for (const TopicSpec& spec : file.topics) {
-    const auto found = existing.value().find(spec.name);
-    if (found != existing.value().end()) listed.push_back(&found->second);
+    const auto found = existing.find(spec.name);
+    if (found != existing.end()) listed.push_back(&found->second);
   }
-  if (const auto hidden = client::hidden_configs(client, listed)) {
-    if (hidden->exit != ExitCode::kUnauthorised) return *hidden;
+  if (const auto visible = client::check_configs_visible(client, listed); !visible) {
+    if (visible.error().exit != ExitCode::kUnauthorised) return visible.error();
     context.output.err << "warning: some configs are not compared: could not "
-                       << escape_text(hidden->tried + ": " + hidden->came_back) << '\n';
+                       << escape_text(visible.error().tried + ": " + visible.error().came_back)
+                       << '\n';
   }
-  TopicPlan plan = plan_topics(file.topics, existing.value(), prune);
+  TopicPlan plan = plan_topics(file.topics, existing, prune);
   for (const TopicChange& change : plan.changes) {
-    const Result<proto::Error> error = send_change(client, change, /*validate_only=*/true);
-    if (!error.ok()) return error.problem();
-    if (error.value().code() == 0) continue;
+    TRY_ASSIGN(const proto::Error error, send_change(client, change, /*validate_only=*/true));
+    if (error_of(error) == ErrorCode::kNone) continue;
     plan.errors.push_back(absl::StrCat("line ", change.line, ": topic ", change.topic, ": ",
-                                       client::code_text(error.value().code()), ": ",
-                                       error.value().message()));
+                                       client::code_text(error_of(error)), ": ", error.message()));
   }
   return plan;
 }
@@ -206,9 +202,8 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
   }
   const TopicFile file = parse_topic_file(*text);
   if (!file.errors.empty()) return reject_file(output, options.file, file.errors, ExitCode::kUsage);
-  const Result<TopicPlan> planned = validated_plan(context, file, options.prune);
-  if (!planned.ok()) return output.fail(planned.problem());
-  const auto& [changes, errors] = planned.value();
+  ASSIGN_OR_FAIL(output, const TopicPlan planned, validated_plan(context, file, options.prune));
+  const auto& [changes, errors] = planned;
   if (!errors.empty()) return reject_file(output, options.file, errors, ExitCode::kPrecondition);
   for (const TopicSpec& topic : file.topics) {
     for (const auto& [key, value] : topic.configs) warn_if_without_effect(output, key, value);
@@ -226,8 +221,7 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
   }
   return run_destructive(output, options.yes ? "" : loss_by_changes(context.client, changes), [&] {
     if (asks) {
-      const auto refusal = confirm(output, "delete " + counted(deletions, "topic", "topics"));
-      if (refusal.has_value()) return output.fail(*refusal);
+      TRY_OR_FAIL(output, confirm(output, "delete " + counted(deletions, "topic", "topics")));
     }
     const int exit = apply_changes(context, changes);
     if (exit == 0) warn_of_unenforceable_schemas(context, changed_validating_topics(file, changes));
@@ -252,21 +246,19 @@ void define_topic_export(Command& command) {
   command.option("topics", names, "Topic names (default: all but the internal topics)");
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    const Result<ClusterTopics> topics = read_cluster_topics(context.client, names);
-    if (!topics.ok()) return output.fail(topics.problem());
-    if (const auto hidden = hidden_topics(context); hidden.has_value() && topics.value().empty()) {
-      return output.fail(*hidden);
+    ASSIGN_OR_FAIL(output, const ClusterTopics topics, read_cluster_topics(context.client, names));
+    if (const auto visible = check_topics_visible(context); !visible && topics.empty()) {
+      return output.fail(visible.error());
     }
     std::vector<const proto::TopicView*> exported;
     std::vector<TopicSpec> specs;
-    for (const auto& [name, topic] : topics.value()) {
+    for (const auto& [name, topic] : topics) {
       if (topic.internal() && names.empty()) continue;
       exported.push_back(&topic);
       specs.push_back(spec_of(topic));
     }
     // Applying a file that lacks them would reset them.
-    if (const auto hidden = client::hidden_configs(context.client, exported))
-      return output.fail(*hidden);
+    TRY_OR_FAIL(output, client::check_configs_visible(context.client, exported));
     if (output.data() && output.format != Format::kYaml) {
       output.print_data(topics_json(specs), "topics");
     } else {

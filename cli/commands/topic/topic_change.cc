@@ -24,9 +24,6 @@
 namespace barnabas::cli {
 namespace {
 
-constexpr int kUnknownTopic = static_cast<int>(kafka::ErrorCode::kUnknownTopicOrPartition);
-constexpr int kAlreadyExists = static_cast<int>(kafka::ErrorCode::kTopicAlreadyExists);
-
 // "0=1,2" "1=2,3": the brokers of each partition, which are to be named once each, from 0.
 std::optional<std::vector<std::vector<int32_t>>> assignment_of(
     const std::vector<std::string>& words) {
@@ -51,16 +48,15 @@ std::optional<std::vector<std::vector<int32_t>>> assignment_of(
 }  // namespace
 
 int topic_create(AdminClient& client, const Output& output, const TopicCreateOptions& options) {
-  const auto answer = client::create_topics(client, options);
-  if (!answer.ok()) return output.fail(answer.problem());
-  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
+  ASSIGN_OR_FAIL(output, const auto answer, client::create_topics(client, options));
+  if (output.data()) output.print_data(client::message_json(answer), "topics");
   for (const auto& [key, value] : options.configs) warn_if_without_effect(output, key, value);
   Tally tally(output);
-  for (const proto::CreatedTopic& topic : answer.value().topics()) {
-    if (topic.error().code() == kAlreadyExists && options.if_not_exists) {
+  for (const proto::CreatedTopic& topic : answer.topics()) {
+    if (error_of(topic) == ErrorCode::kTopicAlreadyExists && options.if_not_exists) {
       tally.done();
       if (!output.data()) output.note(absl::StrCat("topic ", topic.name(), " exists already"));
-    } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
+    } else if (tally.add(client::check_topic(topic)) && !output.data() && !output.quiet) {
       output.out << (options.validate_only ? "could create topic " : "created topic ")
                  << topic.name() << "  " << counted(topic.partitions(), "partition", "partitions")
                  << ", " << counted(topic.replication_factor(), "replica", "replicas") << " each\n";
@@ -70,29 +66,29 @@ int topic_create(AdminClient& client, const Output& output, const TopicCreateOpt
 }
 
 // An earlier deletion may have left the records that --purge is meant to remove.
-std::optional<Problem> purge_if_trashed(AdminClient& client, const std::string& name) {
-  const auto answer = client::purge_topics(client, {{name}, ""});
-  if (!answer.ok()) return answer.problem();
-  for (const proto::DeletedTopic& topic : answer.value().topics()) {
-    if (topic.error().code() != kUnknownTopic) return client::purge_problem(topic);
+Result<void> purge_if_trashed(AdminClient& client, const std::string& name) {
+  TRY_ASSIGN(const auto answer, client::purge_topics(client, {{name}, ""}));
+  for (const proto::DeletedTopic& topic : answer.topics()) {
+    if (error_of(topic) != ErrorCode::kUnknownTopicOrPartition) return client::check_purged(topic);
   }
-  return std::nullopt;
+  return {};
 }
 
 int topic_delete(AdminClient& client, const Output& output, const TopicDeleteOptions& options) {
-  const auto answer = client::delete_topics(client, options.names, options.purge);
-  if (!answer.ok()) return output.fail(answer.problem());
-  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
+  ASSIGN_OR_FAIL(output, const auto answer,
+                 client::delete_topics(client, options.names, options.purge));
+  if (output.data()) output.print_data(client::message_json(answer), "topics");
   Tally tally(output);
-  for (const proto::DeletedTopic& topic : answer.value().topics()) {
+  for (const proto::DeletedTopic& topic : answer.topics()) {
     // --yes skips the question, which says the same.
     const std::string warning = metadata::deletion_warning(topic.name());
-    if (topic.error().code() == 0 && !warning.empty()) output.err << "warning: " << warning << '\n';
-    if (topic.error().code() == kUnknownTopic && options.if_exists) {
-      if (!tally.add(options.purge ? purge_if_trashed(client, topic.name()) : std::nullopt))
+    if (error_of(topic) == ErrorCode::kNone && !warning.empty())
+      output.err << "warning: " << warning << '\n';
+    if (error_of(topic) == ErrorCode::kUnknownTopicOrPartition && options.if_exists) {
+      if (!tally.add(options.purge ? purge_if_trashed(client, topic.name()) : Result<void>()))
         continue;
       if (!output.data()) output.note(absl::StrCat("there is no topic ", topic.name()));
-    } else if (tally.add(client::topic_problem(topic)) && !output.data() && !output.quiet) {
+    } else if (tally.add(client::check_topic(topic)) && !output.data() && !output.quiet) {
       output.out << "deleted topic " << topic.name() << '\n';
       if (topic.kept_until_ms() == 0) continue;
       output.note(absl::StrCat("to undo this before ", date_text(topic.kept_until_ms()),
@@ -122,7 +118,7 @@ void define_topic_create(Command& command) {
   command.option("--if-not-exists", options.if_not_exists, "Succeed if the topic already exists");
   command.option("--validate-only", options.validate_only,
                  "Validate the request without applying it");
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     const auto assignment = assignment_of(assign);
     if (!assignment.has_value()) {
       return usage_problem(
@@ -135,7 +131,7 @@ void define_topic_create(Command& command) {
       return usage_problem("--assign together with --partitions or --replicas",
                            "an assignment already determines both", "use only one of them");
     }
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) {
     const int exit = topic_create(context.client, context.output, options);

@@ -138,22 +138,21 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
                    const TopicDescribeOptions& options) {
   const std::string names =
       options.names.empty() ? "all topics" : absl::StrJoin(options.names, ", ");
-  const auto answer =
-      client.describe_topics(options.names, /*partitions=*/true, "describe " + names);
-  if (!answer.ok()) return output.fail(answer.problem());
-  const auto& topics = answer.value().topics();
+  ASSIGN_OR_FAIL(output, const auto answer,
+                 client.describe_topics(options.names, /*partitions=*/true, "describe " + names));
+  const auto& topics = answer.topics();
   client::PartitionLogs logs;
-  if (brokers != nullptr) logs = logs_of_topics(*brokers, answer.value());
+  if (brokers != nullptr) logs = logs_of_topics(*brokers, answer);
   if (output.data()) {
-    Json json = client::message_json(answer.value());
+    Json json = client::message_json(answer);
     if (brokers != nullptr) json["logs"] = client::logs_json(logs);
     output.print_data(json, "topics");
   }
   Tally tally(output);
   std::vector<const proto::TopicView*> shown;
   for (const proto::TopicView& topic : topics) {
-    if (topic.error().code() != 0) {
-      tally.failed(problem_of(topic.error().code(), topic.error().message(),
+    if (error_of(topic) != ErrorCode::kNone) {
+      tally.failed(problem_of(error_of(topic), topic.error().message(),
                               "describe topic " + topic.name(), topic.name()));
       continue;
     }
@@ -165,14 +164,14 @@ int topic_describe(AdminClient& client, ClusterPort* brokers, const Output& outp
         std::string ignored;
         auto all = client::settings_of(client, nullptr, {ConfigTarget::Kind::kTopic, topic.name()},
                                        ignored);
-        if (all.ok()) configs = std::move(all.value());
+        if (all) configs = std::move(all.value());
       }
       describe(output, topic, logs, configs);
     }
     tally.done();
   }
-  if (const auto hidden = client::hidden_configs(client, shown)) {
-    output.note(absl::StrCat("some configs are not shown: ", hidden->came_back));
+  if (const auto visible = client::check_configs_visible(client, shown); !visible) {
+    output.note(absl::StrCat("some configs are not shown: ", visible.error().came_back));
   }
   if (!logs.missing.empty() && !output.data()) {
     output.note(absl::StrCat("offsets or sizes are not shown: ", logs.missing));

@@ -11,8 +11,6 @@
 namespace barnabas::cli {
 namespace {
 
-constexpr int32_t kElectionNotNeededCode = static_cast<int>(kafka::ErrorCode::kElectionNotNeeded);
-
 struct ElectOptions {
   TopicChoice topic;
   bool all = false;
@@ -32,11 +30,11 @@ Result<proto::ElectLeadersRequest> election_request(AdminClient& client,
   for (const int32_t index : options.topic.partitions) topic.add_partitions(index);
   if (!options.topic.partitions.empty()) return request;
 
-  const auto response = client.describe_topics({topic.name()}, /*partitions=*/false, tried);
-  if (!response.ok()) return response.problem();
-  for (const proto::TopicView& view : response.value().topics()) {
-    if (view.error().code() != 0) {
-      return problem_of(view.error().code(), view.error().message(), tried, topic.name());
+  TRY_ASSIGN(const auto response,
+             client.describe_topics({topic.name()}, /*partitions=*/false, tried));
+  for (const proto::TopicView& view : response.topics()) {
+    if (error_of(view) != ErrorCode::kNone) {
+      return problem_of(error_of(view), view.error().message(), tried, topic.name());
     }
     for (int32_t index = 0; index < view.partition_count(); ++index) topic.add_partitions(index);
   }
@@ -45,20 +43,18 @@ Result<proto::ElectLeadersRequest> election_request(AdminClient& client,
 
 int topic_elect(AdminClient& client, const Output& output, const ElectOptions& options) {
   const std::string tried = "elect leaders";
-  const auto election = election_request(client, options, tried);
-  if (!election.ok()) return output.fail(election.problem());
+  ASSIGN_OR_FAIL(output, const auto election, election_request(client, options, tried));
   proto::AdminRequest request;
-  *request.mutable_elect_leaders() = election.value();
-  const auto response = client.call(std::move(request), tried);
-  if (!response.ok()) return output.fail(response.problem());
+  *request.mutable_elect_leaders() = election;
+  ASSIGN_OR_FAIL(output, const auto response, client.call(std::move(request), tried));
 
   Tally tally(output);
   Table table({{"topic"}, {"partition", Align::kRight}, {"leader", Align::kRight}});
   std::vector<Json> rows;
-  for (const proto::ElectedLeader& one : response.value().elect_leaders().partitions()) {
-    if (one.error().code() == kElectionNotNeededCode) continue;
-    if (one.error().code() != 0) {
-      tally.failed(problem_of(one.error().code(), one.error().message(),
+  for (const proto::ElectedLeader& one : response.elect_leaders().partitions()) {
+    if (error_of(one) == ErrorCode::kElectionNotNeeded) continue;
+    if (error_of(one) != ErrorCode::kNone) {
+      tally.failed(problem_of(error_of(one), one.error().message(),
                               absl::StrCat("elect a leader of ", one.topic(), ":", one.partition()),
                               one.topic()));
       continue;
@@ -90,12 +86,12 @@ void define_topic_elect(Command& command) {
   command.destroys([&](const Context&) {
     return options.unclean ? "may elect replicas that lack acknowledged records" : "";
   });
-  command.validate([&](const Input&) -> std::optional<Problem> {
+  command.validate([&](const Input&) -> Result<void> {
     if (topic.empty() != options.all) {
       return usage_problem("name either a topic or --all", "an election needs its partitions",
                            "barnabas topic elect orders:0");
     }
-    return options.all ? std::nullopt : parse_choice(topic, options.topic);
+    return options.all ? Result<void>() : parse_choice(topic, options.topic);
   });
   command.run = [&](const Context& context) {
     return topic_elect(context.client, context.output, options);

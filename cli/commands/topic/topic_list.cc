@@ -18,16 +18,15 @@ std::string id_text(const std::string& bytes) {
   return id.ok() && !id->is_none() ? id->text() : "-";
 }
 
-std::optional<Problem> hidden_topics(const Context& context) {
+Result<void> check_topics_visible(const Context& context) {
   const client::ConnectionSettings& connection = context.common.connection;
   if (!connection.sasl.mechanism.has_value() || connection.controllers_use_tls() ||
       context.client.relay() != nullptr) {
-    return std::nullopt;
+    return {};
   }
   const auto answer = context.client.describe_cluster("list topics");
-  if (answer.ok() || answer.problem().exit != ExitCode::kUnauthorised) return std::nullopt;
-  if (answer.problem().came_back.find(kAnonymousPrincipal) == std::string::npos)
-    return std::nullopt;
+  if (answer || answer.error().exit != ExitCode::kUnauthorised) return {};
+  if (answer.error().came_back.find(kAnonymousPrincipal) == std::string::npos) return {};
   return Problem{
       ExitCode::kUnauthorised, "list topics",
       "the controllers show only the topics that User:ANONYMOUS may describe",
@@ -36,12 +35,12 @@ std::optional<Problem> hidden_topics(const Context& context) {
 }
 
 int topic_list(AdminClient& client, const Output& output, const TopicListOptions& options) {
-  auto answer = client.describe_topics({}, /*partitions=*/false, "list topics");
-  if (!answer.ok()) return output.fail(answer.problem());
-  auto& topics = *answer.value().mutable_topics();
-  if (options.hidden.has_value()) {
-    if (topics.empty()) return output.fail(*options.hidden);
-    output.note(options.hidden->came_back);
+  ASSIGN_OR_FAIL(output, auto answer,
+                 client.describe_topics({}, /*partitions=*/false, "list topics"));
+  auto& topics = *answer.mutable_topics();
+  if (!options.visibility) {
+    if (topics.empty()) return output.fail(options.visibility.error());
+    output.note(options.visibility.error().came_back);
   }
   if (!options.internal) {
     topics.erase(std::remove_if(topics.begin(), topics.end(),
@@ -51,7 +50,7 @@ int topic_list(AdminClient& client, const Output& output, const TopicListOptions
   std::sort(topics.begin(), topics.end(),
             [](const auto& a, const auto& b) { return a.name() < b.name(); });
   if (output.data()) {
-    output.print_data(client::message_json(answer.value()), "topics");
+    output.print_data(client::message_json(answer), "topics");
     return 0;
   }
   if (output.quiet) {
@@ -85,7 +84,7 @@ void define_topic_list(Command& command) {
   command.option("--deleted", deleted, "List the deleted topics that can still be undeleted");
   command.run = [&](const Context& context) {
     if (deleted) return topic_list_deleted(context.client, context.output);
-    options.hidden = hidden_topics(context);
+    options.visibility = check_topics_visible(context);
     return topic_list(context.client, context.output, options);
   };
 }

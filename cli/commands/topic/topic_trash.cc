@@ -22,9 +22,8 @@ constexpr char kDeletedIdHelp[] = "Topic ID from topic list --deleted, if severa
 
 int topic_undelete(AdminClient& client, const Output& output,
                    const client::UndeleteOptions& options) {
-  const auto answer = client::undelete_topic(client, options);
-  if (!answer.ok()) return output.fail(answer.problem());
-  const proto::UndeleteTopicAnswer& topic = answer.value();
+  ASSIGN_OR_FAIL(output, const proto::UndeleteTopicAnswer topic,
+                 client::undelete_topic(client, options));
   if (output.data()) {
     output.print_data(client::message_json(topic));
   } else if (!output.quiet) {
@@ -46,13 +45,10 @@ struct TopicPurgeOptions : client::PurgeOptions {
 };
 
 // An undelete takes only the last topic of a name, so a user may not know of the earlier ones.
-std::optional<Problem> check_names_are_unique(AdminClient& client,
-                                              const std::vector<std::string>& names) {
-  const auto deleted = client::list_deleted_topics(client);
-  if (!deleted.ok()) return deleted.problem();
+Result<void> check_names_are_unique(AdminClient& client, const std::vector<std::string>& names) {
+  TRY_ASSIGN(const auto deleted, client::list_deleted_topics(client));
   for (const std::string& name : names) {
-    const auto count =
-        std::ranges::count(deleted.value().topics(), name, &proto::DeletedTopicView::name);
+    const auto count = std::ranges::count(deleted.topics(), name, &proto::DeletedTopicView::name);
     if (count < 2) continue;
     return Problem{.exit = ExitCode::kPrecondition,
                    .tried = "purge topic " + name,
@@ -60,19 +56,18 @@ std::optional<Problem> check_names_are_unique(AdminClient& client,
                    .cause = "the topic was created and deleted more than once",
                    .next = "barnabas topic list --deleted, and then add --id or --all"};
   }
-  return std::nullopt;
+  return {};
 }
 
 int topic_purge(AdminClient& client, const Output& output, const TopicPurgeOptions& options) {
   if (options.id.empty() && !options.all) {
-    if (auto problem = check_names_are_unique(client, options.names)) return output.fail(*problem);
+    TRY_OR_FAIL(output, check_names_are_unique(client, options.names));
   }
-  const auto answer = client::purge_topics(client, options);
-  if (!answer.ok()) return output.fail(answer.problem());
-  if (output.data()) output.print_data(client::message_json(answer.value()), "topics");
+  ASSIGN_OR_FAIL(output, const auto answer, client::purge_topics(client, options));
+  if (output.data()) output.print_data(client::message_json(answer), "topics");
   Tally tally(output);
-  for (const proto::DeletedTopic& topic : answer.value().topics()) {
-    if (tally.add(client::purge_problem(topic)) && !output.data() && !output.quiet) {
+  for (const proto::DeletedTopic& topic : answer.topics()) {
+    if (tally.add(client::check_purged(topic)) && !output.data() && !output.quiet) {
       output.out << "purged topic " << topic.name() << '\n';
     }
   }
@@ -82,11 +77,10 @@ int topic_purge(AdminClient& client, const Output& output, const TopicPurgeOptio
 }  // namespace
 
 int topic_list_deleted(AdminClient& client, const Output& output) {
-  const auto answer = client::list_deleted_topics(client);
-  if (!answer.ok()) return output.fail(answer.problem());
-  const auto& topics = answer.value().topics();
+  ASSIGN_OR_FAIL(output, const auto answer, client::list_deleted_topics(client));
+  const auto& topics = answer.topics();
   if (output.data()) {
-    output.print_data(client::message_json(answer.value()), "topics");
+    output.print_data(client::message_json(answer), "topics");
     return 0;
   }
   if (output.quiet) {

@@ -11,8 +11,8 @@
 namespace barnabas::cli {
 
 int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOptions& options) {
-  const auto trimmed = client::trim_topic(brokers, options.topic, options.before, options.dry_run);
-  if (!trimmed.ok()) return output.fail(trimmed.problem());
+  ASSIGN_OR_FAIL(output, const auto trimmed,
+                 client::trim_topic(brokers, options.topic, options.before, options.dry_run));
   Tally tally(output);
   Table table({{"partition", Align::kRight},
                {"start", Align::kRight},
@@ -20,9 +20,9 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
                {"end", Align::kRight},
                {options.dry_run ? "would go" : "deleted", Align::kRight}});
   bool any = false;
-  for (const auto& [partition, place, problem] : trimmed.value()) {
-    if (problem.has_value()) {
-      tally.failed(*problem);
+  for (const auto& [partition, place, result] : trimmed) {
+    if (!result) {
+      tally.failed(result.error());
       continue;
     }
     tally.done();
@@ -31,7 +31,7 @@ int topic_trim(ClusterPort& brokers, const Output& output, const TopicTrimOption
                absl::StrCat(place.end), absl::StrCat(place.offset - place.start)});
   }
   if (output.data()) {
-    output.print_data(client::trimmed_json(options.topic.topic, trimmed.value(), options.dry_run),
+    output.print_data(client::trimmed_json(options.topic.topic, trimmed, options.dry_run),
                       "partitions");
   } else if (!output.quiet && any) {
     output.print(table);
@@ -55,10 +55,8 @@ void define_topic_trim(Command& command) {
     return options.dry_run ? ""
                            : absl::StrCat("deletes the records of ", topic, " before ", before);
   });
-  command.validate([&](const Input& input) -> std::optional<Problem> {
-    if (!topic.empty()) {
-      if (auto problem = parse_choice(topic, options.topic)) return problem;
-    }
+  command.validate([&](const Input& input) -> Result<void> {
+    if (!topic.empty()) TRY(parse_choice(topic, options.topic));
     return parse_place("--before", before, input.now_ms, false, options.before);
   });
   command.run = [&](const Context& context) {

@@ -17,13 +17,13 @@ struct TopicDeleteOptions {
 };
 
 struct TopicListOptions {
-  bool internal = false;               // also what the cluster keeps for itself
-  std::optional<Problem> hidden = {};  // of hidden_topics()
+  bool internal = false;         // also what the cluster keeps for itself
+  Result<void> visibility = {};  // of check_topics_visible()
 };
 
-// Set if the controllers enforce ACLs and do not get this client's login, so that their lists lack
-// topics that the user may see.
-std::optional<Problem> hidden_topics(const Context& context);
+// Fails if the controllers enforce ACLs and do not get this client's login, so that their lists
+// lack topics that the user may see.
+Result<void> check_topics_visible(const Context& context);
 
 struct TopicDescribeOptions {
   std::vector<std::string> names;  // empty: all

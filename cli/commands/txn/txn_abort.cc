@@ -16,10 +16,9 @@ void define_txn_abort(Command& command) {
   command.validate([&](const Input&) { return client::parse_abort(topic, options); });
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    const auto result = client::abort_transaction(context.brokers.transactions(), options);
-    if (!result.ok()) return output.fail(result.problem());
-    return output.succeed(client::abort_json(options, result.value()),
-                          escape_text(result.value().text));
+    ASSIGN_OR_FAIL(output, const auto result,
+                   client::abort_transaction(context.brokers.transactions(), options));
+    return output.succeed(client::abort_json(options, result), escape_text(result.text));
   };
 }
 

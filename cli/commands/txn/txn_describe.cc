@@ -25,31 +25,28 @@ struct TxnListOptions {
 Result<std::vector<TransactionView>> listed_views(client::TransactionPort& port, bool only_open) {
   client::TransactionFilter filter;
   if (only_open) filter.states = {"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"};
-  const auto listed = port.list(filter);
-  if (!listed.ok()) return listed.problem();
+  TRY_ASSIGN(const auto listed, port.list(filter));
   std::vector<TransactionView> views;
   std::set<std::string> open;
-  for (const client::TransactionListing& listing : listed.value()) {
+  for (const client::TransactionListing& listing : listed) {
     views.push_back({.id = listing.id,
                      .state = listing.state,
                      .coordinator = listing.coordinator,
                      .producer_id = listing.producer_id});
     if (views.back().is_open()) open.insert(listing.id);
   }
-  const auto described = port.describe(open);
-  if (!described.ok()) return described.problem();
+  TRY_ASSIGN(const auto described, port.describe(open));
   for (TransactionView& view : views) {
-    const auto found = described.value().find(view.id);
-    if (found != described.value().end() && found->second.code == 0) view = found->second;
+    const auto found = described.find(view.id);
+    if (found != described.end() && found->second.code == ErrorCode::kNone) view = found->second;
   }
   return views;
 }
 
 int list_transactions(const Context& context, const TxnListOptions& options) {
   const Output& output = context.output;
-  auto listed = listed_views(context.brokers.transactions(), options.open);
-  if (!listed.ok()) return output.fail(listed.problem());
-  std::vector<TransactionView>& views = listed.value();
+  ASSIGN_OR_FAIL(output, std::vector<TransactionView> views,
+                 listed_views(context.brokers.transactions(), options.open));
   std::erase_if(views, [&](const TransactionView& view) {
     return (options.open && !view.is_open()) ||
            client::open_ms(view, context.now_ms) < options.older_than_ms;
@@ -95,16 +92,16 @@ void print_description(const Output& output, const TransactionView& view, int64_
 
 int describe_transactions(const Context& context, const std::vector<std::string>& ids) {
   const Output& output = context.output;
-  const auto described = context.brokers.transactions().describe({ids.begin(), ids.end()});
-  if (!described.ok()) return output.fail(described.problem());
+  ASSIGN_OR_FAIL(output, const auto described,
+                 context.brokers.transactions().describe({ids.begin(), ids.end()}));
   Tally tally(output);
-  for (const auto& [id, view] : described.value()) {
-    if (tally.add(client::transaction_problem(id, view)) && !output.data()) {
+  for (const auto& [id, view] : described) {
+    if (tally.add(client::check_transaction(id, view)) && !output.data()) {
       print_description(output, view, context.now_ms);
     }
   }
   if (output.data()) {
-    output.print_data(client::transactions_json(described.value(), context.now_ms), "transactions");
+    output.print_data(client::transactions_json(described, context.now_ms), "transactions");
   }
   return tally.exit();
 }
@@ -118,8 +115,8 @@ void define_txn_list(Command& command) {
   command.option("--open", options.open, "Only ids that have an open transaction");
   command.option("--older-than", older_than,
                  "Only transactions that have been open for this long, such as 30s or 5m");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (!older_than.has_value()) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (!older_than.has_value()) return {};
     const auto duration = parse_duration(*older_than);
     if (!duration.has_value()) {
       return usage_problem(absl::StrCat("--older-than ", *older_than, " is not a duration"),
@@ -127,7 +124,7 @@ void define_txn_list(Command& command) {
                            "--older-than 30s");
     }
     options = {.open = true, .older_than_ms = duration->count()};
-    return std::nullopt;
+    return {};
   });
   command.run = [&](const Context& context) { return list_transactions(context, options); };
 }

@@ -33,11 +33,10 @@ void print_open_transactions(const Output& output, const std::vector<OpenTransac
 
 int find_hanging(const Context& context, const client::FindHangingOptions& options) {
   const Output& output = context.output;
-  const auto found = client::find_hanging(context.brokers, options);
-  if (!found.ok()) return output.fail(found.problem());
-  const auto& [open, checked, unchecked] = found.value();
+  ASSIGN_OR_FAIL(output, const auto found, client::find_hanging(context.brokers, options));
+  const auto& [open, checked, unchecked] = found;
   if (output.data()) {
-    output.print_data(client::found_transactions_json(found.value()), "transactions");
+    output.print_data(client::found_transactions_json(found), "transactions");
   } else if (open.empty()) {
     output.note(absl::StrCat("no ", options.all ? "open" : "hanging", " transaction in ",
                              counted(checked, "partition", "partitions")));

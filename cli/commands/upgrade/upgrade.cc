@@ -13,15 +13,14 @@
 namespace barnabas::cli {
 namespace {
 
-constexpr int kUnknownRequestCode = static_cast<int>(kafka::ErrorCode::kInvalidRequest);
-constexpr int kFeatureUpdateFailedCode = static_cast<int>(kafka::ErrorCode::kFeatureUpdateFailed);
+constexpr ErrorCode kUnknownRequestCode = ErrorCode::kInvalidRequest;
 
 int fail_upgrade(const Output& output, Problem problem) {
   if (problem.error_code == kUnknownRequestCode) {
     problem.exit = ExitCode::kPrecondition;
     problem.cause = "the active controller runs the first release, which has only level 1";
     problem.next = "restart every node with the new release, then run this command again";
-  } else if (problem.error_code == kFeatureUpdateFailedCode) {
+  } else if (problem.error_code == ErrorCode::kFeatureUpdateFailed) {
     problem.exit = ExitCode::kPrecondition;
     problem.cause = "a node is stopped or still runs the previous release";
     problem.next = "barnabas upgrade status";
@@ -50,20 +49,17 @@ void print_upgrade(const Output& output, const proto::UpgradeAnswer& state) {
 }
 
 // The active controller checks only its own links, and has none of this kind if it takes no logins.
-std::optional<Problem> find_node_without_login(const Context& context, int32_t level) {
+Result<void> check_node_logins(const Context& context, int32_t level) {
   AdminClient& client = context.client;
   constexpr auto kLoginLevel = static_cast<int32_t>(metadata::Level::kVerifiedData);
   proto::AdminRequest request;
   request.mutable_describe_upgrade();
-  const auto upgrade = client.call(request, "finalize the upgrade");
-  if (!upgrade.ok()) return upgrade.problem();
-  if (level < kLoginLevel || upgrade.value().describe_upgrade().finalized() >= kLoginLevel)
-    return std::nullopt;
+  TRY_ASSIGN(const auto upgrade, client.call(request, "finalize the upgrade"));
+  if (level < kLoginLevel || upgrade.describe_upgrade().finalized() >= kLoginLevel) return {};
   request.mutable_describe_quorum();
-  const auto quorum = client.call(request, "finalize the upgrade");
-  if (!quorum.ok()) return quorum.problem();
+  TRY_ASSIGN(const auto quorum, client.call(request, "finalize the upgrade"));
   const ConditionType& type = type_of(Condition::kNodeWithoutLogin);
-  const auto voters = client::ask_each_voter(client, quorum.value().describe_quorum());
+  const auto voters = client::ask_each_voter(client, quorum.describe_quorum());
   if (const auto unasked = client::advise_unasked_voters(client, voters)) {
     context.output.err << "warning: " << unasked->met << '\n';
   }
@@ -75,7 +71,7 @@ std::optional<Problem> find_node_without_login(const Context& context, int32_t l
                      type.meaning, type.fix};
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -86,7 +82,7 @@ void define_upgrade_status(Command& command) {
     proto::AdminRequest request;
     request.mutable_describe_upgrade();
     const auto answer = context.client.call(std::move(request), "describe the upgrade");
-    if (!answer.ok()) return fail_upgrade(context.output, answer.problem());
+    if (!answer) return fail_upgrade(context.output, answer.error());
     const proto::UpgradeAnswer& state = answer.value().describe_upgrade();
     if (context.output.data()) {
       context.output.print_data(client::message_json(state), "nodes");
@@ -107,14 +103,14 @@ void define_upgrade_finalize(Command& command) {
   command.option("--dry-run", dry_run, "Check that the level can be finalized, and change nothing");
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    if (const auto problem = find_node_without_login(context, level.value_or(INT32_MAX))) {
-      return fail_upgrade(output, *problem);
+    if (const auto result = check_node_logins(context, level.value_or(INT32_MAX)); !result) {
+      return fail_upgrade(output, result.error());
     }
     proto::AdminRequest request;
     request.mutable_finalize_upgrade()->set_level(level.value_or(0));
     request.mutable_finalize_upgrade()->set_validate_only(dry_run);
     const auto answer = context.client.call(std::move(request), "finalize the upgrade");
-    if (!answer.ok()) return fail_upgrade(output, answer.problem());
+    if (!answer) return fail_upgrade(output, answer.error());
     const proto::UpgradeAnswer& state = answer.value().finalize_upgrade();
     const int32_t wanted = level.value_or(state.newest());
     if (output.data()) {

@@ -52,16 +52,15 @@ struct NewProfile {
   ProfileValues values;
 };
 
-std::optional<Problem> gather_profile(const CommonOptions& common, NewProfile& profile) {
+Result<void> gather_profile(const CommonOptions& common, NewProfile& profile) {
   ProfileValues& values = profile.values;
   for (const auto& [key, value] : common.given_properties) values[key] = value;
   if (!profile.ca.empty()) values["ssl.truststore.location"] = profile.ca;
   if (!profile.user.empty()) {
-    auto password = read_password(profile.password_file, /*confirm=*/false);
-    if (!password.ok()) return password.problem();
+    TRY_ASSIGN(auto password, read_password(profile.password_file, /*confirm=*/false));
     values.erase("sasl.jaas.config");
     values["sasl.username"] = profile.user;
-    values["sasl.password"] = password.value();
+    values["sasl.password"] = password;
     values.emplace("sasl.mechanism", "SCRAM-SHA-512");
     values.emplace("security.protocol", "SASL_SSL");
   }
@@ -73,7 +72,7 @@ std::optional<Problem> gather_profile(const CommonOptions& common, NewProfile& p
       value = std::filesystem::absolute(value, error).lexically_normal().string();
     }
   }
-  if (!values.empty()) return std::nullopt;
+  if (!values.empty()) return {};
   return usage_problem("the profile would be empty", "it saves the options of this command",
                        "barnabas profile add NAME --command-config FILE");
 }
@@ -148,8 +147,8 @@ void define_profile_use(Command& command) {
   auto& none = command.store<bool>();
   command.option("name", name, "Profile name");
   command.option("--none", none, "Use no profile");
-  command.validate([&](const Input&) -> std::optional<Problem> {
-    if (name.empty() == none) return std::nullopt;
+  command.validate([&](const Input&) -> Result<void> {
+    if (name.empty() == none) return {};
     return usage_problem("give a profile's name or --none", "one profile can be in use",
                          "barnabas profile list");
   });

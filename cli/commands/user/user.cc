@@ -23,13 +23,11 @@ struct PasswordOptions {
   int32_t iterations = sasl::kMinIterations;
 };
 
-std::optional<Problem> choose_password(PasswordOptions& options, bool is_new) {
-  if (auto problem = client::check_user_argument(options.name, is_new)) return problem;
+Result<void> choose_password(PasswordOptions& options, bool is_new) {
+  TRY(client::check_user_argument(options.name, is_new));
   if (options.generate) options.password = sasl::random_text();
   if (!options.password.has_value()) {
-    auto password = read_password(options.file, /*confirm=*/true);
-    if (!password.ok()) return password.problem();
-    options.password = password.value();
+    TRY_ASSIGN(options.password, read_password(options.file, /*confirm=*/true));
   }
   return client::check_password_size(*options.password);
 }
@@ -38,9 +36,7 @@ int set_password(const Context& context, const PasswordOptions& options, bool is
   const Output& output = context.output;
   const client::NewPassword password{options.name, *options.password, options.mechanism,
                                      options.iterations};
-  if (auto problem = client::set_password(context.client, password, is_new)) {
-    return output.fail(*problem);
-  }
+  TRY_OR_FAIL(output, client::set_password(context.client, password, is_new));
   if (output.data()) {
     Json result{{"name", options.name}};
     if (options.generate) result["password"] = *options.password;
@@ -64,7 +60,7 @@ void define_password_command(Command& command, bool is_new) {
       .one_of({"SCRAM-SHA-256", "SCRAM-SHA-512"});
   command.option("--iterations", options.iterations, "Iterations of the hash (default: 4096)")
       .range(sasl::kMinIterations, sasl::kMaxIterations);
-  command.validate([&options, is_new](const Input&) -> std::optional<Problem> {
+  command.validate([&options, is_new](const Input&) -> Result<void> {
     if (options.password.has_value() && (options.generate || !options.file.empty())) {
       return usage_problem("--password excludes --generate and --password-file",
                            "a user has one password", "give one of them");
@@ -109,9 +105,9 @@ void define_user_list(Command& command) {
   command.run = [](const Context& context) {
     proto::AdminRequest request;
     request.mutable_describe_users();
-    const auto answer = context.client.call(std::move(request), "list users");
-    if (!answer.ok()) return context.output.fail(answer.problem());
-    print_users(context.output, answer.value().describe_users());
+    ASSIGN_OR_FAIL(context.output, const auto answer,
+                   context.client.call(std::move(request), "list users"));
+    print_users(context.output, answer.describe_users());
     return 0;
   };
 }
@@ -125,10 +121,9 @@ void define_user_delete(Command& command) {
       [&](const Context&) { return "deletes user " + name + " and ends its connections"; });
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    const auto note = client::delete_user(context.client, name);
-    if (!note.ok()) return output.fail(note.problem());
+    ASSIGN_OR_FAIL(output, const auto note, client::delete_user(context.client, name));
     if (output.data()) output.print_data(Json{{"name", name}});
-    output.note(note.value());
+    output.note(note);
     return 0;
   };
 }

@@ -77,8 +77,8 @@ absl::StatusOr<int64_t> bounded_number(const Arguments& arguments, const std::st
 
 int client_exit_code(const absl::Status& status, std::ostream& err) {
   if (status.ok()) return 0;
-  const auto problem = client::tls_problem(status, "connect");
-  std::string text = problem.has_value() ? to_text(*problem) : std::string(status.message());
+  const auto result = client::rule_out_tls_error(status, "connect");
+  std::string text = result.has_value() ? std::string(status.message()) : to_text(result.error());
   absl::StripTrailingAsciiWhitespace(&text);
   err << text << '\n';
   return 1;

@@ -57,10 +57,10 @@ absl::StatusOr<std::string> headers_text(const Formatter& formatter, const Recor
   if (record.headers.empty()) return "NO_HEADERS";
   std::string out;
   for (const auto& header : record.headers) {
-    const auto text = field_text(formatter, formatter.header_deserializer, header.second);
-    if (!text.ok()) return text.status();
+    ASSIGN_OR_RETURN(const auto text,
+                     field_text(formatter, formatter.header_deserializer, header.second));
     absl::StrAppend(&out, &header == record.headers.data() ? "" : formatter.header_separator,
-                    std::string(header.first), ":", *text);
+                    std::string(header.first), ":", text);
   }
   return out;
 }
@@ -82,9 +82,9 @@ absl::StatusOr<Formatter> formatter_of(const Arguments& arguments) {
   properties.merge(defaults);
   auto formatter = make_formatter(properties);
   if (!formatter.ok()) return formatter;
-  const auto record = find_record_formatter(arguments.value_or("formatter", kDefaultFormatter));
-  if (!record.ok()) return record.status();
-  formatter->record = *record;
+  ASSIGN_OR_RETURN(const auto record,
+                   find_record_formatter(arguments.value_or("formatter", kDefaultFormatter)));
+  formatter->record = record;
   return formatter;
 }
 

@@ -71,13 +71,12 @@ ClientConfig with_bulk_defaults(ClientConfig config, const std::string& topic) {
 }  // namespace
 
 std::string SendResult::exception() const {
-  if (error > 0) return exception_class(error);
-  if (error == RD_KAFKA_RESP_ERR__TRANSPORT)
-    return exception_class(RD_KAFKA_RESP_ERR_NETWORK_EXCEPTION);
+  if (error > 0) return exception_class(static_cast<ErrorCode>(error));
+  if (error == RD_KAFKA_RESP_ERR__TRANSPORT) return exception_class(ErrorCode::kNetworkException);
   const bool late =
       error == RD_KAFKA_RESP_ERR__TIMED_OUT || error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT ||
       error == RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC || error == RD_KAFKA_RESP_ERR__QUEUE_FULL;
-  return late ? exception_class(RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT)
+  return late ? exception_class(ErrorCode::kRequestTimedOut)
               : "org.apache.kafka.common.KafkaException";
 }
 
@@ -98,7 +97,7 @@ absl::Status ToolProducer::open(const JavaProperties& properties, const std::str
   const auto stream =
       producer_stream(bulk ? with_bulk_defaults(config, topic) : config, topic, err);
   auto opened = client::open_kafka(RD_KAFKA_PRODUCER, stream, defaults, this, on_delivery);
-  if (!opened.ok()) return absl::InvalidArgumentError(to_text(opened.problem()));
+  if (!opened) return absl::InvalidArgumentError(to_text(opened.error()));
   handle_ = std::move(opened.value());
   rd_kafka_topic_conf_t* conf = rd_kafka_default_topic_conf_dup(handle());
   if (as_java) {
@@ -106,7 +105,7 @@ absl::Status ToolProducer::open(const JavaProperties& properties, const std::str
         conf, ignores_keys(config) ? choose_partition<false> : choose_partition<true>);
   }
   topic_.reset(rd_kafka_topic_new(handle(), topic.c_str(), conf));
-  if (topic_ == nullptr) return error_status(RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION, std::nullopt);
+  if (topic_ == nullptr) return error_status(ErrorCode::kInvalidTopicException, std::nullopt);
   max_block_ = std::chrono::milliseconds(
       std::min<int64_t>(config.number("max.block.ms", kDefaultMaxBlockMs), INT32_MAX));
   if (!uses_round_robin(config)) {
@@ -129,7 +128,7 @@ rd_kafka_resp_err_t ToolProducer::await_topic(Deadline deadline) {
       rd_kafka_metadata_destroy(metadata);
     }
     if (error >= 0 && error != RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART &&
-        !client::is_transient_error(error))
+        !client::is_transient_error(static_cast<kafka::ErrorCode>(error)))
       return error;
     if (Deadline::clock::now() >= deadline || interrupted()) {
       return error > 0 ? RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC : RD_KAFKA_RESP_ERR__TIMED_OUT;

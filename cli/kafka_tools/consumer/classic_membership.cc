@@ -27,12 +27,12 @@ class ClassicMembership final : public Membership {
   }
 
   // OK if there is no error, or if joining again cures it.
-  absl::Status handle_error(int code) {
-    rejoin_ |= code != 0;
-    if (is_error(code, kafka::ErrorCode::kRebalanceInProgress)) return absl::OkStatus();
-    if (is_error(code, kafka::ErrorCode::kUnknownMemberId)) {
+  absl::Status handle_error(ErrorCode code) {
+    rejoin_ |= code != ErrorCode::kNone;
+    if (code == ErrorCode::kRebalanceInProgress) return absl::OkStatus();
+    if (code == ErrorCode::kUnknownMemberId) {
       member_id_.clear();
-    } else if (!is_error(code, kafka::ErrorCode::kIllegalGeneration)) {
+    } else if (code != ErrorCode::kIllegalGeneration) {
       return network.group_error(code);
     }
     epoch_ = -1;
@@ -44,7 +44,7 @@ class ClassicMembership final : public Membership {
     request.generation_id = epoch_;
     ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
     next_heartbeat_ = steady_now() + std::max(options.heartbeat_interval, kConsumerBackoff);
-    return handle_error(response.body.error_code);
+    return handle_error(error_of(response.body));
   }
 
   absl::Status rebalance() override {
@@ -78,13 +78,13 @@ class ClassicMembership final : public Membership {
     }
     ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion,
                                                                   options.max_poll_interval));
-    const int code = response.body.error_code;
-    if (code != 0 && !is_error(code, kafka::ErrorCode::kMemberIdRequired)) {
+    const ErrorCode code = error_of(response.body);
+    if (code != ErrorCode::kNone && code != ErrorCode::kMemberIdRequired) {
       RETURN_IF_ERROR(handle_error(code));
       return network.back_off();
     }
     member_id_ = response.body.member_id;
-    return code == 0 ? sync(response.body) : absl::OkStatus();
+    return code == ErrorCode::kNone ? sync(response.body) : absl::OkStatus();
   }
 
   absl::Status sync(const kafka::JoinGroupResponse& joined) {
@@ -100,7 +100,7 @@ class ClassicMembership final : public Membership {
       one.assignment = encoded.emplace_back(encode_assignment(partitions));
     }
     ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, request.kMaxVersion));
-    if (response.body.error_code != 0) return handle_error(response.body.error_code);
+    if (error_of(response.body) != ErrorCode::kNone) return handle_error(error_of(response.body));
     next_heartbeat_ = steady_now() + options.heartbeat_interval;
     last_.owned = decode_assignment(response.body.assignment);
     last_.generation = epoch_;

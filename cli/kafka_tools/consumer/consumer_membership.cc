@@ -40,13 +40,13 @@ class ConsumerMembership final : public Membership {
     }
     ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, Request::kMaxVersion));
     const auto& body = response.body;
-    if (epoch_ >= 0 && (is_error(body.error_code, kafka::ErrorCode::kUnknownMemberId) ||
-                        is_error(body.error_code, kafka::ErrorCode::kFencedMemberEpoch) ||
-                        is_error(body.error_code, kafka::ErrorCode::kGroupIdNotFound))) {
+    if (epoch_ >= 0 && (error_of(body) == ErrorCode::kUnknownMemberId ||
+                        error_of(body) == ErrorCode::kFencedMemberEpoch ||
+                        error_of(body) == ErrorCode::kGroupIdNotFound)) {
       epoch_ = -1;
       return absl::OkStatus();
     }
-    RETURN_IF_ERROR(network.group_error(body.error_code, body.error_message));
+    RETURN_IF_ERROR(network.group_error(error_of(body), body.error_message));
     epoch_ = body.member_epoch;
     next_heartbeat_ = steady_now() + ConsumerOptions::Time(body.heartbeat_interval_ms);
     if (!body.assignment.has_value()) return absl::OkStatus();

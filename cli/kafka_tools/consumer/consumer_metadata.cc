@@ -54,15 +54,14 @@ absl::Status ConsumerMetadata::refresh() {
     const bool subscribed =
         options_.includes ? !hidden && options_.includes(name) : name == options_.topic;
     if (subscribed) subscription_.insert(name);
-    const int code = topic.error_code;
-    if (code == 0) {
+    const ErrorCode code = error_of(topic);
+    if (code == ErrorCode::kNone) {
       Topic& known = topics_[name] = {topic.topic_id, {}};
       for (const auto& one : topic.partitions) {
         known.leaders[one.partition_index] = {one.leader_id, one.leader_epoch, topic.topic_id};
       }
-    } else if (is_worth_retrying(code) ||
-               is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition) ||
-               is_error(code, kafka::ErrorCode::kInvalidReplicationFactor)) {
+    } else if (is_worth_retrying(code) || code == ErrorCode::kUnknownTopicOrPartition ||
+               code == ErrorCode::kInvalidReplicationFactor) {
       network_.warn(absl::StrCat("waiting for topic ", name, ": ", client::code_text(code)));
       refresh_soon();
     } else if (subscribed) {

@@ -5,13 +5,13 @@
 
 namespace barnabas::cli::kafka_tools {
 
-bool is_worth_retrying(int code) {
-  return client::is_transient_error(code) || is_error(code, kafka::ErrorCode::kRequestTimedOut) ||
-         is_error(code, kafka::ErrorCode::kKafkaStorageError);
+bool is_worth_retrying(ErrorCode code) {
+  return client::is_transient_error(code) || code == ErrorCode::kRequestTimedOut ||
+         code == ErrorCode::kKafkaStorageError;
 }
 
-absl::Status topic_error(int code, const std::string& topic) {
-  const bool denied = is_error(code, kafka::ErrorCode::kTopicAuthorizationFailed);
+absl::Status topic_error(ErrorCode code, const std::string& topic) {
+  const bool denied = code == ErrorCode::kTopicAuthorizationFailed;
   return error_status(code, (denied ? "Not authorized to access topics:" : sentence(code, {})) +
                                 " [" + topic + "]");
 }
@@ -72,20 +72,20 @@ absl::Status ConsumerNetwork::find_coordinator() {
   while (coordinator_.empty()) {
     ASSIGN_OR_RETURN(const auto response, ask_any(request, kWithOneKey));
     const auto& found = response.body;
-    if (is_worth_retrying(found.error_code)) {
+    if (is_worth_retrying(client::error_of(found))) {
       preferred_ = next_endpoint();
       RETURN_IF_ERROR(back_off());
       continue;
     }
-    RETURN_IF_ERROR(group_error(found.error_code, found.error_message));
+    RETURN_IF_ERROR(group_error(client::error_of(found), found.error_message));
     coordinator_ = to_string(Endpoint{std::string(found.host), static_cast<uint16_t>(found.port)});
   }
   return absl::OkStatus();
 }
 
-absl::Status ConsumerNetwork::group_error(int code, std::optional<std::string_view> message) const {
-  if (!is_error(code, kafka::ErrorCode::kGroupAuthorizationFailed))
-    return error_status(code, message);
+absl::Status ConsumerNetwork::group_error(ErrorCode code,
+                                          std::optional<std::string_view> message) const {
+  if (code != ErrorCode::kGroupAuthorizationFailed) return error_status(code, message);
   return error_status(code, "Not authorized to access group: " + options_.group);
 }
 

@@ -13,9 +13,8 @@ inline constexpr std::chrono::milliseconds kConsumerBackoff{50};
 inline constexpr size_t kMaxRememberedWarnings = 1000;
 
 inline client::Deadline steady_now() { return std::chrono::steady_clock::now(); }
-inline bool is_error(int code, kafka::ErrorCode error) { return code == static_cast<int>(error); }
 // Whether a request may succeed after a change of leader or coordinator.
-bool is_worth_retrying(int code);
+bool is_worth_retrying(ErrorCode code);
 
 // Every wait ends with CANCELLED at the limit that limit_waits() has set.
 class ConsumerNetwork {
@@ -91,20 +90,20 @@ class ConsumerNetwork {
   }
 
   template <class Response>
-  static int first_error(const Response& response) {
+  static ErrorCode first_error(const Response& response) {
     if constexpr (requires { response.error_code; }) {
-      return response.error_code;
+      return error_of(response);
     } else {
       for (const auto& topic : response.topics) {
         for (const auto& partition : topic.partitions) {
-          if (partition.error_code != 0) return partition.error_code;
+          if (error_of(partition) != ErrorCode::kNone) return error_of(partition);
         }
       }
-      return 0;
+      return ErrorCode::kNone;
     }
   }
 
-  absl::Status group_error(int code, std::optional<std::string_view> message = {}) const;
+  absl::Status group_error(ErrorCode code, std::optional<std::string_view> message = {}) const;
 
  private:
   std::string next_endpoint();
@@ -125,6 +124,6 @@ class ConsumerNetwork {
   std::set<std::string> warned_;
 };
 
-absl::Status topic_error(int code, const std::string& topic);
+absl::Status topic_error(ErrorCode code, const std::string& topic);
 
 }  // namespace barnabas::cli::kafka_tools

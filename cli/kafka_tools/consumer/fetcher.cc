@@ -102,13 +102,13 @@ void Fetcher::retry_at_leader(FetchPosition& position) {
 absl::Status Fetcher::collect(int32_t broker, Flight& flight) {
   const auto response = flight.response.get();
   RETURN_IF_ERROR(network_.check(response.status()));
-  if (!response.ok() || is_worth_retrying(response->body.error_code)) {
+  if (!response.ok() || is_worth_retrying(error_of(response->body))) {
     for (const auto& [partition, offset] : flight.offsets) {
       if (FetchPosition* position = position_in(flight, partition)) retry_at_leader(*position);
     }
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(error_status(response->body.error_code, {}));
+  RETURN_IF_ERROR(error_status(error_of(response->body), {}));
   // A client over its quota must pause. It could otherwise go on with another connection.
   const client::Deadline resume =
       steady_now() + ConsumerOptions::Time(response->body.throttle_time_ms);
@@ -132,16 +132,16 @@ absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
                              FetchPosition& position,
                              const kafka::FetchResponse::PartitionData& data) {
   using enum FetchPosition::Source;
-  const int code = data.error_code;
-  const bool out_of_range = is_error(code, kafka::ErrorCode::kOffsetOutOfRange);
+  const ErrorCode code = error_of(data);
+  const bool out_of_range = code == ErrorCode::kOffsetOutOfRange;
   const int64_t end = data.diverging_epoch.end_offset;
-  const bool truncated = code == 0 && end >= 0 && end < position.offset;
-  if (is_worth_retrying(code) || is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition) ||
-      is_error(code, kafka::ErrorCode::kUnknownTopicId) ||
-      is_error(code, kafka::ErrorCode::kInconsistentTopicId) ||
+  const bool truncated = code == ErrorCode::kNone && end >= 0 && end < position.offset;
+  if (is_worth_retrying(code) || code == ErrorCode::kUnknownTopicOrPartition ||
+      code == ErrorCode::kUnknownTopicId || code == ErrorCode::kInconsistentTopicId ||
       (out_of_range && position.read_replica >= 0)) {
     retry_at_leader(position);
-  } else if ((out_of_range && position.epoch >= 0) || (code == 0 && end >= position.offset)) {
+  } else if ((out_of_range && position.epoch >= 0) ||
+             (code == ErrorCode::kNone && end >= position.offset)) {
     position.epoch = -1;  // the leader does not know the epoch, but the offset may be valid
   } else if (out_of_range || truncated) {
     network_.warn(absl::StrCat("offset ", position.offset, " of ", partition.topic, "-",
@@ -150,10 +150,10 @@ absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
     position = truncated && options_.reset != OffsetReset::kNone
                    ? FetchPosition{kKnown, end, data.diverging_epoch.epoch, position.topic_id}
                    : FetchPosition{kResetPolicy, position.offset};
-  } else if (code != 0) {
+  } else if (code != ErrorCode::kNone) {
     return topic_error(code, partition.topic);
   } else if (data.records.has_value() && !data.records->view().empty()) {
-    client::FetchedBatches fetched{0, std::string(data.records->view())};
+    client::FetchedBatches fetched{code, std::string(data.records->view())};
     if (options_.read_committed && data.aborted_transactions.has_value()) {
       for (const auto& one : *data.aborted_transactions)
         fetched.aborted.emplace(one.first_offset, one.producer_id);

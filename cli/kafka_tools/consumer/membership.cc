@@ -59,9 +59,9 @@ absl::Status Membership::commit(const FetchPositions& offsets) {
       broker_takes_topic_ids_ = false;
       continue;
     }
-    const int code = ConsumerNetwork::first_error(response.body);
-    if (code != 0) next_heartbeat_ = {};
-    if (!is_error(code, kafka::ErrorCode::kStaleMemberEpoch)) return network.group_error(code);
+    const ErrorCode code = ConsumerNetwork::first_error(response.body);
+    if (code != ErrorCode::kNone) next_heartbeat_ = {};
+    if (code != ErrorCode::kStaleMemberEpoch) return network.group_error(code);
     RETURN_IF_ERROR(heartbeat());
   }
   return absl::FailedPreconditionError("the consumer is no longer a member of the group");

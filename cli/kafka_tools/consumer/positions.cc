@@ -14,22 +14,16 @@ constexpr int16_t kOffsetFetchVersion = 7;
 constexpr int16_t kListOffsetsVersion = 7;
 constexpr std::chrono::milliseconds kPositionRetry{100};
 
-// Calls `use` for each partition of the response that has no error.
-template <class Response, class Use>
-absl::Status for_each_offset(const Response& response, ConsumerMetadata& metadata,
-                             FetchPositions& positions, Use use) {
-  for (const auto& topic : response.topics) {
-    for (const auto& one : topic.partitions) {
-      const auto found = positions.find({std::string(topic.name), one.partition_index});
-      const int code = one.error_code;
-      if (found == positions.end() || is_error(code, kafka::ErrorCode::kUnstableOffsetCommit))
-        continue;
-      if (is_worth_retrying(code) || is_error(code, kafka::ErrorCode::kUnknownTopicOrPartition)) {
-        metadata.refresh_soon();
-        continue;
-      }
-      RETURN_IF_ERROR(topic_error(code, found->first.topic));
-      use(one, found->first, found->second);
+// Calls `use` for each of the `answers` that has no error.
+template <class Answer, class Use>
+absl::Status for_each_offset(const std::map<TopicPartition, Answer>& answers,
+                             ConsumerMetadata& metadata, FetchPositions& positions, Use use) {
+  for (const auto& [partition, one] : answers) {
+    const auto found = positions.find(partition);
+    if (found == positions.end() || one.code == ErrorCode::kUnstableOffsetCommit) continue;
+    if (is_worth_retrying(one.code) || one.code == ErrorCode::kUnknownTopicOrPartition) {
+      metadata.refresh_soon();
+      continue;
     }
   }
   return absl::OkStatus();
@@ -51,7 +45,7 @@ absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
   }
   if (topics.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetFetchVersion));
-  RETURN_IF_ERROR(network.group_error(response.body.error_code));
+  RETURN_IF_ERROR(network.group_error(client::error_of(response.body)));
   return for_each_offset(
       response.body, metadata, positions,
       [&](const auto& one, const TopicPartition& partition, FetchPosition& position) {

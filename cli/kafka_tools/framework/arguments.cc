@@ -56,9 +56,8 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
       value = name.substr(equals + 1);
       name.resize(equals);
     }
-    const auto flag = find_flag(flags, name);
-    if (!flag.ok()) return flag.status();
-    const Takes takes = (*flag)->takes;
+    ASSIGN_OR_RETURN(const auto flag, find_flag(flags, name));
+    const Takes takes = flag->takes;
     const bool next_is_value = i + 1 < words.size() && is_value_for(takes, words[i + 1], flags);
     if (takes == Takes::kNothing && value.has_value()) {
       // Kafka's tools ignore the value, so they would execute with --execute=false.
@@ -74,17 +73,16 @@ absl::StatusOr<Arguments> Arguments::parse(const std::vector<Flag>& flags,
         return absl::InvalidArgumentError(absl::StrCat("Option ", name, " requires an argument"));
       }
     }
-    const char* const known_as =
-        (*flag)->stands_for == nullptr ? (*flag)->name : (*flag)->stands_for;
+    const char* const known_as = flag->stands_for == nullptr ? flag->name : flag->stands_for;
     std::vector<std::string>& values = out.values_[known_as];
     if (takes != Takes::kValues && value.has_value()) {
-      if (!given.insert((*flag)->name).second) {
+      if (!given.insert(flag->name).second) {
         return absl::InvalidArgumentError(absl::StrCat("Found multiple arguments for option ",
-                                                       std::string((*flag)->name),
+                                                       std::string(flag->name),
                                                        ", but you asked for only one"));
       }
       // An old name counts only where the new one is not there.
-      if (given.count(known_as) != 0 && (*flag)->stands_for != nullptr) continue;
+      if (given.count(known_as) != 0 && flag->stands_for != nullptr) continue;
       values.clear();
     }
     if (value.has_value()) values.push_back(*std::move(value));

@@ -13,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "common/status.h"
+
 namespace barnabas::cli::kafka_tools {
 
 enum class Takes {
@@ -51,9 +53,8 @@ class Arguments {
   // The same, for a number that must fit into an Int.
   template <class Int>
   absl::StatusOr<Int> narrow_or(const std::string& flag, Int otherwise) const {
-    const absl::StatusOr<int64_t> wide = number_or(flag, otherwise);
-    if (!wide.ok()) return wide.status();
-    if (*wide == static_cast<Int>(*wide)) return static_cast<Int>(*wide);
+    ASSIGN_OR_RETURN(const int64_t wide, number_or(flag, otherwise));
+    if (wide == static_cast<Int>(wide)) return static_cast<Int>(wide);
     return out_of_range(flag, std::numeric_limits<Int>::max());
   }
   // An error message if `flag` is given with one of `others`; otherwise empty.

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "kafka/errors.h"
+
 namespace barnabas::cli::kafka_tools {
 
 struct JavaException {
@@ -13,6 +15,6 @@ struct JavaException {
   std::string_view sentence;  // where the broker sent none; empty: none is known
 };
 
-JavaException exception_of(int code);
+JavaException exception_of(kafka::ErrorCode code);
 
 }  // namespace barnabas::cli::kafka_tools

@@ -9,9 +9,9 @@ namespace barnabas::cli::kafka_tools {
 absl::StatusOr<std::vector<TopicPartition>> partitions_of(WireCluster& cluster,
                                                           const std::string& topic) {
   const auto found = cluster.partitions({topic});
-  if (!found.ok()) {
-    const auto code = static_cast<int16_t>(found.problem().error_code);
-    if (code == 0) return status_of(found.problem());
+  if (!found) {
+    const auto code = found.error().error_code;
+    if (code == ErrorCode::kNone) return status_of(found.error());
     return absl::NotFoundError(absl::StrCat("topic ", topic, ": ", sentence(code, std::nullopt)));
   }
   std::vector<TopicPartition> out;
@@ -23,9 +23,7 @@ absl::StatusOr<std::map<TopicPartition, int32_t>> leaders_of(
     WireCluster& cluster, const std::vector<TopicPartition>& partitions) {
   std::set<std::string> topics;
   for (const TopicPartition& id : partitions) topics.insert(id.topic);
-  if (const auto problem = cluster.pool().refresh(topics, "find leaders")) {
-    return status_of(*problem);
-  }
+  RETURN_IF_ERROR(as_status(cluster.pool().refresh(topics, "find leaders")));
   std::map<TopicPartition, int32_t> out;
   for (const TopicPartition& id : partitions) {
     if (const auto leader = cluster.pool().leader_of(id)) out[id] = *leader;
@@ -35,11 +33,11 @@ absl::StatusOr<std::map<TopicPartition, int32_t>> leaders_of(
 
 absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
     WireCluster& cluster, const std::vector<TopicPartition>& partitions, int64_t when) {
-  auto found = cluster.offsets_at({partitions.begin(), partitions.end()}, when);
-  if (!found.ok()) return status_of(found.problem());
+  ASSIGN_OR_RETURN(auto found,
+                   as_status(cluster.offsets_at({partitions.begin(), partitions.end()}, when)));
   for (const TopicPartition& id : partitions) {
-    const auto code = static_cast<int16_t>(found.value()[id].code);
-    if (code == 0) continue;
+    const auto code = found[id].code;
+    if (code == ErrorCode::kNone) continue;
     const std::string name = absl::StrCat(id.topic, "-", id.partition);
     const auto leader = cluster.pool().leader_of(id);
     if (!leader) return absl::NotFoundError(absl::StrCat("partition ", name, " does not exist"));
@@ -49,7 +47,7 @@ absl::StatusOr<std::map<TopicPartition, OffsetAnswer>> list_offsets(
     return absl::InternalError(
         absl::StrCat("the offsets of ", name, " cannot be read: ", sentence(code, std::nullopt)));
   }
-  return std::move(found.value());
+  return found;
 }
 
 }  // namespace barnabas::cli::kafka_tools

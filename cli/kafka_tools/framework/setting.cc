@@ -118,36 +118,37 @@ absl::StatusOr<std::unique_ptr<WireCluster>> find_cluster(const Arguments& argum
                                   .per_request = true};
   auto cluster = std::make_unique<WireCluster>(settings, timeouts);
   absl::Status status = cluster->pool().connect();
-  if (const auto problem = client::tls_problem(status, "")) {
-    return absl::Status(status.code(), absl::StrCat(problem->came_back, "\nCause: ", problem->cause,
-                                                    "\nNext: ", problem->next));
+  if (const auto result = client::rule_out_tls_error(status, ""); !result) {
+    return absl::Status(status.code(),
+                        absl::StrCat(result.error().came_back, "\nCause: ", result.error().cause,
+                                     "\nNext: ", result.error().next));
   }
   if (!status.ok()) return status;
   return cluster;
 }
 
-std::string sentence(int code, std::optional<std::string_view> message) {
+std::string sentence(ErrorCode code, std::optional<std::string_view> message) {
   if (message.has_value() && !message->empty()) return std::string(*message);
   const std::string_view known = exception_of(code).sentence;
   if (!known.empty()) return std::string(known);
-  return absl::StrCat(std::string(kafka::error_name(static_cast<kafka::ErrorCode>(code))), " (",
-                      code, ")");
+  return absl::StrCat(std::string(kafka::error_name(code)), " (", code, ")");
 }
 
-std::string exception_class(int code) {
+std::string exception_class(ErrorCode code) {
   return absl::StrCat("org.apache.kafka.common.errors.", exception_of(code).name);
 }
 
-std::string exception(int code, std::optional<std::string_view> message) {
+std::string exception(ErrorCode code, std::optional<std::string_view> message) {
   return absl::StrCat(exception_class(code), ": ", sentence(code, message));
 }
 
-absl::Status error_status(int code, std::optional<std::string_view> message) {
-  return code == 0 ? absl::OkStatus() : absl::InternalError(exception(code, message));
+absl::Status error_status(ErrorCode code, std::optional<std::string_view> message) {
+  return code == ErrorCode::kNone ? absl::OkStatus()
+                                  : absl::InternalError(exception(code, message));
 }
 
 absl::Status status_of(const client::Problem& problem) {
-  if (problem.error_code == 0) return absl::UnavailableError(problem.came_back);
+  if (problem.error_code == ErrorCode::kNone) return absl::UnavailableError(problem.came_back);
   return absl::InternalError(exception(problem.error_code, std::nullopt));
 }
 

@@ -22,6 +22,10 @@
 
 namespace barnabas::cli::kafka_tools {
 
+using client::error_of;
+using client::Result;
+using kafka::ErrorCode;
+
 using client::CommittedOffset;
 using client::OffsetAnswer;
 using client::TopicPartition;
@@ -65,16 +69,25 @@ absl::StatusOr<Settings> read_settings(const std::string& file);
 absl::StatusOr<std::pair<std::string, std::string>> split_setting(std::string_view word);
 
 // An error as one sentence: the broker's message, or else the meaning of the code.
-std::string sentence(int code, std::optional<std::string_view> message);
+std::string sentence(ErrorCode code, std::optional<std::string_view> message);
 // The Java class that Kafka's tools name for the code.
-std::string exception_class(int code);
+std::string exception_class(ErrorCode code);
 // Both, as its tools print an exception.
-std::string exception(int code, std::optional<std::string_view> message);
+std::string exception(ErrorCode code, std::optional<std::string_view> message);
 
 // That exception as a status, which is OK for code 0.
-absl::Status error_status(int code, std::optional<std::string_view> message);
+absl::Status error_status(ErrorCode code, std::optional<std::string_view> message);
 // A failure of the client, worded as Kafka's tools word it.
 absl::Status status_of(const client::Problem& problem);
+// The same for a result, so that RETURN_IF_ERROR and ASSIGN_OR_RETURN can take it.
+inline absl::Status as_status(const Result<void>& result) {
+  return result.has_value() ? absl::OkStatus() : status_of(result.error());
+}
+template <class T>
+absl::StatusOr<T> as_status(Result<T> result) {
+  if (!result) return status_of(result.error());
+  return *std::move(result);
+}
 
 // Names that a pattern with ',' for "or" matches, as Kafka's IncludeList does.
 class NamePattern {

@@ -179,8 +179,9 @@ absl::Status describe_groups(WireCluster& cluster, const Arguments& arguments, S
     ASSIGN_OR_RETURN(const auto ends, offsets ? end_offsets(cluster, groups) : EndOffsets());
     for (const Group& group : groups) {
       if (!group.exists()) {
-        return absl::NotFoundError(group.missing.empty() ? exception(69, std::nullopt)
-                                                         : group.missing);
+        return absl::NotFoundError(group.missing.empty()
+                                       ? exception(ErrorCode::kGroupIdNotFound, std::nullopt)
+                                       : group.missing);
       }
       if (group.streams.has_value()) return not_of_type(group, "consumer");
       if (offsets) {

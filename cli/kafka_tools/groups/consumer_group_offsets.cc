@@ -125,7 +125,7 @@ void print_plan(const std::map<std::string, Offsets>& plan, Streams streams) {
   }
 }
 
-using Errors = std::map<TopicPartition, int16_t>;
+using Errors = std::map<TopicPartition, ErrorCode>;
 
 void print_errors(const Errors& errors, Streams streams) {
   size_t width = 15;
@@ -137,7 +137,8 @@ void print_errors(const Errors& errors, Streams streams) {
   line("TOPIC", "PARTITION", "STATUS");
   for (const auto& [id, error] : errors) {
     line(id.topic, id.partition < 0 ? "-" : absl::StrCat(id.partition),
-         error == 0 ? "Successful" : absl::StrCat("Error: ", exception(error, std::nullopt)));
+         error == ErrorCode::kNone ? "Successful"
+                                   : absl::StrCat("Error: ", exception(error, std::nullopt)));
   }
 }
 
@@ -294,21 +295,22 @@ absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
     absl::Status status = add_named_partitions(cluster, word, ids);
     if (status.ok()) continue;
     const auto topic = cluster.pool().topics().find(word);
-    if (topic == cluster.pool().topics().end() || topic->second.code == 0) return status;
-    missing_topics[{word, -1}] = static_cast<int16_t>(topic->second.code);
+    if (topic == cluster.pool().topics().end() || topic->second.code == ErrorCode::kNone)
+      return status;
+    missing_topics[{word, -1}] = topic->second.code;
   }
   const auto codes = cluster.delete_offsets(name, {ids.begin(), ids.end()});
-  const auto whole = static_cast<int16_t>(codes.ok() ? 0 : codes.problem().error_code);
-  if (!codes.ok() && whole == 0) return status_of(codes.problem());
+  const auto whole = codes.has_value() ? ErrorCode::kNone : codes.error().error_code;
+  if (!codes && whole == ErrorCode::kNone) return status_of(codes.error());
   Errors errors;
-  if (codes.ok()) {
-    for (const auto& [id, code] : codes.value()) errors[id] = static_cast<int16_t>(code);
+  if (codes) {
+    for (const auto& [id, code] : codes.value()) errors[id] = code;
   } else {
     for (const TopicPartition& id : ids) errors[id] = whole;
   }
-  const bool clean =
-      std::all_of(errors.begin(), errors.end(), [](const auto& each) { return each.second == 0; });
-  if (whole != 0) {
+  const bool clean = std::all_of(errors.begin(), errors.end(),
+                                 [](const auto& each) { return each.second == ErrorCode::kNone; });
+  if (whole != ErrorCode::kNone) {
     streams.out << "\nError: " << sentence(whole, std::nullopt) << '\n';
   } else if (!clean) {
     streams.out << "\nError: Encountered some partition-level error, see the follow-up details.\n";
@@ -318,7 +320,7 @@ absl::Status delete_group_offsets(WireCluster& cluster, const std::string& name,
   }
   errors.insert(missing_topics.begin(), missing_topics.end());
   print_errors(errors, streams);
-  return whole == 0 && missing_topics.empty() ? absl::OkStatus() : said_already();
+  return whole == ErrorCode::kNone && missing_topics.empty() ? absl::OkStatus() : said_already();
 }
 
 }  // namespace barnabas::cli::kafka_tools

@@ -82,10 +82,9 @@ absl::Status remove(WireCluster& cluster, const Arguments& arguments, Streams st
   ASSIGN_OR_RETURN(const auto names, meant_groups(cluster, arguments));
   std::vector<std::string> deleted;
   std::map<std::string, std::string> failed;
-  auto codes = cluster.delete_groups(names);
-  if (!codes.ok()) return status_of(codes.problem());
+  ASSIGN_OR_RETURN(auto codes, as_status(cluster.delete_groups(names)));
   for (const std::string& name : names) {
-    if (const auto code = static_cast<int16_t>(codes.value()[name]); code == 0) {
+    if (const auto code = codes[name]; code == ErrorCode::kNone) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
       // Kafka's own tool speaks an older version, without the broker's sentence.

@@ -27,10 +27,9 @@ std::string shown_type(std::string_view type) {
 }  // namespace
 
 absl::StatusOr<std::vector<client::GroupListing>> list_groups(WireCluster& cluster) {
-  const auto listed = cluster.list_groups();
-  if (!listed.ok()) return status_of(listed.problem());
+  ASSIGN_OR_RETURN(const auto listed, as_status(cluster.list_groups()));
   std::vector<client::GroupListing> out;
-  for (const client::GroupListing& group : listed.value()) {
+  for (const client::GroupListing& group : listed) {
     if (!is_of_consumers(group.protocol_type)) continue;
     out.emplace_back(group).type = shown_type(group.type);
   }
@@ -42,20 +41,20 @@ namespace {
 
 absl::StatusOr<Group> group_of(const client::GroupView& in, const std::string& name) {
   if (in.id != name) return absl::DataLossError("the response lacks the group");
-  const auto error = static_cast<kafka::ErrorCode>(in.code);
-  if (in.coordinator.id < 0 && error != kafka::ErrorCode::kGroupAuthorizationFailed) {
+  const auto error = in.code;
+  if (in.coordinator.id < 0 && error != ErrorCode::kGroupAuthorizationFailed) {
     return absl::UnavailableError(absl::StrCat("no coordinator for the group ", escape_text(name),
                                                ": ", std::string(kafka::error_name(error))));
   }
   Group out;
   out.name = name;
   out.coordinator = in.coordinator;
-  if (error == kafka::ErrorCode::kGroupIdNotFound) {
+  if (error == ErrorCode::kGroupIdNotFound) {
     out.state = "Dead";
     out.missing = exception(in.code, escape_text(in.message));
     return out;
   }
-  if (error != kafka::ErrorCode::kNone) return error_status(in.code, in.message);
+  if (error != ErrorCode::kNone) return error_status(in.code, in.message);
   if (!is_of_consumers(in.protocol_type) && !in.streams.has_value()) {
     return absl::InvalidArgumentError(absl::StrCat("java.lang.IllegalArgumentException: GroupId ",
                                                    escape_text(name), " is not a consumer group (",
@@ -80,12 +79,11 @@ absl::Status add_committed(WireCluster& cluster, std::vector<Group>& groups) {
   for (const Group& group : groups) {
     if (group.exists()) names.insert(group.name);
   }
-  auto offsets = cluster.committed_by_group(names);
-  if (!offsets.ok()) return status_of(offsets.problem());
+  ASSIGN_OR_RETURN(auto offsets, as_status(cluster.committed_by_group(names)));
   for (Group& group : groups) {
-    group.committed = std::move(offsets.value()[group.name]);
+    group.committed = std::move(offsets[group.name]);
     for (const auto& [partition, committed] : group.committed) {
-      if (committed.code != 0) return error_status(committed.code, std::nullopt);
+      if (committed.code != ErrorCode::kNone) return error_status(committed.code, std::nullopt);
     }
   }
   return absl::OkStatus();
@@ -100,12 +98,11 @@ absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& 
     std::vector<std::string> batch;
     while (next < names.size() && batch.size() < client::kGroupsPerRequest)
       batch.push_back(names[next++]);
-    const auto views = cluster.describe_groups(batch);
-    if (!views.ok()) return status_of(views.problem());
+    ASSIGN_OR_RETURN(const auto views, as_status(cluster.describe_groups(batch)));
     std::vector<Group> groups;
     absl::Status described;
     for (size_t i = 0; i < batch.size() && described.ok(); ++i) {
-      auto group = group_of(views.value()[i], batch[i]);
+      auto group = group_of(views[i], batch[i]);
       described = group.status();
       if (group.ok()) groups.push_back(*std::move(group));
     }
@@ -120,16 +117,15 @@ absl::Status visit_groups(WireCluster& cluster, const std::vector<std::string>& 
 absl::Status not_of_type(const Group& group, const char* type) {
   const std::string why =
       group.exists() ? absl::StrCat(" is not a ", type, " group.") : " not found.";
-  return absl::NotFoundError(exception(static_cast<int>(kafka::ErrorCode::kGroupIdNotFound),
-                                       "Group " + escape_text(group.name) + why));
+  return absl::NotFoundError(
+      exception(ErrorCode::kGroupIdNotFound, "Group " + escape_text(group.name) + why));
 }
 
 absl::Status commit_offsets(WireCluster& cluster, const Group& group,
                             const std::map<TopicPartition, int64_t>& offsets) {
-  const auto errors = cluster.commit(group.name, offsets);
-  if (!errors.ok()) return status_of(errors.problem());
-  for (const auto& [partition, error] : errors.value()) {
-    if (error != 0) return error_status(error, std::nullopt);
+  ASSIGN_OR_RETURN(const auto errors, as_status(cluster.commit(group.name, offsets)));
+  for (const auto& [partition, error] : errors) {
+    RETURN_IF_ERROR(error_status(error, std::nullopt));
   }
   return absl::OkStatus();
 }

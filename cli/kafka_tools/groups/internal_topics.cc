@@ -27,12 +27,12 @@ absl::Status delete_internal_topics(WireCluster& cluster, const std::set<std::st
   ASSIGN_OR_RETURN(const auto response, cluster.pool().ask<kafka::DeleteTopicsResponse>(request));
   std::vector<std::string> errors;
   for (const auto& topic : response.body.responses) {
-    const auto error = static_cast<kafka::ErrorCode>(topic.error_code);
-    if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownTopicOrPartition) {
+    const auto error = error_of(topic);
+    if (error == ErrorCode::kNone || error == ErrorCode::kUnknownTopicOrPartition) {
       continue;
     }
     errors.push_back(absl::StrCat("deleting topic ", std::string(topic.name.value_or("")), ": ",
-                                  exception(topic.error_code, topic.error_message)));
+                                  exception(error_of(topic), topic.error_message)));
   }
   return errors.empty() ? absl::OkStatus() : absl::AbortedError(absl::StrJoin(errors, "\nERROR: "));
 }

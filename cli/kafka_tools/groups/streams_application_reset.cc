@@ -79,9 +79,8 @@ class ApplicationReset {
                          "end, or use --force."));
       }
       // The ids in group_ are escaped.
-      const auto views = cluster_.describe_groups({id_});
-      if (!views.ok()) return status_of(views.problem());
-      members_ = views.value().front().members;
+      ASSIGN_OR_RETURN(const auto views, as_status(cluster_.describe_groups({id_})));
+      members_ = views.front().members;
     }
     ASSIGN_OR_RETURN(const auto metadata, cluster_.pool().metadata(std::nullopt));
     for (const auto& topic : metadata.body.topics) {
@@ -218,15 +217,13 @@ class ApplicationReset {
       ASSIGN_OR_RETURN(const auto response,
                        link.call<kafka::LeaveGroupResponse>(request, cluster_.pool().deadline()));
       for (const auto& member : response.body.members) {
-        const auto error = static_cast<kafka::ErrorCode>(member.error_code);
-        if (error == kafka::ErrorCode::kNone || error == kafka::ErrorCode::kUnknownMemberId)
-          continue;
-        return client::CoordinatorReply{member.error_code};
+        const auto error = error_of(member);
+        if (error == ErrorCode::kNone || error == ErrorCode::kUnknownMemberId) continue;
+        return client::CoordinatorReply{error_of(member)};
       }
-      return client::CoordinatorReply{response.body.error_code};
+      return client::CoordinatorReply{error_of(response.body)};
     };
-    const auto problem = cluster_.pool().ask_coordinator(id_, "remove the members", leave);
-    return problem.has_value() ? status_of(*problem) : absl::OkStatus();
+    return as_status(cluster_.pool().ask_coordinator(id_, "remove the members", leave));
   }
 
   // LeaveGroup does not apply to a streams group. A member leaves with its last heartbeat.
@@ -240,15 +237,14 @@ class ApplicationReset {
         request.member_id = member.id;
         ASSIGN_OR_RETURN(const auto response, link.call<kafka::StreamsGroupHeartbeatResponse>(
                                                   request, cluster_.pool().deadline()));
-        const auto error = static_cast<kafka::ErrorCode>(response.body.error_code);
-        if (error != kafka::ErrorCode::kNone && error != kafka::ErrorCode::kUnknownMemberId) {
-          return client::CoordinatorReply{response.body.error_code};
+        const auto error = error_of(response.body);
+        if (error != ErrorCode::kNone && error != ErrorCode::kUnknownMemberId) {
+          return client::CoordinatorReply{error_of(response.body)};
         }
       }
       return client::CoordinatorReply{};
     };
-    const auto problem = cluster_.pool().ask_coordinator(id_, "remove the members", leave);
-    return problem.has_value() ? status_of(*problem) : absl::OkStatus();
+    return as_status(cluster_.pool().ask_coordinator(id_, "remove the members", leave));
   }
 
   WireCluster& cluster_;

@@ -42,10 +42,10 @@ absl::StatusOr<std::string> brokers_of(const std::string& controllers,
     break;
   }
   client::AdminClient admin = client::connect_controllers(settings, kControllerTimeout);
-  const client::Result<std::string> brokers = client::find_brokers(admin);
-  if (brokers.ok()) return brokers.value();
-  return absl::UnavailableError("Could not " + brokers.problem().tried + ": " +
-                                brokers.problem().came_back);
+  const Result<std::string> brokers = client::find_brokers(admin);
+  if (brokers) return brokers.value();
+  return absl::UnavailableError("Could not " + brokers.error().tried + ": " +
+                                brokers.error().came_back);
 }
 
 }  // namespace

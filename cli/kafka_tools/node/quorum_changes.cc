@@ -26,7 +26,7 @@ absl::Status change_voters(const Arguments& arguments, const Request& request) {
   if (arguments.has("dry-run")) return absl::OkStatus();
   ASSIGN_OR_RETURN(const auto brokers, find_cluster(arguments));
   ASSIGN_OR_RETURN(const auto response, brokers->pool().template ask<Response>(request));
-  return error_status(response.body.error_code, response.body.error_message);
+  return error_status(error_of(response.body), response.body.error_message);
 }
 
 absl::Status add_controller(const Arguments& arguments, Streams streams) {

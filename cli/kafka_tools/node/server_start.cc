@@ -121,7 +121,7 @@ int server_start(const std::vector<std::string>& words, Streams streams) {
     return 1;
   };
   server::ServerPlan plan = server::plan_server(server::read_node_settings(sources));
-  if (const auto problem = server::check_start(plan)) return failed(*problem);
+  if (const auto result = server::check_start(plan); !result) return failed(result.error());
   if (call.has("daemon")) return run_as_daemon(std::move(plan), streams);
   const Fd mark = mark_as_server(plan.layout.id, plan.layout.roles());
   server::run_server(std::move(plan), {.failed = failed});

@@ -71,7 +71,7 @@ absl::Status create_if_missing(const ConsumerOptions& options, std::ostream& out
   client::BrokerPool pool(options.connection, {.timeout = kRoundTripTimeout}, {});
   ASSIGN_OR_RETURN(const auto metadata, pool.metadata(std::vector{options.topic}));
   if (metadata.body.topics.empty() ||
-      !is_error(metadata.body.topics[0].error_code, kafka::ErrorCode::kUnknownTopicOrPartition)) {
+      error_of(metadata.body.topics[0]) != ErrorCode::kUnknownTopicOrPartition) {
     return absl::OkStatus();
   }
   out << "Topic \"" << options.topic
@@ -83,7 +83,7 @@ absl::Status create_if_missing(const ConsumerOptions& options, std::ostream& out
   topic.replication_factor = 1;
   ASSIGN_OR_RETURN(const auto created, pool.ask<kafka::CreateTopicsResponse>(request));
   for (const auto& one : created.body.topics)
-    RETURN_IF_ERROR(error_status(one.error_code, one.error_message));
+    RETURN_IF_ERROR(error_status(error_of(one), one.error_message));
   return absl::OkStatus();
 }
 

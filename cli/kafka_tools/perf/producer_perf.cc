@@ -207,7 +207,7 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const bench::ProducerLoad load, producer_perf_load(arguments, out, streams.err));
   watch_interrupts();
   bench::LoadProducer producer(load);
-  if (const auto problem = producer.open()) return perf_failure(*problem);
+  if (const auto opened = producer.open(); !opened) return perf_failure(opened.error());
   if (load.warmup_records > 0) {
     out << "Warmup first " << load.warmup_records
         << " records. Steady state results will print after the complete test summary."
@@ -238,7 +238,7 @@ absl::Status run_producer_perf(const Arguments& arguments, Streams streams) {
     streams.out << result.add("produce", outcome.totals).json() << '\n';
   }
   streams.out.flush();
-  return outcome.problem.has_value() ? perf_failure(*outcome.problem) : absl::OkStatus();
+  return outcome.result.has_value() ? absl::OkStatus() : perf_failure(outcome.result.error());
 }
 
 }  // namespace

@@ -92,8 +92,8 @@ absl::Status run_share_consumer(const Arguments& arguments, Streams streams) {
                               streams.err << "An acknowledgement failed: " << problem.came_back
                                           << '\n';
                             }});
-  if (!end.ok()) {
-    status = absl::UnavailableError(to_text(end.problem()));
+  if (!end) {
+    status = absl::UnavailableError(to_text(end.error()));
   } else if (end.value() == client::ShareConsumer::End::kIdle) {
     streams.err << "Error processing message, terminating consumer process: "
                    "org.apache.kafka.common.errors.TimeoutException\n";

@@ -47,11 +47,10 @@ bool is_listed(const Arguments& arguments, const std::string& type, const std::s
 
 absl::Status print_all_groups(const Arguments& arguments, Streams streams) {
   ASSIGN_OR_RETURN(const auto cluster, find_cluster(arguments));
-  const auto groups = cluster->list_groups();
-  if (!groups.ok()) return status_of(groups.problem());
+  ASSIGN_OR_RETURN(const auto groups, as_status(cluster->list_groups()));
   std::vector<std::array<std::string, 3>> rows;
   size_t width = 20;
-  for (const client::GroupListing& group : groups.value()) {
+  for (const client::GroupListing& group : groups) {
     std::string type = absl::AsciiStrToLower(group.type);
     if (!is_listed(arguments, type, group.protocol_type)) continue;
     if (!type.empty()) type[0] = absl::ascii_toupper(static_cast<unsigned char>(type[0]));

@@ -68,7 +68,7 @@ void print_share_offsets(const std::string& group, const client::ShareOffsets& o
   const auto number = [](int64_t value) { return value < 0 ? "-" : absl::StrCat(value); };
   std::vector<std::vector<std::string>> rows;
   for (const auto& [id, partition] : offsets) {
-    if (partition.code != 0) {
+    if (partition.code != ErrorCode::kNone) {
       streams.err << "\nError: " << id.topic << '-' << id.partition << ": "
                   << exception(partition.code, partition.message) << '\n';
       continue;
@@ -103,20 +103,18 @@ absl::Status describe_share_groups(WireCluster& cluster, const Arguments& argume
                                    Streams streams) {
   client::ShareAdmin admin(cluster);
   ASSIGN_OR_RETURN(const std::vector<std::string> names, meant_share_groups(admin, arguments));
-  const auto groups = admin.describe(names);
-  if (!groups.ok()) return status_of(groups.problem());
-  for (const ShareGroupView& group : groups.value()) {
+  ASSIGN_OR_RETURN(const auto groups, as_status(admin.describe(names)));
+  for (const ShareGroupView& group : groups) {
     RETURN_IF_ERROR(error_status(group.code, group.message));
   }
   const bool verbose = arguments.has("verbose");
   if (arguments.has("members") || arguments.has("state")) {
     const auto print = arguments.has("members") ? print_share_members : print_share_state;
-    for (const ShareGroupView& group : groups.value()) print(group, verbose, streams);
+    for (const ShareGroupView& group : groups) print(group, verbose, streams);
     return absl::OkStatus();
   }
-  const auto offsets = admin.offsets({names.begin(), names.end()});
-  if (!offsets.ok()) return status_of(offsets.problem());
-  for (const auto& [group, partitions] : offsets.value()) {
+  ASSIGN_OR_RETURN(const auto offsets, as_status(admin.offsets({names.begin(), names.end()})));
+  for (const auto& [group, partitions] : offsets) {
     print_share_offsets(group, partitions, verbose, streams);
   }
   return absl::OkStatus();

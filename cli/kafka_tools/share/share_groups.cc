@@ -96,9 +96,8 @@ std::string share_groups_misuse(const Arguments& arguments) {
 }
 
 absl::Status list_share_groups(WireCluster& cluster, const Arguments& arguments, Streams streams) {
-  auto groups = client::ShareAdmin(cluster).list();
-  if (!groups.ok()) return status_of(groups.problem());
-  print_group_list(streams.out, groups.value(), arguments);
+  ASSIGN_OR_RETURN(auto groups, as_status(client::ShareAdmin(cluster).list()));
+  print_group_list(streams.out, groups, arguments);
   return absl::OkStatus();
 }
 
@@ -106,26 +105,23 @@ absl::Status delete_share_groups(WireCluster& cluster, const Arguments& argument
                                  Streams streams) {
   client::ShareAdmin admin(cluster);
   ASSIGN_OR_RETURN(std::vector<std::string> names, meant_share_groups(admin, arguments));
-  const auto listed = admin.list();
-  if (!listed.ok()) return status_of(listed.problem());
+  ASSIGN_OR_RETURN(const auto listed, as_status(admin.list()));
   std::map<std::string, std::string> failed;
   std::erase_if(names, [&](const std::string& name) {
-    const auto group =
-        std::ranges::lower_bound(listed.value(), name, {}, &client::GroupListing::id);
-    if (group == listed.value().end() || group->id != name) {
+    const auto group = std::ranges::lower_bound(listed, name, {}, &client::GroupListing::id);
+    if (group == listed.end() || group->id != name) {
       failed[name] = absl::StrCat("java.lang.IllegalArgumentException: Group '", name,
                                   "' is not a share group.");
     } else if (group->state != "Empty") {
-      failed[name] = exception(static_cast<int16_t>(kafka::ErrorCode::kNonEmptyGroup),
+      failed[name] = exception(ErrorCode::kNonEmptyGroup,
                                absl::StrCat("Share group '", name, "' is not EMPTY."));
     }
     return failed.contains(name);
   });
-  const auto codes = cluster.delete_groups(names);
-  if (!codes.ok()) return status_of(codes.problem());
+  ASSIGN_OR_RETURN(const auto codes, as_status(cluster.delete_groups(names)));
   std::vector<std::string> deleted;
-  for (const auto& [name, code] : codes.value()) {
-    if (code == 0) {
+  for (const auto& [name, code] : codes) {
+    if (code == ErrorCode::kNone) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
       failed[name] = exception(code, std::nullopt);
@@ -138,18 +134,19 @@ absl::Status delete_share_groups(WireCluster& cluster, const Arguments& argument
 absl::Status delete_share_offsets(WireCluster& cluster, const Arguments& arguments,
                                   Streams streams) {
   const std::vector<std::string> topics = arguments.values("topic");
-  const auto errors = client::ShareAdmin(cluster).delete_offsets(arguments.value_or("group", ""),
-                                                                 {topics.begin(), topics.end()});
-  if (!errors.ok()) return status_of(errors.problem());
+  ASSIGN_OR_RETURN(const auto errors,
+                   as_status(client::ShareAdmin(cluster).delete_offsets(
+                       arguments.value_or("group", ""), {topics.begin(), topics.end()})));
   size_t width = 15;
   for (const std::string& topic : topics) width = std::max(width, escape_text(topic).size());
   print_cells(streams.out, {width}, {"TOPIC", "STATUS"});
   bool failed = false;
-  for (const auto& [topic, error] : errors.value()) {
-    failed |= error.code != 0;
+  for (const auto& [topic, error] : errors) {
+    failed |= error.code != ErrorCode::kNone;
     print_cells(
         streams.out, {width},
-        {topic, error.code == 0 ? "Successful" : "Error: " + sentence(error.code, error.message)});
+        {topic, error.code == ErrorCode::kNone ? "Successful"
+                                               : "Error: " + sentence(error.code, error.message)});
   }
   streams.out << '\n';
   return failed ? said_already() : absl::OkStatus();
@@ -161,9 +158,8 @@ absl::StatusOr<Offsets> plan_share_reset(WireCluster& cluster, const Arguments& 
   group.name = arguments.value_or("group", "");
   ASSIGN_OR_RETURN(std::vector<TopicPartition> ids, meant_partitions(cluster, arguments));
   if (arguments.count({"all-topics", "to-current"}) > 0) {
-    auto offsets = client::ShareAdmin(cluster).offsets({group.name});
-    if (!offsets.ok()) return status_of(offsets.problem());
-    for (const auto& [id, partition] : offsets.value()[group.name]) {
+    ASSIGN_OR_RETURN(auto offsets, as_status(client::ShareAdmin(cluster).offsets({group.name})));
+    for (const auto& [id, partition] : offsets[group.name]) {
       if (arguments.has("all-topics")) ids.push_back(id);
       if (partition.start_offset >= 0) group.committed[id].offset = partition.start_offset;
     }
@@ -181,17 +177,15 @@ absl::Status reset_share_offsets(WireCluster& cluster, const Arguments& argument
                                  Streams streams) {
   client::ShareAdmin admin(cluster);
   const std::string group = arguments.value_or("group", "");
-  const auto described = admin.describe({group});
-  if (!described.ok()) return status_of(described.problem());
-  if (!described.value().front().members.empty()) {
+  ASSIGN_OR_RETURN(const auto described, as_status(admin.describe({group})));
+  if (!described.front().members.empty()) {
     streams.err << "Share group '" << escape_text(group) << "' is not empty.\n";
     return said_already();
   }
   ASSIGN_OR_RETURN(const auto plan, plan_share_reset(cluster, arguments, streams));
   if (arguments.has("execute") && !plan.empty()) {
-    const auto errors = admin.reset(group, plan);
-    if (!errors.ok()) return status_of(errors.problem());
-    for (const auto& [id, error] : errors.value()) {
+    ASSIGN_OR_RETURN(const auto errors, as_status(admin.reset(group, plan)));
+    for (const auto& [id, error] : errors) {
       RETURN_IF_ERROR(error_status(error.code, error.message));
     }
   }
@@ -220,9 +214,8 @@ absl::StatusOr<std::vector<std::string>> meant_share_groups(client::ShareAdmin& 
   const std::vector<std::string> named = arguments.values("group");
   std::set<std::string> names(named.begin(), named.end());
   if (arguments.has("all-groups")) {
-    const auto groups = admin.list();
-    if (!groups.ok()) return status_of(groups.problem());
-    for (const client::GroupListing& group : groups.value()) names.insert(group.id);
+    ASSIGN_OR_RETURN(const auto groups, as_status(admin.list()));
+    for (const client::GroupListing& group : groups) names.insert(group.id);
   }
   return std::vector<std::string>(names.begin(), names.end());
 }

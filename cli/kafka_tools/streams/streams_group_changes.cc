@@ -93,8 +93,7 @@ void print_streams_plan(const std::map<std::string, Offsets>& plan, Streams stre
 
 // Empty if the group can be deleted.
 std::string why_not_deletable(const client::GroupView& group) {
-  if (group.code != 0 &&
-      static_cast<kafka::ErrorCode>(group.code) != kafka::ErrorCode::kGroupIdNotFound) {
+  if (group.code != ErrorCode::kNone && group.code != ErrorCode::kGroupIdNotFound) {
     return exception(group.code, std::nullopt);
   }
   if (!group.streams.has_value()) {
@@ -102,7 +101,7 @@ std::string why_not_deletable(const client::GroupView& group) {
                         "' does not exist or is not a streams group.");
   }
   if (group.state == "Empty") return "";
-  return exception(static_cast<int>(kafka::ErrorCode::kNonEmptyGroup),
+  return exception(ErrorCode::kNonEmptyGroup,
                    absl::StrCat("Streams group '", group.id, "' is not EMPTY."));
 }
 
@@ -130,12 +129,11 @@ void delete_topics_of_groups(WireCluster& cluster, const std::map<std::string, T
 
 absl::Status delete_streams_groups(WireCluster& cluster, const Arguments& arguments,
                                    const std::vector<std::string>& names, Streams streams) {
-  const auto views = cluster.describe_groups(names);
-  if (!views.ok()) return status_of(views.problem());
+  ASSIGN_OR_RETURN(const auto views, as_status(cluster.describe_groups(names)));
   std::vector<std::string> empty;
   std::map<std::string, std::string> failed;
   std::map<std::string, TopicSet> internal;
-  for (const client::GroupView& group : views.value()) {
+  for (const client::GroupView& group : views) {
     if (std::string why = why_not_deletable(group); !why.empty()) {
       failed[group.id] = std::move(why);
       continue;
@@ -145,11 +143,10 @@ absl::Status delete_streams_groups(WireCluster& cluster, const Arguments& argume
       internal[group.id] = deletable_topics(group.id, *group.streams, streams.out);
     }
   }
-  const auto codes = cluster.delete_groups(empty);
-  if (!codes.ok()) return status_of(codes.problem());
+  ASSIGN_OR_RETURN(const auto codes, as_status(cluster.delete_groups(empty)));
   std::vector<std::string> deleted;
-  for (const auto& [name, code] : codes.value()) {
-    if (code == 0) {
+  for (const auto& [name, code] : codes) {
+    if (code == ErrorCode::kNone) {
       deleted.push_back(absl::StrCat("'", escape_text(name), "'"));
     } else {
       failed[name] = exception(code, std::nullopt);

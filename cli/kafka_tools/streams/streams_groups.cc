@@ -120,9 +120,7 @@ absl::Status run_streams_action(WireCluster& cluster, const Arguments& arguments
   const std::vector<std::string> named = arguments.values("group");
   std::set<std::string> names(named.begin(), named.end());
   if (names.empty()) {
-    auto listed = cluster.list_groups();
-    if (!listed.ok()) return status_of(listed.problem());
-    std::vector<client::GroupListing>& groups = listed.value();
+    ASSIGN_OR_RETURN(std::vector<client::GroupListing> groups, as_status(cluster.list_groups()));
     std::erase_if(groups, [](const client::GroupListing& group) {
       return !absl::EqualsIgnoreCase(group.type, "streams");
     });

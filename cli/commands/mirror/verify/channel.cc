@@ -11,19 +11,15 @@ namespace barnabas::cli::verify {
 
 using client::ExitCode;
 using client::Problem;
-using client::Result;
 
 Result<Bodies> DirectChannel::exchange(int32_t broker, int16_t api_key, int16_t version,
                                        const Bodies& requests) {
   const std::string tried = "compare the clusters";
-  if (broker == kAnyBroker) {
-    if (auto problem = pool_.refresh({}, tried)) return *std::move(problem);
-  }
-  const auto link = broker == kAnyBroker ? pool_.any(tried) : pool_.node(broker, tried);
-  if (!link.ok()) return link.problem();
+  if (broker == kAnyBroker) TRY(pool_.refresh({}, tried));
+  TRY_ASSIGN(const auto link, broker == kAnyBroker ? pool_.any(tried) : pool_.node(broker, tried));
   Bodies responses;
   for (const std::string& request : requests) {
-    auto response = link.value()->call_encoded(api_key, version, request, pool_.deadline());
+    auto response = link->call_encoded(api_key, version, request, pool_.deadline());
     if (!response.ok()) return pool_.broken(response.status(), tried);
     responses.push_back(*std::move(response));
   }
@@ -48,7 +44,7 @@ Result<Bodies> RelayChannel::exchange(int32_t broker, int16_t api_key, int16_t v
   for (size_t i = 0; i < nodes.size() && i < kBrokersTried; ++i) {
     through_ = nodes[i].id;
     responses = relay(bytes);
-    if (responses.ok() || responses.problem().exit == ExitCode::kUnauthorised) break;
+    if (responses || responses.error().exit == ExitCode::kUnauthorised) break;
   }
   return responses;
 }
@@ -58,23 +54,23 @@ Result<Bodies> RelayChannel::relay(const std::string& call) {
   const std::string who = absl::StrCat("broker ", through_);
   kafka::DescribeClusterRequest request;
   request.unknown_tags.add({kafka::kSourceRelayTag, call});
-  const auto response =
-      pool_.call<kafka::DescribeClusterResponse>(pool_.node(through_, tried), request, tried);
-  if (!response.ok()) return response.problem();
-  const auto bytes = kafka::source_relay_bytes(response.value().body.unknown_tags);
+  TRY_ASSIGN(const auto response, pool_.call<kafka::DescribeClusterResponse>(
+                                      pool_.node(through_, tried), request, tried));
+  const auto bytes = kafka::source_relay_bytes(response.body.unknown_tags);
   proto::SourceRelayAnswer answer;
   if (!bytes.has_value() ||
       !answer.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
     return Problem{ExitCode::kPrecondition, tried, who + " does not relay requests to a source",
                    "it runs an older release", "barnabas upgrade status"};
   }
-  const int code = answer.error().code();
-  if (code == static_cast<int>(kafka::ErrorCode::kNetworkException)) {
+  const ErrorCode code = error_of(answer);
+  if (code == ErrorCode::kNetworkException) {
     return Problem{ExitCode::kUnreachable, tried, absl::StrCat(who, ": ", answer.error().message()),
                    "the broker cannot reach the source, or cannot log in there",
                    "barnabas mirror status " + mirror_};
   }
-  if (code != 0) return client::problem_of(code, answer.error().message(), tried, "");
+  if (code != ErrorCode::kNone)
+    return client::problem_of(code, answer.error().message(), tried, "");
   return Bodies(std::make_move_iterator(answer.mutable_bodies()->begin()),
                 std::make_move_iterator(answer.mutable_bodies()->end()));
 }

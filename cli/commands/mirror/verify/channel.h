@@ -9,6 +9,10 @@
 
 namespace barnabas::cli::verify {
 
+using client::error_of;
+using client::Result;
+using kafka::ErrorCode;
+
 inline constexpr int32_t kAnyBroker = -1;
 
 using Bodies = std::vector<std::string>;  // encoded messages, without headers
@@ -17,15 +21,15 @@ class Channel {
  public:
   virtual ~Channel() = default;
   // Returns a response for each request. The first call is for kAnyBroker.
-  virtual client::Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
-                                          const Bodies& requests) = 0;
+  virtual Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
+                                  const Bodies& requests) = 0;
 };
 
 class DirectChannel final : public Channel {
  public:
   explicit DirectChannel(client::BrokerPool& pool) : pool_(pool) {}
-  client::Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
-                                  const Bodies& requests) override;
+  Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
+                          const Bodies& requests) override;
 
  private:
   client::BrokerPool& pool_;
@@ -36,11 +40,11 @@ class RelayChannel final : public Channel {
  public:
   RelayChannel(client::BrokerPool& pool, std::string mirror)
       : pool_(pool), mirror_(std::move(mirror)) {}
-  client::Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
-                                  const Bodies& requests) override;
+  Result<Bodies> exchange(int32_t broker, int16_t api_key, int16_t version,
+                          const Bodies& requests) override;
 
  private:
-  client::Result<Bodies> relay(const std::string& call);
+  Result<Bodies> relay(const std::string& call);
 
   client::BrokerPool& pool_;
   const std::string mirror_;

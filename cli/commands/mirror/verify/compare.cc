@@ -98,17 +98,16 @@ void compare_destination(const Facts& facts, Report& report) {
     const std::string name = facts.name_here(topic);
     if (mirror.own_topics.contains(name)) report.add(kTopicsTaken, name);
   }
-  if (!facts.here.failure.has_value() &&
-      mirror.link.replication_factor > facts.here.running_brokers) {
+  if (facts.here.result && mirror.link.replication_factor > facts.here.running_brokers) {
     report.add(kTooFewBrokers, absl::StrCat("replication factor ", mirror.link.replication_factor,
                                             ", running brokers ", facts.here.running_brokers));
   }
 }
 
 void add_unseen(const Facts& facts, Report& report) {
-  if (facts.here.failure.has_value()) report.add(kClusterUnseen, facts.here.failure->came_back);
-  if (!facts.source.failure.has_value()) return;
-  report.add(kSourceUnseen, facts.source.failure->came_back);
+  if (!facts.here.result) report.add(kClusterUnseen, facts.here.result.error().came_back);
+  if (facts.source.result) return;
+  report.add(kSourceUnseen, facts.source.result.error().came_back);
   if (facts.mirror.local_groups == 0) return;
   report.add(kLocalGroupsUnseen);
   const metadata::MirrorSelection selection(facts.mirror.link);
@@ -159,7 +158,7 @@ Report compare(const Facts& facts) {
   add_unseen(facts, report);
   // A promotion waits for these problems, and names them.
   if (facts.mirror.purpose == Purpose::kVerify) add_mirror_reports(facts, report);
-  if (facts.source.failure.has_value()) return report;
+  if (!facts.source.result) return report;
   compare_selection(facts, report);
   if (facts.topics.empty()) return report;
   report.compared.topics = std::ssize(facts.topics);

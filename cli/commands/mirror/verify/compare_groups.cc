@@ -170,7 +170,7 @@ class GroupComparison {
   }
 
   void compare_group(const std::string& name, const GroupFacts& group) {
-    if (const int error = group.source_error; error != 0) {
+    if (const kafka::ErrorCode error = group.source_error; error != kafka::ErrorCode::kNone) {
       if (client::exit_of(error) == client::ExitCode::kUnauthorised) {
         return report_.add(kGroupsDenied, name);
       }

@@ -180,7 +180,7 @@ void compare_topic(const Facts& facts, const std::string& topic, Report& report)
   if (!has_copy || (copy != nullptr && copy->partitions.size() < original->partitions.size())) {
     if (facts.is_moving(topic)) report.add(is_paused(facts) ? kPausedLag : kNotCreated, name);
   }
-  if (!has_copy || facts.here.failure.has_value()) return;
+  if (!has_copy || !facts.here.result) return;
   if (facts.here.denied_topics.contains(name) || (copy && copy->records == Sight::kDenied)) {
     report.add(kDeniedHere, name);
   } else if (copy == nullptr) {

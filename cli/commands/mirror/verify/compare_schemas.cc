@@ -165,7 +165,7 @@ void compare_schemas(const Facts& facts, Report& report) {
       report.add(kSchemasPrefixed);
     }
   }
-  if (facts.here.failure.has_value()) return;
+  if (!facts.here.result) return;
   const SchemaUse use(facts);
   if (source_has_topic && source.sight == Sight::kSeen && here.sight == Sight::kSeen) {
     return compare_ids(facts, use, report);

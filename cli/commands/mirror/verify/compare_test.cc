@@ -121,8 +121,8 @@ TEST_F(MirrorComparisonTest, NoEarlierStateOfTheSourceIsWorseThanBehind) {
 TEST_F(MirrorComparisonTest, AFactThatIsMissingIsNeverEqual) {
   const Facts sound = facts;
   const std::vector<std::function<void()>> losses = {
-      [&] { facts.source.failure.emplace(); },
-      [&] { facts.here.failure.emplace(); },
+      [&] { facts.source.result = client::Problem{}; },
+      [&] { facts.here.result = client::Problem{}; },
       [&] { original().partitions[0].end = -1; },
       [&] { copy().partitions[0].start = -1; },
       [&] { original().partitions.clear(); },
@@ -134,7 +134,7 @@ TEST_F(MirrorComparisonTest, AFactThatIsMissingIsNeverEqual) {
       [&] { copy().settings_sight = Sight::kFailed; },
       [&] { facts.source.denies_unlisted_topics = true; },
       [&] { facts.source.listing.knows_coordinators = false; },
-      [&] { facts.groups["billing"].source_error = -1; },
+      [&] { facts.groups["billing"].source_error = kafka::ErrorCode::kUnknownServerError; },
       [&] { facts.groups["billing"].is_unknown_here = true; },
       [&] { facts.source.acls = {}; },
       [&] { facts.mirror.link.groups = "billing|audti"; },

@@ -84,7 +84,7 @@ struct SchemaFacts {
 };
 
 struct ClusterFacts {
-  std::optional<client::Problem> failure;  // set if nothing else is known
+  client::Result<void> result;  // after a failure, nothing else is known
   std::string cluster_id;
   int32_t running_brokers = 0;
   std::map<std::string, TopicFacts> topics;  // all visible ones; the compared ones have details
@@ -132,7 +132,7 @@ struct Position {
 
 // A group that the source lists.
 struct GroupFacts {
-  int source_error = 0;  // Kafka's code, from the request for its offsets
+  kafka::ErrorCode source_error = kafka::ErrorCode::kNone;  // of the request for its offsets
   bool has_offsets = false;
   bool is_unknown_here = false;     // at least one offset here could not be read
   std::vector<Position> unsettled;  // equal offsets within the copy's log are left out

@@ -20,7 +20,6 @@
 namespace barnabas::cli::verify {
 namespace {
 
-using kafka::ErrorCode;
 using TopicNames = std::vector<std::string>;
 
 constexpr client::Versions kMetadataVersions{4, 12};
@@ -30,9 +29,9 @@ constexpr int8_t kBrokerResource = 4;
 void take_topics(const kafka::MetadataResponse& response, ClusterFacts& cluster) {
   for (const auto& topic : response.topics) {
     const std::string name(topic.name.value_or(""));
-    const auto error = static_cast<ErrorCode>(topic.error_code);
+    const auto error = error_of(topic);
     if (error == ErrorCode::kTopicAuthorizationFailed) cluster.denied_topics.insert(name);
-    if (error != ErrorCode::kNone && !client::is_transient_error(topic.error_code)) continue;
+    if (error != ErrorCode::kNone && !client::is_transient_error(error_of(topic))) continue;
     if (topic.is_internal && name != kOffsetsTopic && name != metadata::kSchemasTopic) continue;
     TopicFacts& facts = cluster.topics[name];
     facts.id = topic.topic_id;
@@ -46,8 +45,8 @@ void take_topics(const kafka::MetadataResponse& response, ClusterFacts& cluster)
 
 // A listing leaves out the topics that the user may not describe. Asking by name tells those from
 // absent ones.
-Outcome find_topics(Reader& reader, std::set<std::string> expected, ClusterFacts& cluster) {
-  if (auto problem = reader.connect()) return problem;
+Result<void> find_topics(Reader& reader, std::set<std::string> expected, ClusterFacts& cluster) {
+  TRY(reader.connect());
   cluster.cluster_id = reader.cluster_id();
   cluster.running_brokers = static_cast<int32_t>(reader.brokers().size());
   const auto take = [&](const kafka::MetadataResponse& response) {
@@ -56,13 +55,13 @@ Outcome find_topics(Reader& reader, std::set<std::string> expected, ClusterFacts
   kafka::MetadataRequest request;
   request.allow_auto_topic_creation = false;
   request.topics.reset();
-  if (auto problem = reader.ask(reader.any(), kMetadataVersions, request, take)) return problem;
+  TRY(reader.ask(reader.any(), kMetadataVersions, request, take));
   expected.insert({std::string(kOffsetsTopic), metadata::kSchemasTopic});
   request.topics.emplace();
   for (const std::string& name : expected) {
     if (!cluster.topics.contains(name)) request.topics->emplace_back().name = name;
   }
-  if (request.topics->empty()) return std::nullopt;
+  if (request.topics->empty()) return {};
   return reader.ask(reader.any(), kMetadataVersions, request, take);
 }
 
@@ -77,7 +76,7 @@ void find_source_topics(Reader& reader, Facts& facts) {
                 std::inserter(expected, expected.end()));
   }
   for (const auto& [name, copy] : facts.mirror.copies) expected.insert(name);
-  facts.source.failure = find_topics(reader, std::move(expected), facts.source);
+  facts.source.result = find_topics(reader, std::move(expected), facts.source);
   facts.source.denies_unlisted_topics = facts.source.denied_topics.contains(probe);
 }
 
@@ -99,13 +98,14 @@ void list_offsets(Reader& reader, int32_t leader, const TopicNames& names, int64
   }
   if (request.topics.empty()) return;
   // After a failure the offsets stay unknown.
-  reader.ask(leader, {1, 7}, request, [&](const kafka::ListOffsetsResponse& response) {
+  reader.try_ask(leader, {1, 7}, request, [&](const kafka::ListOffsetsResponse& response) {
     for (const auto& topic : response.topics) {
       const auto known = cluster.topics.find(std::string(topic.name));
       if (known == cluster.topics.end()) continue;
       for (const auto& one : topic.partitions) {
         const auto index = static_cast<size_t>(one.partition_index);
-        if (one.error_code != 0 || index >= known->second.partitions.size()) continue;
+        if (client::error_of(one) != ErrorCode::kNone || index >= known->second.partitions.size())
+          continue;
         PartitionFacts& partition = known->second.partitions[index];
         (when == client::kAtStart ? partition.start : partition.end) = one.offset;
       }
@@ -155,10 +155,10 @@ void read_settings(Reader& reader, const TopicNames& names,
       const auto known = cluster.topics.find(std::string(result.resource_name));
       if (known == cluster.topics.end()) continue;
       TopicFacts& topic = known->second;
-      if (result.error_code == static_cast<int16_t>(ErrorCode::kTopicAuthorizationFailed)) {
+      if (error_of(result) == ErrorCode::kTopicAuthorizationFailed) {
         topic.settings_sight = Sight::kDenied;
       }
-      if (result.error_code != 0) continue;
+      if (error_of(result) != ErrorCode::kNone) continue;
       topic.settings_sight = Sight::kSeen;
       for (const auto& config : result.configs) {
         const bool is_own = config.config_source == kSetOnTopic;
@@ -176,7 +176,7 @@ void read_settings(Reader& reader, const TopicNames& names,
       resource.resource_name = name;
       resource.configuration_keys.reset();  // all
     }
-    reader.ask(reader.any(), kConfigsVersions, request, take);
+    reader.try_ask(reader.any(), kConfigsVersions, request, take);
   });
 }
 
@@ -187,8 +187,8 @@ Sight describe_acls(Reader& reader, int32_t broker, acl::Resource resource, AclF
   request.pattern_type_filter = request.operation = request.permission_type = kAny;
   request.resource_name_filter = request.principal_filter = request.host_filter = std::nullopt;
   Sight sight = Sight::kFailed;
-  reader.ask(broker, {1, 3}, request, [&](const kafka::DescribeAclsResponse& response) {
-    const auto error = static_cast<ErrorCode>(response.error_code);
+  reader.try_ask(broker, {1, 3}, request, [&](const kafka::DescribeAclsResponse& response) {
+    const auto error = error_of(response);
     if (error == ErrorCode::kClusterAuthorizationFailed) sight = Sight::kDenied;
     if (error == ErrorCode::kSecurityDisabled) out.is_enforced = false;
     if (error == ErrorCode::kSecurityDisabled || error == ErrorCode::kNone) sight = Sight::kSeen;
@@ -220,13 +220,13 @@ std::optional<bool> probe_uncovered(Reader& reader, const AclFacts& facts) {
   request.topics.emplace();
   request.topics->emplace_back().name = name;
   std::optional<bool> is_allowed;
-  reader.ask(reader.any(), kMetadataVersions, request,
-             [&](const kafka::MetadataResponse& response) {
-               if (response.topics.empty()) return;
-               const auto error = static_cast<ErrorCode>(response.topics[0].error_code);
-               if (error == ErrorCode::kTopicAuthorizationFailed) is_allowed = false;
-               if (error == ErrorCode::kUnknownTopicOrPartition) is_allowed = true;
-             });
+  reader.try_ask(reader.any(), kMetadataVersions, request,
+                 [&](const kafka::MetadataResponse& response) {
+                   if (response.topics.empty()) return;
+                   const auto error = error_of(response.topics[0]);
+                   if (error == ErrorCode::kTopicAuthorizationFailed) is_allowed = false;
+                   if (error == ErrorCode::kUnknownTopicOrPartition) is_allowed = true;
+                 });
   return is_allowed;
 }
 
@@ -242,14 +242,14 @@ void read_source_default(Reader& reader, AclFacts& out) {
   resource.resource_name = name;
   resource.configuration_keys.emplace();
   resource.configuration_keys->emplace_back(kafka::kRelayedBrokerConfig);
-  reader.ask(broker, kConfigsVersions, request,
-             [&](const kafka::DescribeConfigsResponse& response) {
-               if (response.results.empty() || response.results[0].error_code != 0) return;
-               for (const auto& one : response.results[0].configs) {
-                 if (one.name != kafka::kRelayedBrokerConfig || !one.value.has_value()) continue;
-                 out.allows_uncovered = absl::EqualsIgnoreCase(std::string(*one.value), "true");
-               }
-             });
+  reader.try_ask(
+      broker, kConfigsVersions, request, [&](const kafka::DescribeConfigsResponse& response) {
+        if (response.results.empty() || error_of(response.results[0]) != ErrorCode::kNone) return;
+        for (const auto& one : response.results[0].configs) {
+          if (one.name != kafka::kRelayedBrokerConfig || !one.value.has_value()) continue;
+          out.allows_uncovered = absl::EqualsIgnoreCase(std::string(*one.value), "true");
+        }
+      });
   if (!out.allows_uncovered.has_value() && !probe_uncovered(reader, out).value_or(true)) {
     out.allows_uncovered = false;
   }
@@ -269,19 +269,19 @@ void read_enforcement(Reader& reader, AclFacts& out) {
   resource.resource_name = name;
   resource.configuration_keys.reset();
   bool is_denied = false;
-  reader.ask(broker, kConfigsVersions, request,
-             [&](const kafka::DescribeConfigsResponse& response) {
-               if (response.results.empty()) return;
-               const auto error = static_cast<ErrorCode>(response.results[0].error_code);
-               is_denied = error == ErrorCode::kClusterAuthorizationFailed;
-               if (error != ErrorCode::kNone) return;
-               std::map<std::string, std::string> settings;
-               for (const auto& one : response.results[0].configs) {
-                 settings.emplace(one.name, one.value.value_or(""));
-               }
-               out.config = client::broker_access(settings).authorizer;
-               out.allows_uncovered = out.config->allow_everyone_if_no_acl_found;
-             });
+  reader.try_ask(broker, kConfigsVersions, request,
+                 [&](const kafka::DescribeConfigsResponse& response) {
+                   if (response.results.empty()) return;
+                   const auto error = error_of(response.results[0]);
+                   is_denied = error == ErrorCode::kClusterAuthorizationFailed;
+                   if (error != ErrorCode::kNone) return;
+                   std::map<std::string, std::string> settings;
+                   for (const auto& one : response.results[0].configs) {
+                     settings.emplace(one.name, one.value.value_or(""));
+                   }
+                   out.config = client::broker_access(settings).authorizer;
+                   out.allows_uncovered = out.config->allow_everyone_if_no_acl_found;
+                 });
   // This user is no super user, so the probe gets the default.
   if (is_denied) out.allows_uncovered = probe_uncovered(reader, out);
 }
@@ -313,16 +313,16 @@ Facts gather(MirrorFacts mirror, Channel& source, Channel& here) {
 
   std::set<std::string> copies;
   for (const auto& [name, copy] : facts.mirror.copies) copies.insert(facts.name_here(name));
-  facts.here.failure = find_topics(readers.here, std::move(copies), facts.here);
-  if (!facts.here.failure.has_value()) list_groups(readers.here, facts.here);
+  facts.here.result = find_topics(readers.here, std::move(copies), facts.here);
+  if (facts.here.result) list_groups(readers.here, facts.here);
   find_source_topics(readers.source, facts);
-  if (facts.source.failure.has_value()) return facts;
+  if (!facts.source.result) return facts;
   facts.topics = compared_topics(facts);
 
   facts.source.acls.sight =
       describe_acls(readers.source, readers.source.any(), acl::Resource::kAny, facts.source.acls);
   read_source_default(readers.source, facts.source.acls);
-  if (!facts.here.failure.has_value()) {
+  if (facts.here.result) {
     facts.here.acls.sight =
         describe_acls(readers.here, readers.here.any(), acl::Resource::kAny, facts.here.acls);
     read_enforcement(readers.here, facts.here.acls);

@@ -20,9 +20,8 @@ namespace {
 using GroupNames = std::vector<std::string>;
 using TopicIndex = std::map<std::string, uint32_t, std::less<>>;  // into Facts::topics
 
-constexpr int kGroupDenied = static_cast<int>(kafka::ErrorCode::kGroupAuthorizationFailed);
-constexpr int kNoCoordinator = static_cast<int>(kafka::ErrorCode::kCoordinatorNotAvailable);
-constexpr int kNoResponse = static_cast<int>(kafka::ErrorCode::kUnknownServerError);
+constexpr ErrorCode kNoCoordinator = ErrorCode::kCoordinatorNotAvailable;
+constexpr ErrorCode kNoResponse = ErrorCode::kUnknownServerError;
 
 struct GroupOffset {
   uint32_t topic = 0;
@@ -37,7 +36,7 @@ struct GroupOffset {
 };
 
 struct GroupOffsets {
-  int error = kNoResponse;
+  ErrorCode error = kNoResponse;
   std::vector<GroupOffset> offsets;  // sorted
 };
 
@@ -65,7 +64,7 @@ class OffsetReader {
     if (!names.empty()) fetch(reader_.any(), /*are_share=*/false, names);
     std::set<std::string> denied;
     for (const auto& [name, group] : std::exchange(found_, {})) {
-      if (group.error == kGroupDenied) denied.insert(name);
+      if (group.error == ErrorCode::kGroupAuthorizationFailed) denied.insert(name);
     }
     return denied;
   }
@@ -73,34 +72,32 @@ class OffsetReader {
  private:
   void fetch(int32_t broker, bool are_share, const GroupNames& names) {
     for (const std::string& name : names) found_[name] = {};
-    const Outcome problem = are_share ? fetch_shares(broker, names) : fetch_commits(broker, names);
-    const bool is_silent = problem.has_value() && (problem->exit == client::ExitCode::kTimedOut ||
-                                                   problem->exit == client::ExitCode::kUnreachable);
+    const Result<void> result =
+        are_share ? fetch_shares(broker, names) : fetch_commits(broker, names);
+    const bool is_silent = !result && (result.error().exit == client::ExitCode::kTimedOut ||
+                                       result.error().exit == client::ExitCode::kUnreachable);
     for (const std::string& name : names) {
       GroupOffsets& group = found_.at(name);
       if (is_silent) group.error = kNoCoordinator;
-      if (group.error == static_cast<int>(kafka::ErrorCode::kGroupIdNotFound)) group.error = 0;
+      if (group.error == ErrorCode::kGroupIdNotFound) group.error = ErrorCode::kNone;
       std::sort(group.offsets.begin(), group.offsets.end());
     }
   }
 
-  Outcome fetch_commits(int32_t broker, const GroupNames& names) {
-    constexpr int16_t kFirstWithManyGroups = 8;
-    const auto version = reader_.version(broker, kafka::OffsetFetchRequest::kApiKey, {2, 9});
-    if (!version.ok()) return version.problem();
-    const bool is_batched = version.value() >= kFirstWithManyGroups;
-    std::vector<kafka::OffsetFetchRequest> requests(is_batched ? 1 : names.size());
-    if (is_batched && asks_for_marks_) requests[0].unknown_tags.add({kafka::kCopiedOffsetTag, ""});
-    for (size_t i = 0; i < names.size(); ++i) {
-      if (is_batched) {
-        requests[0].groups.emplace_back().group_id = names[i];
-        requests[0].groups.back().topics.reset();  // all
-      } else {
-        requests[i].group_id = names[i];
-        requests[i].topics.reset();
+  Result<void> fetch_commits(int32_t broker, const GroupNames& names) {
+    TRY_ASSIGN(const int16_t version, reader_.version(broker, kafka::OffsetFetchRequest::kApiKey,
+                                                      {client::kOldestWholeOffsetFetch,
+                                                       client::kNewestOffsetFetchByName}));
+    auto requests = client::offset_fetch_requests(names, version);
+    if (asks_for_marks_ && version > client::kNewestOffsetFetchOfOneGroup) {
+      requests.at(0).unknown_tags.add({kafka::kCopiedOffsetTag, ""});
+    }
+    return reader_.ask_each(broker, version, requests, [&](size_t i, const auto& response) {
+      for (const auto& [name, commits] : client::commits_in(requests[i], response)) {
+        take_commits(found_[name], commits);
       }
     }
-    return reader_.ask_each(broker, version.value(), requests,
+    return reader_.ask_each(broker, version, requests,
                             [&](size_t i, const kafka::OffsetFetchResponse& response) {
                               if (!is_batched) take_commits(names[i], response);
                               for (const auto& group : response.groups)
@@ -111,19 +108,19 @@ class OffsetReader {
   template <class Described>
   void take_commits(std::string_view name, const Described& described) {
     GroupOffsets& group = found_[std::string(name)];
-    group.error = described.error_code;
+    group.error = client::error_of(described);
     for (const auto& topic : described.topics) {
       const auto index = topics_.find(topic.name);
       if (index == topics_.end()) continue;
       for (const auto& one : topic.partitions) {
-        add(group, one.error_code,
+        add(group, client::error_of(one),
             {index->second, one.partition_index, one.committed_offset,
              one.committed_leader_epoch >= 0, kafka::has_copied_offset_tag(one.unknown_tags)});
       }
     }
   }
 
-  Outcome fetch_shares(int32_t broker, const GroupNames& names) {
+  Result<void> fetch_shares(int32_t broker, const GroupNames& names) {
     kafka::DescribeShareGroupOffsetsRequest request;
     for (const std::string& name : names) {
       request.groups.emplace_back().group_id = name;
@@ -132,12 +129,12 @@ class OffsetReader {
     const auto take = [&](const kafka::DescribeShareGroupOffsetsResponse& response) {
       for (const auto& described : response.groups) {
         GroupOffsets& group = found_[std::string(described.group_id)];
-        group.error = described.error_code;
+        group.error = error_of(described);
         for (const auto& topic : described.topics) {
           const auto index = topics_.find(topic.topic_name);
           if (index == topics_.end()) continue;
           for (const auto& one : topic.partitions) {
-            add(group, one.error_code, {index->second, one.partition_index, one.start_offset});
+            add(group, error_of(one), {index->second, one.partition_index, one.start_offset});
           }
         }
       }
@@ -145,9 +142,9 @@ class OffsetReader {
     return reader_.ask(broker, {0, 1}, request, take);
   }
 
-  static void add(GroupOffsets& group, int error, const GroupOffset& offset) {
-    if (error != 0 && group.error == 0) group.error = error;
-    if (error == 0 && offset.offset >= 0) group.offsets.push_back(offset);
+  static void add(GroupOffsets& group, ErrorCode error, const GroupOffset& offset) {
+    if (error != ErrorCode::kNone && group.error == ErrorCode::kNone) group.error = error;
+    if (error == ErrorCode::kNone && offset.offset >= 0) group.offsets.push_back(offset);
   }
 
   Reader& reader_;
@@ -172,20 +169,17 @@ std::optional<GroupNames> without_coordinator(Reader& reader, const GroupNames& 
   constexpr int16_t kFirstWithManyKeys = 4;
   const int32_t broker = reader.any();
   const auto version = reader.version(broker, kafka::FindCoordinatorRequest::kApiKey, {0, 6});
-  if (!version.ok()) return std::nullopt;
-  const bool is_batched = version.value() >= kFirstWithManyKeys;
-  std::vector<kafka::FindCoordinatorRequest> requests(is_batched ? 1 : names.size());
-  for (size_t i = 0; i < names.size(); ++i) {
-    (is_batched ? requests[0].coordinator_keys.emplace_back() : requests[i].key) = names[i];
-  }
+  if (!version) return std::nullopt;
+  const auto requests =
+      client::find_coordinator_requests(names, client::CoordinatorType::kGroup, *version);
   GroupNames down;
   const auto take = [&](size_t i, const kafka::FindCoordinatorResponse& response) {
-    if (response.error_code == kNoCoordinator && !is_batched) down.push_back(names[i]);
+    if (client::error_of(response) == kNoCoordinator && !is_batched) down.push_back(names[i]);
     for (const auto& one : response.coordinators) {
-      if (one.error_code == kNoCoordinator) down.emplace_back(one.key);
+      if (client::error_of(one) == kNoCoordinator) down.emplace_back(one.key);
     }
   };
-  if (reader.ask_each(broker, version.value(), requests, take).has_value()) return std::nullopt;
+  if (!reader.ask_each(broker, version.value(), requests, take).has_value()) return std::nullopt;
   return down;
 }
 
@@ -264,7 +258,7 @@ class PositionGatherer {
     const auto theirs = source_.of_listed(names, facts_.source.listing);
     // A group that a whole listing lacks has no offsets.
     const bool is_whole = listing.failures.empty() && listing.leaderless.empty();
-    const GroupOffsets unlisted{is_whole ? 0 : kNoResponse, {}};
+    const GroupOffsets unlisted{is_whole ? kafka::ErrorCode::kNone : kNoResponse, {}};
     for (const std::string& name : names) {
       const GroupOffsets& source = theirs.at(name);
       GroupFacts& group = facts_.groups[name];
@@ -287,7 +281,8 @@ class PositionGatherer {
       const GroupOffset ours = next == here.offsets.end() || theirs < *next ? GroupOffset() : *next;
       const PartitionFacts copy = partition_of(copies_[theirs.topic], theirs.partition);
       if (ours.offset == theirs.offset && ours.offset >= copy.start) continue;
-      if (here.error != 0 || is_hidden_[theirs.topic] || unsettled_ == kMaxUnsettledPositions) {
+      if (here.error != ErrorCode::kNone || is_hidden_[theirs.topic] ||
+          unsettled_ == kMaxUnsettledPositions) {
         group.is_unknown_here = true;
         continue;
       }
@@ -312,9 +307,9 @@ class PositionGatherer {
 void list_groups(Reader& reader, ClusterFacts& cluster) {
   GroupListing& listing = cluster.listing;
   for (const int32_t broker : reader.brokers()) {
-    int error = 0;
+    ErrorCode error = ErrorCode::kNone;
     const auto take = [&](const kafka::ListGroupsResponse& response) {
-      error = response.error_code;
+      error = error_of(response);
       for (const auto& one : response.groups) {
         listing.groups[std::string(one.group_id)] = {.coordinator = broker,
                                                      .is_share = one.protocol_type == "share",
@@ -324,10 +319,11 @@ void list_groups(Reader& reader, ClusterFacts& cluster) {
                                                      .has_had_members = !one.protocol_type.empty()};
       }
     };
-    const Outcome problem = reader.ask(broker, {0, 5}, kafka::ListGroupsRequest(), take);
-    if (!problem.has_value() && error == 0) continue;
+    const Result<void> result = reader.ask(broker, {0, 5}, kafka::ListGroupsRequest(), take);
+    if (result && error == ErrorCode::kNone) continue;
     listing.failures.push_back(absl::StrCat(
-        "broker ", broker, " (", problem ? problem->came_back : client::code_text(error), ")"));
+        "broker ", broker, " (",
+        result.has_value() ? client::code_text(error) : result.error().came_back, ")"));
   }
   const std::string name(kOffsetsTopic);
   const auto topic = cluster.topics.find(name);

@@ -70,12 +70,13 @@ class RecordFetcher {
           const std::string_view batches = data.records.value_or(Buffer()).view();
           bytes_left_ -= std::ssize(batches);
           const Wanted& one = *asked.mapped();
-          data.error_code == 0 ? take(one, batches) : fail(one, data.error_code);
+          error_of(data) == ErrorCode::kNone ? take(one, batches) : fail(one, error_of(data));
         }
       }
     };
-    reader_.ask(leader_of(first), kFetchVersions, request, visit);
-    for (const auto& [name, one] : open) fail(*one, 0);
+    reader_.try_ask(leader_of(first), kFetchVersions, client::fetch_request(targets, options),
+                    visit);
+    for (const auto& [name, one] : open) fail(*one, ErrorCode::kUnknownServerError);
   }
 
   // Visits the records from the wanted offset on. Returns the offset after the last whole batch.
@@ -104,16 +105,15 @@ class RecordFetcher {
   }
 
   // Retention may have deleted the offset since it was listed.
-  void fail(const Wanted& one, int16_t code) {
-    const auto error = static_cast<kafka::ErrorCode>(code);
+  void fail(const Wanted& one, ErrorCode error) {
     Sight& sight = topic(one).records;
-    if (error == kafka::ErrorCode::kOffsetOutOfRange || sight == Sight::kDenied) return;
-    sight = error == kafka::ErrorCode::kTopicAuthorizationFailed ? Sight::kDenied : Sight::kFailed;
+    if (error == ErrorCode::kOffsetOutOfRange || sight == Sight::kDenied) return;
+    sight = error == ErrorCode::kTopicAuthorizationFailed ? Sight::kDenied : Sight::kFailed;
   }
 
  private:
   int64_t failed(const Wanted& one, int64_t next) {
-    fail(one, 0);
+    fail(one, ErrorCode::kCorruptMessage);
     return next;
   }
 
@@ -187,7 +187,7 @@ void fetch_samples(RecordFetcher& fetcher, std::list<Wanted> queue, RecordDigest
       queue.splice(queue.end(), again);
       continue;
     }
-    for (const Wanted& one : again) fetcher.fail(one, 0);
+    for (const Wanted& one : again) fetcher.fail(one, ErrorCode::kCorruptMessage);
     if (!again.empty() && ++empty_fetches == kMaxEmptyFetches) break;
   }
 }
@@ -295,7 +295,7 @@ void gather_samples(Readers readers, Facts& facts) {
 }
 
 void gather_schemas(Readers readers, Facts& facts) {
-  if (facts.here.failure.has_value() || (facts.copies_schemas() && !facts.awaits_schemas())) return;
+  if (!facts.here.result || (facts.copies_schemas() && !facts.awaits_schemas())) return;
   const auto has_ids = [](const auto& topic) { return !topic.second.schema_ids.empty(); };
   if (!facts.source.topics.contains(metadata::kSchemasTopic) &&
       std::ranges::none_of(facts.source.topics, has_ids)) {

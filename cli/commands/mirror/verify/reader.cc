@@ -17,7 +17,7 @@ client::Problem protocol_problem(int32_t broker, int16_t api_key, const std::str
 
 }  // namespace
 
-Outcome Reader::connect() {
+Result<void> Reader::connect() {
   constexpr int16_t kOldestOfMirrors = 4;
   std::vector<kafka::MetadataRequest> requests(1);
   requests[0].allow_auto_topic_creation = false;
@@ -31,12 +31,12 @@ Outcome Reader::connect() {
 
 int32_t Reader::any() {
   for (const int32_t broker : brokers_) {
-    if (version(broker, kafka::MetadataRequest::kApiKey, {0, INT16_MAX}).ok()) return broker;
+    if (version(broker, kafka::MetadataRequest::kApiKey, {0, INT16_MAX}).has_value()) return broker;
   }
   return brokers_.empty() ? kAnyBroker : brokers_.front();
 }
 
-client::Result<int16_t> Reader::version(int32_t broker, int16_t api_key, client::Versions wanted) {
+Result<int16_t> Reader::version(int32_t broker, int16_t api_key, client::Versions wanted) {
   if (silent_.contains(broker)) return silent_.at(broker);
   if (!apis_.contains(broker)) {
     const auto learn = [&](size_t, const kafka::ApiVersionsResponse& response) {
@@ -45,8 +45,9 @@ client::Result<int16_t> Reader::version(int32_t broker, int16_t api_key, client:
         apis[api.api_key] = {api.min_version, api.max_version};
       }
     };
-    if (auto problem = ask_each(broker, 0, std::vector<kafka::ApiVersionsRequest>(1), learn)) {
-      return silent_.emplace(broker, *std::move(problem)).first->second;
+    if (auto result = ask_each(broker, 0, std::vector<kafka::ApiVersionsRequest>(1), learn);
+        !result) {
+      return silent_.emplace(broker, std::move(result).error()).first->second;
     }
   }
   const auto served = apis_.at(broker).find(api_key);
@@ -57,9 +58,9 @@ client::Result<int16_t> Reader::version(int32_t broker, int16_t api_key, client:
   return protocol_problem(broker, api_key, "it serves no suitable version");
 }
 
-Outcome Reader::exchange(int32_t broker, int16_t api_key, int16_t version, size_t count,
-                         absl::FunctionRef<absl::Status(size_t, kafka::MessageWriter&)> write,
-                         absl::FunctionRef<absl::Status(size_t, ByteReader&)> read) {
+Result<void> Reader::exchange(int32_t broker, int16_t api_key, int16_t version, size_t count,
+                              absl::FunctionRef<absl::Status(size_t, kafka::MessageWriter&)> write,
+                              absl::FunctionRef<absl::Status(size_t, ByteReader&)> read) {
   for (size_t first = 0; first < count; first += kafka::kMaxRelayedRequests) {
     if (silent_.contains(broker)) return silent_.at(broker);
     Bodies requests;
@@ -71,12 +72,12 @@ Outcome Reader::exchange(int32_t broker, int16_t api_key, int16_t version, size_
       requests.push_back(flatten(out.finish()));
     }
     const auto responses = channel_.exchange(broker, api_key, version, requests);
-    if (!responses.ok()) {
-      const client::ExitCode exit = responses.problem().exit;
+    if (!responses) {
+      const client::ExitCode exit = responses.error().exit;
       if (exit == client::ExitCode::kUnreachable || exit == client::ExitCode::kTimedOut) {
-        silent_.emplace(broker, responses.problem());
+        silent_.emplace(broker, responses.error());
       }
-      return responses.problem();
+      return responses.error();
     }
     if (responses.value().size() != requests.size()) {
       return protocol_problem(broker, api_key, "a response is missing");
@@ -88,7 +89,7 @@ Outcome Reader::exchange(int32_t broker, int16_t api_key, int16_t version, size_
       }
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace barnabas::cli::verify

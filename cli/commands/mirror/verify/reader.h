@@ -15,26 +15,24 @@
 
 namespace barnabas::cli::verify {
 
-using Outcome = std::optional<client::Problem>;  // nullopt: success
-
 class Reader {
  public:
   explicit Reader(Channel& channel) : channel_(channel) {}
 
   // Finds the brokers. The other methods need it.
-  Outcome connect();
+  Result<void> connect();
   const std::string& cluster_id() const { return cluster_id_; }
   const std::vector<int32_t>& brokers() const { return brokers_; }
   // One that responds, if any does.
   int32_t any();
 
   // The newest one in `wanted` that the broker serves.
-  client::Result<int16_t> version(int32_t broker, int16_t api_key, client::Versions wanted);
+  Result<int16_t> version(int32_t broker, int16_t api_key, client::Versions wanted);
 
   // Calls `visit(index, response)` for each request. The response is valid during that call.
   template <class Request, class Visit>
-  Outcome ask_each(int32_t broker, int16_t version, const std::vector<Request>& requests,
-                   Visit visit) {
+  Result<void> ask_each(int32_t broker, int16_t version, const std::vector<Request>& requests,
+                        Visit visit) {
     return exchange(
         broker, Request::kApiKey, version, requests.size(),
         [&](size_t i, kafka::MessageWriter& out) { return requests[i].write(out, version); },
@@ -48,17 +46,22 @@ class Reader {
 
   // Calls `visit(response)`.
   template <class Request, class Visit>
-  Outcome ask(int32_t broker, client::Versions wanted, const Request& request, Visit visit) {
-    const auto chosen = version(broker, Request::kApiKey, wanted);
-    if (!chosen.ok()) return chosen.problem();
-    return ask_each(broker, chosen.value(), std::vector<Request>{request},
+  Result<void> ask(int32_t broker, client::Versions wanted, const Request& request, Visit visit) {
+    TRY_ASSIGN(const auto chosen, version(broker, Request::kApiKey, wanted));
+    return ask_each(broker, chosen, std::vector<Request>{request},
                     [&](size_t, const auto& response) { visit(response); });
   }
 
+  // The same, for a fact that stays unknown after a failure.
+  template <class Request, class Visit>
+  void try_ask(int32_t broker, client::Versions wanted, const Request& request, Visit visit) {
+    static_cast<void>(ask(broker, wanted, request, visit));
+  }
+
  private:
-  Outcome exchange(int32_t broker, int16_t api_key, int16_t version, size_t count,
-                   absl::FunctionRef<absl::Status(size_t, kafka::MessageWriter&)> write,
-                   absl::FunctionRef<absl::Status(size_t, ByteReader&)> read);
+  Result<void> exchange(int32_t broker, int16_t api_key, int16_t version, size_t count,
+                        absl::FunctionRef<absl::Status(size_t, kafka::MessageWriter&)> write,
+                        absl::FunctionRef<absl::Status(size_t, ByteReader&)> read);
 
   Channel& channel_;
   std::string cluster_id_;
