@@ -15,16 +15,16 @@
 namespace barnabas::cli::server {
 namespace {
 
-std::optional<client::Problem> check_permission_to_write(const std::string& directory) {
+client::Result<void> check_permission_to_write(const std::string& directory) {
   std::error_code error;
   std::filesystem::path existing = std::filesystem::absolute(directory, error);
   struct stat facts{};
   while (stat(existing.c_str(), &facts) != 0) {
-    if (!existing.has_relative_path()) return std::nullopt;
+    if (!existing.has_relative_path()) return {};
     existing = existing.parent_path();
   }
   if (!S_ISDIR(facts.st_mode) || access(existing.c_str(), W_OK | X_OK) == 0 || errno != EACCES) {
-    return std::nullopt;
+    return {};
   }
   const bool is_of_another_user = facts.st_uid != 0 && facts.st_uid != getuid();
   return client::Problem{
@@ -40,11 +40,11 @@ std::optional<client::Problem> check_permission_to_write(const std::string& dire
 
 }  // namespace
 
-std::optional<client::Problem> check_directory_permissions(const NodeLayout& layout) {
+client::Result<void> check_directory_permissions(const NodeLayout& layout) {
   if (layout.broker_directories.size() == 1) {
-    if (auto problem = check_permission_to_write(layout.broker_directories[0])) return problem;
+    TRY(check_permission_to_write(layout.broker_directories[0]));
   }
-  if (!layout.is_controller) return std::nullopt;
+  if (!layout.is_controller) return {};
   return check_permission_to_write(layout.controller_directory);
 }
 

@@ -13,7 +13,7 @@ namespace barnabas::cli::server {
 
 // A problem if this process lacks the permission to write a directory that the node needs. One of
 // several log directories is not needed: the broker takes it offline.
-std::optional<client::Problem> check_directory_permissions(const NodeLayout& layout);
+client::Result<void> check_directory_permissions(const NodeLayout& layout);
 
 // For a node in a container: how to reach it through a published port. Empty unless all of the
 // broker's listeners are on loopback.

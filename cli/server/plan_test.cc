@@ -274,7 +274,7 @@ TEST_F(ServerPlans, TheFormatOfTheDirectoryDecidesBeforeTheBootstrapServers) {
 
 TEST_F(ServerPlans, RefusesDirectoriesOfOtherClustersNodesAndRoles) {
   const auto refusal = [&](const std::string& more) {
-    return check_plan(of_file(kCombined + more)).value_or(client::Problem{}).came_back;
+    return check_plan(of_file(kCombined + more)).error_or(client::Problem{}).came_back;
   };
   ASSERT_TRUE(format_directory({data(), false}, 1, {.cluster_id = "one"}).ok());
   EXPECT_EQ(refusal("cluster.id=one\n"), "");

@@ -110,8 +110,8 @@ absl::StatusOr<controller::VoterAddresses> ask_for_voters(
   std::vector<std::string> failures;
   for (const Endpoint& server : layout.bootstrap_servers) {
     const auto response = controllers.call_any(request, "find the quorum", to_string(server));
-    if (!response.ok()) {
-      failures.push_back(response.problem().came_back);
+    if (!response) {
+      failures.push_back(response.error().came_back);
       continue;
     }
     const proto::DescribeQuorumAnswer& quorum = response.value().describe_quorum();

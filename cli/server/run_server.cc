@@ -51,12 +51,12 @@ absl::Status write_directories(const ServerPlan& plan) {
 }
 
 // After the disk with its metadata has left log.dirs, a sole voter must not found a new cluster.
-std::optional<client::Problem> check_metadata_is_present(
-    const ServerPlan& plan, const std::vector<NodeDirectory>& directories) {
+client::Result<void> check_metadata_is_present(const ServerPlan& plan,
+                                               const std::vector<NodeDirectory>& directories) {
   if (!plan.layout.is_controller || directories[0].is_formatted() ||
       plan.bootstrap.voters.size() != 1 ||
       !plan.bootstrap.voters.contains(ControllerId{plan.layout.id})) {
-    return std::nullopt;
+    return {};
   }
   for (const std::string& path : plan.layout.broker_directories) {
     // A broker writes this file once it has run with several directories.
@@ -68,7 +68,7 @@ std::optional<client::Problem> check_metadata_is_present(
         "move __cluster_metadata there from the old disk, or restore a backup with barnabas quorum "
         "recover --from"};
   }
-  return std::nullopt;
+  return {};
 }
 
 // The controller's error code is that of every invalid registration.
@@ -277,7 +277,7 @@ class ServerRun {
 
 }  // namespace
 
-std::optional<client::Problem> check_plan(const ServerPlan& plan) {
+client::Result<void> check_plan(const ServerPlan& plan) {
   if (const absl::Status status = first_errors(plan.findings); !status.ok()) {
     return client::Problem{
         client::ExitCode::kUsage, "read the settings", std::string(status.message()),
@@ -297,10 +297,10 @@ std::optional<client::Problem> check_plan(const ServerPlan& plan) {
                          "correct the settings, or name an empty directory in log.dirs"};
 }
 
-std::optional<client::Problem> check_start(const ServerPlan& plan) {
+client::Result<void> check_start(const ServerPlan& plan) {
   // First, because a file that cannot be read is also among the plan's errors.
   if (plan.has_layout) {
-    if (auto problem = check_directory_permissions(plan.layout)) return problem;
+    TRY(check_directory_permissions(plan.layout));
   }
   return check_plan(plan);
 }

@@ -23,9 +23,9 @@ struct ServerHooks {
 };
 
 // The problem with the plan's settings or directories, if there is one. Writes nothing.
-std::optional<client::Problem> check_plan(const ServerPlan& plan);
+client::Result<void> check_plan(const ServerPlan& plan);
 // The same, for the process that will run the node: it must also be allowed to write there.
-std::optional<client::Problem> check_start(const ServerPlan& plan);
+client::Result<void> check_start(const ServerPlan& plan);
 
 // Where the node writes its log files.
 std::string log_directory(const NodeLayout& layout);
