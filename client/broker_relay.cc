@@ -160,7 +160,7 @@ class BrokerRelay final : public Relay {
     TRY(rule_out_other_cluster(status, tried));
     if (absl::IsUnimplemented(status)) {
       return {ExitCode::kUnreachable, tried, std::string(status.message()),
-              "it is an older release of Barnabas, or another implementation of Kafka",
+              "it is another implementation of Kafka",
               "--controllers HOST:PORT,... (or BARNABAS_CONTROLLERS)"};
     }
     return {ExitCode::kUnreachable, tried, std::string(status.message()),
@@ -238,7 +238,7 @@ std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminCli
   proto::AdminRequest request;
   request.mutable_describe_quorum();
   const auto local = direct.call_any(request, "identify the cluster");
-  if (!local) return relay;
+  if (!local.ok()) return relay;
   // After a failure, the relay's cluster id may stay empty.
   relay->connect(steady_clock::now() + std::min(timeout, kBrokerAttempt)).IgnoreError();
   const bool is_direct = relay->cluster_id().empty()

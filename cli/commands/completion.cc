@@ -151,13 +151,9 @@ std::vector<std::string> names(AdminClient& client, ClusterPort& brokers, Comple
 }
 
 // The scripts call `__complete --shell=SHELL LINE [REPLACED]`, with the command line as typed.
-// Older scripts call `__complete WORD...`.
 CompletionRequest parse_request(const std::vector<std::string>& words) {
   CompletionRequest request;
-  if (words.size() < 3 || !words[1].starts_with("--shell=")) {
-    request.wanted = completion_of(kCommands, {words.begin() + 1, words.end()});
-    return request;
-  }
+  if (words.size() < 3 || !words[1].starts_with("--shell=")) return request;
   request.shell = words[1].substr(words[1].find('=') + 1);
   request.line = split_shell_line(words[2]);
   if (words.size() > 3) request.replaced = words[3];
@@ -170,14 +166,10 @@ CompletionRequest parse_request(const std::vector<std::string>& words) {
 std::optional<std::string> candidate(const CompletionRequest& request, const std::string& word) {
   if (word.empty() || !is_safe_text(word)) return std::nullopt;
   // zsh and fish quote a candidate when they insert it. bash inserts it as it is.
-  if (request.shell == "zsh" || request.shell == "fish") return word;
-  if (request.shell == "bash") {
-    const auto rest = quote_continuation(request.line, word.substr(request.wanted.begun.size()));
-    if (!rest.has_value()) return std::nullopt;
-    return request.replaced + *rest;
-  }
-  if (!std::all_of(word.begin(), word.end(), is_shell_literal)) return std::nullopt;
-  return word;
+  if (request.shell != "bash") return word;
+  const auto rest = quote_continuation(request.line, word.substr(request.wanted.begun.size()));
+  if (!rest.has_value()) return std::nullopt;
+  return request.replaced + *rest;
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace barnabas::cli {
 inline constexpr std::chrono::milliseconds kCompletionTime{1000};
 
 struct CompletionRequest {
-  std::string shell;  // empty if the script does not say
+  std::string shell;
   ShellLine line;
   std::string replaced;  // the end of the line that bash replaces with a candidate
   Completion wanted;

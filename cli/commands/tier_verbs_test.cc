@@ -97,6 +97,8 @@ class TierVerbTest : public VerbTest {
     proto::TopicView& topic =
         *answers[Kind::kDescribeTopics].mutable_describe_topics()->mutable_topics(0);
     topic.set_id(manifest.topic_id());
+    answers[Kind::kDescribeCluster].mutable_describe_cluster()->set_tier_owner(
+        manifest.key().substr(0, manifest.key().find('/')));
     const metadata::TierState state = tier::state_of(manifest, tier::encode(manifest).size());
     proto::TierView& view = *topic.mutable_partitions(0)->mutable_tier();
     view.set_start(state.start.value());

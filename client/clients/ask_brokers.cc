@@ -44,7 +44,7 @@ Result<proto::ListClientsAnswer> ask_one_broker(BrokerPool& pool, int32_t broker
   const auto bytes = kafka::client_list_bytes(response->body.unknown_tags);
   if (!bytes.has_value()) {
     return Problem{ExitCode::kPrecondition, kListClients, "the broker does not list its clients",
-                   "it runs an older release, or Apache Kafka", "barnabas upgrade status"};
+                   "it is another implementation of Kafka", "--bootstrap with a Barnabas broker"};
   }
   proto::ListClientsAnswer answer;
   if (!answer.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
@@ -59,7 +59,7 @@ Result<proto::ListClientsAnswer> ask_one_broker(BrokerPool& pool, int32_t broker
 ClientListGap gap_of(int32_t broker, const Problem& problem) {
   if (problem.exit == ExitCode::kPrecondition && problem.error_code == ErrorCode::kNone) {
     return {broker, ClientListGap::Reason::kUnsupported,
-            absl::StrCat("broker ", broker, " is too old to list its clients")};
+            absl::StrCat("broker ", broker, " does not list its clients")};
   }
   return {broker, ClientListGap::Reason::kFailed,
           absl::StrCat("broker ", broker, " did not list its clients: ", problem.came_back)};

@@ -43,19 +43,6 @@ Result<std::vector<proto::TopicView>> tiered_topics(AdminClient& client,
   return out;
 }
 
-std::string tier_owner(const proto::DescribeClusterAnswer& cluster,
-                       const std::vector<proto::TopicView>& topics) {
-  if (cluster.has_tier_owner()) return cluster.tier_owner();
-  for (const proto::TopicView& topic : topics) {
-    for (const proto::PartitionView& partition : topic.partitions()) {
-      const std::string& key = partition.tier().manifest();
-      // While it waits for an import, a recovered partition names the previous owner's manifest.
-      if (!key.empty() && !awaits_import(partition)) return key.substr(0, key.find('/'));
-    }
-  }
-  return {};
-}
-
 void Retention::set(const std::string& key, const std::string& value) {
   if (key == "remote.log.copy.disable") copy_disabled = value == "true";
   int64_t number = 0;

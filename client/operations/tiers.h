@@ -24,11 +24,6 @@ inline bool is_served(const proto::PartitionView& partition) {
 Result<std::vector<proto::TopicView>> tiered_topics(AdminClient& client,
                                                     const std::vector<std::string>& names);
 
-// The cluster's owner id; empty: it has none. A controller of an earlier release does not say, and
-// the id then comes from the manifests of the tiered `topics`, if they have any.
-std::string tier_owner(const proto::DescribeClusterAnswer& cluster,
-                       const std::vector<proto::TopicView>& topics);
-
 // The configs that decide how long each tier keeps records. A negative value sets no limit.
 struct Retention {
   int64_t ms = -1;

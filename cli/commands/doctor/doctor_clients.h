@@ -15,7 +15,7 @@ inline constexpr size_t kMaxClientAdvice = 10;
 
 // One piece of advice for a group or a broker, however many clients show its problem.
 std::vector<Advice> advise_client_list(const client::ClientList& list);
-// Empty if the brokers are too old or deny access.
+// Empty if the brokers do not list their clients, or deny access.
 std::vector<Advice> advise_clients(client::WireCluster& cluster, int64_t now_ms);
 
 }  // namespace barnabas::cli

@@ -158,16 +158,6 @@ Result<void> parse_mirror_change(MirrorSetOptions& options) {
                        "barnabas mirror set NAME --throttle 50MB");
 }
 
-// An older controller ignores the field.
-Result<void> check_acls_changed(AdminClient& client, const std::string& name,
-                                const proto::AlterMirrorRequest& change) {
-  if (!change.has_acls()) return {};
-  TRY_ASSIGN(const auto mirrors, client::describe_mirrors(client, name, MirrorDetail::kSummary));
-  if (mirrors.front().settings().acls() == change.acls()) return {};
-  return Problem{ExitCode::kPrecondition, "change mirror " + name, "--acls has not changed",
-                 "the active controller runs an older release", "barnabas upgrade status"};
-}
-
 }  // namespace
 
 void define_mirror_pause(Command& command) {
@@ -204,7 +194,6 @@ void define_mirror_set(Command& command) {
   command.validate([&](const Input&) { return parse_mirror_change(options); });
   command.run = [&](const Context& context) {
     TRY_OR_FAIL(context.output, alter_mirror(context.client, name, "change", options.change));
-    TRY_OR_FAIL(context.output, check_acls_changed(context.client, name, options.change));
     return context.output.succeed({{"name", name}, {"changed", true}}, "changed mirror " + name);
   };
 }

@@ -308,13 +308,8 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
   const auto level = features.find(metadata::kMetadataVersion);
   cluster.has_repair_formats =
       level != features.end() && level->second >= static_cast<int>(metadata::Level::kTierRepairs);
-  const auto add = [&](const proto::TopicView& topic) {
-    cluster.add(topic);
-    if (cluster.owner.empty() && client::is_tiered(topic)) {
-      cluster.owner = client::tier_owner(described, {topic});
-    }
-  };
-  cluster.owner = client::tier_owner(described, {});
+  cluster.owner = described.tier_owner();
+  const auto add = [&](const proto::TopicView& topic) { cluster.add(topic); };
   TRY(client::for_each_topic(context.client, /*partitions=*/true, add));
   TRY_ASSIGN(const auto defaults, client::default_retention(context.client));
   RestorePlan plan;

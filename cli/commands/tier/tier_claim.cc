@@ -7,7 +7,6 @@
 #include "cli/commands/tier/store_access.h"
 #include "cli/framework/confirm.h"
 #include "cli/output/json_text.h"
-#include "client/operations/tiers.h"
 #include "metadata/tiered_store.h"
 #include "storage/remote/owned_store.h"
 
@@ -22,9 +21,7 @@ int tier_claim(const Context& context, tier::Store& store, const TierClaimOption
   const Output& output = context.output;
   ASSIGN_OR_FAIL(output, const auto cluster,
                  context.client.describe_cluster("ask for the cluster's owner ID"));
-  ASSIGN_OR_FAIL(output, const auto topics, client::tiered_topics(context.client, {}));
-  const std::optional<Uuid> owner =
-      metadata::owner_of_tier_key(client::tier_owner(cluster, topics));
+  const std::optional<Uuid> owner = metadata::owner_of_tier_key(cluster.tier_owner());
   const auto finish = [&](bool claimed, const std::string& text) {
     if (output.data()) {
       output.print_data(

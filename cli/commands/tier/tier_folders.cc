@@ -39,7 +39,7 @@ class FolderUses {
  public:
   FolderUses(const proto::DescribeClusterAnswer& cluster,
              const std::vector<proto::TopicView>& topics, const std::vector<StoredTopic>& stored)
-      : cluster_id_(cluster.cluster_id()), owner_(client::tier_owner(cluster, topics)) {
+      : cluster_id_(cluster.cluster_id()), owner_(cluster.tier_owner()) {
     std::set<std::string> unseen;  // committed folders that the store does not show
     for (const proto::TopicView& topic : topics) {
       for (const proto::PartitionView& partition : topic.partitions()) {

@@ -13,14 +13,8 @@
 namespace barnabas::cli {
 namespace {
 
-constexpr ErrorCode kUnknownRequestCode = ErrorCode::kInvalidRequest;
-
 int fail_upgrade(const Output& output, Problem problem) {
-  if (problem.error_code == kUnknownRequestCode) {
-    problem.exit = ExitCode::kPrecondition;
-    problem.cause = "the active controller runs the first release, which has only level 1";
-    problem.next = "restart every node with the new release, then run this command again";
-  } else if (problem.error_code == ErrorCode::kFeatureUpdateFailed) {
+  if (problem.error_code == ErrorCode::kFeatureUpdateFailed) {
     problem.exit = ExitCode::kPrecondition;
     problem.cause = "a node is stopped or still runs the previous release";
     problem.next = "barnabas upgrade status";

@@ -58,6 +58,7 @@ void print_streams_state(const Group& group, bool verbose, std::ostream& out) {
   const std::vector<std::string> row = {
       group.name,
       absl::StrCat(group.coordinator.endpoint, " (", group.coordinator.id, ")"),
+      group.assignor,
       group.state,
       absl::StrCat(group.epoch.value_or(0)),
       absl::StrCat(group.assignment_epoch.value_or(0)),
@@ -65,6 +66,7 @@ void print_streams_state(const Group& group, bool verbose, std::ostream& out) {
   print_group_table(out,
                     {{"GROUP", 15},
                      {"COORDINATOR (ID)", 25},
+                     {"ASSIGNOR", 15},
                      {"STATE", 25},
                      {"GROUP-EPOCH", 15, true},
                      {"TARGET-ASSIGNMENT-EPOCH", 25, true},

@@ -28,10 +28,6 @@ def application(name, stays=False):
     return [topic(f"{name}-s-changelog", 2), commit(name, "t", 3), join]
 
 
-def without_assignor(text):
-    return text.replace("ASSIGNOR        ", "").replace("sticky          ", "")
-
-
 SUITES = [
     Suite("kafka-streams-groups", "org.apache.kafka.tools.streams.StreamsGroupCommand", fold=unordered,
           effect=["kafka-streams-groups --describe --all-groups --verbose", "kafka-topics --list"],
@@ -44,8 +40,7 @@ SUITES = [
         "--list", "--list --state", "--list --state Empty", "--list --timeout 9000",
         *(f"--describe --group live {view} {verbose}" for view in ("", "--offsets", "--members")
           for verbose in ("", "--verbose")),
-        *(Case(f"--describe {more} --state", fold=without_assignor)
-          for more in ("--group live", "--group live --verbose", "--all-groups")),
+        *(f"--describe {more} --state" for more in ("--group live", "--group live --verbose", "--all-groups")),
         *(f"{RESET} --input-topic t {position} --execute" for position in POSITIONS),
         f"{RESET} --all-input-topics --to-earliest --dry-run",
         f"{RESET} --input-topic t:0 --to-latest --dry-run --export",

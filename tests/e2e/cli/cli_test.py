@@ -342,7 +342,7 @@ class Shape(CliTest):
         self.run_cli("topic", "list", "-X", "linger.ms=1", exit_code=2)
 
     def complete(self, *words, **options):
-        return self.run_cli("__complete", *words, **options).split()
+        return self.run_cli("__complete", "--shell=zsh", " ".join(["barnabas", *words]), **options).split()
 
     def test_completion_knows_verbs_flags_and_live_names(self):
         self.assertIn("describe", self.complete("topic", ""))

@@ -95,10 +95,6 @@ class UserText(CliTest):
                 ran = self.type_into(shell, [f"barnabas group describe {typed}\t" for typed, _ in cases])
                 self.assertEqual(ran, [["group", "describe", name] for _, name in cases])
 
-    def test_a_script_of_an_earlier_release_gets_no_name_that_needs_quotes(self):
-        offered = self.output("__complete", "group", "describe", "").splitlines()
-        self.assertLessEqual(set(offered), {"ee=f:g@h,i", "=1+1", "+1"})
-
     def test_commands_escape_names(self):
         for words in [("list",), ("list", "-q"), ("lag",), ("lag", "-q"), ("describe", "--wide"),
                       *[("list", "--format", form) for form in ("json", "jsonl", "yaml")]]:

@@ -28,7 +28,7 @@ Result<Bodies> DirectChannel::exchange(int32_t broker, int16_t api_key, int16_t 
 
 Result<Bodies> RelayChannel::exchange(int32_t broker, int16_t api_key, int16_t version,
                                       const Bodies& requests) {
-  constexpr size_t kBrokersTried = 2;  // one may lack the file, or run an older release
+  constexpr size_t kBrokersTried = 2;  // one may lack the file
   proto::SourceRelayRequest call;
   call.set_mirror(mirror_);
   call.set_broker(broker);
@@ -61,7 +61,8 @@ Result<Bodies> RelayChannel::relay(const std::string& call) {
   if (!bytes.has_value() ||
       !answer.ParseFromArray(bytes->data(), static_cast<int>(bytes->size()))) {
     return Problem{ExitCode::kPrecondition, tried, who + " does not relay requests to a source",
-                   "it runs an older release", "barnabas upgrade status"};
+                   "it is another implementation of Kafka",
+                   "--bootstrap with a broker of the mirror's cluster"};
   }
   const ErrorCode code = error_of(answer);
   if (code == ErrorCode::kNetworkException) {

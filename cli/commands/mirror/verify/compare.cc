@@ -13,10 +13,10 @@ constexpr Rule kClusterUnseen{
     "cluster_unseen", Level::kUnknown, "this cluster's brokers were not asked",
     "this machine cannot reach their Kafka ports, or cannot log in there",
     "run the command where the brokers can be reached, or pass --bootstrap"};
-constexpr Rule kSourceUnseen{
-    "source_unseen", Level::kUnknown, "nothing was compared with the source",
-    "a broker reads the source for this command, and cannot reach it or runs an older release",
-    "barnabas mirror status NAME; barnabas upgrade status"};
+constexpr Rule kSourceUnseen{"source_unseen", Level::kUnknown,
+                             "nothing was compared with the source",
+                             "a broker reads the source for this command, and cannot reach it ",
+                             "barnabas mirror status NAME; barnabas upgrade status"};
 constexpr Rule kLocalGroupsUnseen{
     "local_groups", Level::kDifferent, "offsets are not copied for groups that consume here",
     "the mirror leaves a group alone while it has members in this cluster",
