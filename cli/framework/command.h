@@ -127,7 +127,7 @@ class Command {
   // Adds a step that checks or converts options after parsing. Steps run in order, before any
   // request is sent; the first problem ends the command.
   void validate(Validator step) { validators_.push_back(std::move(step)); }
-  // Adds --yes. Without it, the command asks on a terminal and warns in a script. `describe` says
+  // Adds --yes. Without it, the command asks on a terminal and fails in a script. `describe` says
   // what would be lost, completing "this ...", or returns "" if nothing would.
   void destroys(std::function<std::string(const Context&)> describe);
 

@@ -2,9 +2,6 @@
 
 #pragma once
 
-#include <absl/functional/function_ref.h>
-
-#include <optional>
 #include <string>
 
 #include "cli/output/output.h"
@@ -15,8 +12,7 @@ namespace barnabas::cli {
 // terminal on stdin it does not ask, and the problem names --yes.
 Result<void> confirm(const Output& output, const std::string& action);
 
-// For commands that scripts run without --yes. Typed on a terminal, it tells of the `loss` and
-// asks. Otherwise it only warns. An empty `loss` does neither. Returns the exit code.
-int run_destructive(const Output& output, const std::string& loss, absl::FunctionRef<int()> run);
+// The same, after it has told of the `loss`, which completes "this ...". An empty one asks nothing.
+Result<void> confirm_loss(const Output& output, const std::string& loss);
 
 }  // namespace barnabas::cli

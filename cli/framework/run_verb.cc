@@ -79,19 +79,17 @@ int run_once(const CommandLine& line, AdminClient& client, const Patience& patie
     return client::WireCluster(connection, broker_timeouts(line),
                                [&client] { return find_brokers(client); });
   };
-  std::string loss;
   if (line.command->loss) {
     // The command's own client comes later: the time for a reply is not part of --timeout.
     client::WireCluster brokers = connect();
-    loss = line.command->loss({client, brokers, output, common, patience, now_ms});
+    const Context context{client, brokers, output, common, patience, now_ms};
+    TRY_OR_FAIL(output, confirm_loss(output, line.command->loss(context)));
   }
-  return run_destructive(output, loss, [&] {
-    std::optional<StillTrying> still_trying;
-    if (!line.command->reports_progress && !line.common.watch && !output.quiet)
-      still_trying.emplace();
-    client::WireCluster brokers = connect();
-    return line.command->run({client, brokers, output, common, patience, now_ms});
-  });
+  std::optional<StillTrying> still_trying;
+  if (!line.command->reports_progress && !line.common.watch && !output.quiet)
+    still_trying.emplace();
+  client::WireCluster brokers = connect();
+  return line.command->run({client, brokers, output, common, patience, now_ms});
 }
 
 }  // namespace

@@ -219,14 +219,15 @@ int topic_apply(const Context& context, const ApplyOptions& options) {
     if (prints) output.out << (changes.empty() ? "no changes\n" : "dry run: nothing was changed\n");
     return 0;
   }
-  return run_destructive(output, options.yes ? "" : loss_by_changes(context.client, changes), [&] {
-    if (asks) {
-      TRY_OR_FAIL(output, confirm(output, "delete " + counted(deletions, "topic", "topics")));
-    }
-    const int exit = apply_changes(context, changes);
-    if (exit == 0) warn_of_unenforceable_schemas(context, changed_validating_topics(file, changes));
-    return exit;
-  });
+  if (!options.yes) {
+    TRY_OR_FAIL(output, confirm_loss(output, loss_by_changes(context.client, changes)));
+  }
+  if (asks) {
+    TRY_OR_FAIL(output, confirm(output, "delete " + counted(deletions, "topic", "topics")));
+  }
+  const int exit = apply_changes(context, changes);
+  if (exit == 0) warn_of_unenforceable_schemas(context, changed_validating_topics(file, changes));
+  return exit;
 }
 
 }  // namespace

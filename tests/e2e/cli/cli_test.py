@@ -21,15 +21,15 @@ except ImportError:
 class Topics(CliTest):
     def test_alter_shows_old_and_new_and_describe_knows_it(self):
         self.create("altered")
-        change, = self.asked("topic", "alter", "altered", "-c", "retention.ms=3600000")["changes"]
+        change, = self.asked("topic", "alter", "altered", "-c", "retention.ms=3600000", "--yes")["changes"]
         self.assertEqual((change["before"], change["before_source"]), ("604800000", "default"))
         self.assertEqual((change["after"], change["after_source"]), ("3600000", "topic"))
         topic, = self.asked("topic", "describe", "altered")["topics"]
         self.assertEqual(topic["configs"], [{"key": "retention.ms", "value": "3600000"}])
         self.assertIn("3600000 (topic) -> 604800000 (default)",
-                      self.run_cli("topic", "alter", "altered", "--unset", "retention.ms"))
+                      self.run_cli("topic", "alter", "altered", "--unset", "retention.ms", "--yes"))
         self.assertIn("INVALID_CONFIG 40", self.problem(
-            "topic", "alter", "altered", "-c", "retention.ms=soon", exit_code=1)["came_back"])
+            "topic", "alter", "altered", "-c", "retention.ms=soon", "--yes", exit_code=1)["came_back"])
 
     def test_add_partitions_makes_them_and_never_fewer(self):
         self.create("grown", 2)
@@ -56,7 +56,7 @@ class Topics(CliTest):
         self.run_cli("produce", "trimmed", "-q", stdin="".join(f"{i}\n" for i in range(20)))
         would = self.asked("topic", "trim", "trimmed", "--before", "-5", "--dry-run")
         self.assertEqual((would["executed"], would["partitions"][0]["deleted"]), (False, 15))
-        did = self.asked("topic", "trim", "trimmed:0", "--before", "-5")
+        did = self.asked("topic", "trim", "trimmed:0", "--before", "-5", "--yes")
         self.assertEqual((did["executed"], did["partitions"][0]["start_then"]), (True, 15))
         self.assertEqual(self.run_cli("consume", "trimmed", "-o", "start", "-e"),
                          "15\n16\n17\n18\n19\n")
@@ -113,7 +113,7 @@ class Groups(CliTest):
         self.assertIn("NON_EMPTY_GROUP 68", refused["came_back"])
         self.assertIn("reader", refused["came_back"])
         self.assertIn("NON_EMPTY_GROUP 68",
-                      self.problem("group", "delete", "readers", exit_code=8)["came_back"])
+                      self.problem("group", "delete", "readers", "--yes", exit_code=8)["came_back"])
         consumer.close()
         wait_until("the member has left", lambda: self.group("readers")["state"] == "Empty")
 
@@ -124,13 +124,13 @@ class Groups(CliTest):
                            (f"@{hour_ago + 7}", 7), ("27", 27)):
             self.run_cli("group", "seek", "readers", "--to", to, "--topic", "lane:0", "--execute")
             self.assertEqual(self.group("readers")["offsets"][0]["committed"], offset, to)
-        self.run_cli("group", "offset-delete", "readers", "--topic", "lane")
+        self.run_cli("group", "offset-delete", "readers", "--topic", "lane", "--yes")
         wait_until("the group is gone or empty", lambda: "lane" not in json.dumps(
             self.asked("group", "list")) and self.run_cli(
                 "group", "seek", "readers", "--to", "3", "--topic", "lane", "--execute") is not None)
-        self.assertEqual(self.run_cli("group", "delete", "readers"), "deleted group readers\n")
+        self.assertEqual(self.run_cli("group", "delete", "readers", "--yes"), "deleted group readers\n")
         self.problem("group", "describe", "readers", exit_code=3)
-        self.problem("group", "delete", "readers", exit_code=3)
+        self.problem("group", "delete", "readers", "--yes", exit_code=3)
 
     def test_lag_is_nothing_at_the_end(self):
         self.create("calm")
@@ -180,7 +180,7 @@ class Nodes(CliTest):
     def test_drain_names_what_nobody_else_can_lead(self):
         self.run_cli("topic", "create", "alone", "--assign", "0=3", "-q")
         self.cluster.wait_led("alone")
-        self.addCleanup(self.run_cli, "topic", "delete", "alone", "-q")
+        self.addCleanup(self.run_cli, "topic", "delete", "alone", "-q", "--yes")
         self.addCleanup(self.run_cli, "node", "undrain", 3)
         found = self.asked("node", "drain", 3, exit_code=8)
         self.assertEqual(found["stays"],
@@ -297,7 +297,8 @@ class Shape(CliTest):
                  {"topic": "golden", "sent": 2, "acked": 2, "failed": 0, "bytes": 7, "seconds": 0.0}),
                 (("topic", "add-partitions", "golden", "--add", "1"), None,
                  {"topics": [{"name": "golden", "count": 2}], "index": "N"}),
-                (("topic", "delete", "golden"), None, {"topics": [{**topic, "kept_until_ms": "N"}], "index": "N"}),
+                (("topic", "delete", "golden", "--yes"), None,
+                 {"topics": [{**topic, "kept_until_ms": "N"}], "index": "N"}),
                 (("version",), None, {"name": "barnabas", "version": version})):
             self.assertEqual(folded(self.asked(*words, stdin=stdin)), expected, words)
             if words[0] == "produce":
@@ -336,7 +337,7 @@ class Shape(CliTest):
             for verb in ("produce", "consume"):
                 self.run_cli(verb, "shape", "--timeout", "700ms", "--bootstrap", where, exit_code=7)
         self.problem("topic", "create", "many", "-r", "9", exit_code=8)
-        self.addCleanup(self.run_cli, "topic", "delete", "new-one", "-q")
+        self.addCleanup(self.run_cli, "topic", "delete", "new-one", "-q", "--yes")
         self.problem("topic", "create", "new-one", "shape", exit_code=9)
         self.run_cli("status", "--nonsense", exit_code=64)
         self.run_cli("topic", "list", "-X", "linger.ms=1", exit_code=2)

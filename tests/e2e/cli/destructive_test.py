@@ -1,4 +1,4 @@
-"""A command that loses records or offsets asks on a terminal. In a script it warns and goes on."""
+"""A command that loses records or offsets asks on a terminal. A script needs --yes."""
 
 import os
 import pty
@@ -75,26 +75,14 @@ class Destructive(CliTest):
         self.run_cli("topic", "purge", "twin", "--all", "--yes")
         self.assertNotIn("twin", self.run_cli("topic", "list", "--deleted", "-q").split())
 
-    def test_a_script_is_warned_and_a_yes_goes_on(self):
+    def test_a_script_needs_the_flag_and_a_typed_yes_goes_on(self):
         for name in ("scripted", "typed"):
             self.cluster.create(name, replicas=2)
-        self.assertEqual(self.run_cli("topic", "delete", "scripted", stdin=""), "deleted topic scripted\n")
-        self.assertIn("warning: this deletes topic scripted", self.said)
+        refusal = self.problem("topic", "delete", "scripted", exit_code=NOT_CONFIRMED)
+        self.assertIn("this deletes topic scripted", refusal["cause"])
+        self.assertIn("--yes", refusal["next"])
+        self.assertEqual(self.run_cli("topic", "delete", "scripted", "--yes", stdin=""), "deleted topic scripted\n")
         self.assertEqual(self.typed("yes", "topic", "delete", "typed").stdout, "deleted topic typed\n")
-
-    def test_a_script_that_runs_on_a_terminal_is_not_asked(self):
-        def on_terminal(script):
-            keyboard, terminal = pty.openpty()
-            self.addCleanup(os.close, keyboard)
-            self.addCleanup(os.close, terminal)
-            os.write(keyboard, b"no\n")
-            command = self.cluster.tool("barnabas", "topic", "delete", "old", "--controllers", self.cluster.controllers)
-            return subprocess.run(["setsid", "--ctty", "--wait", "sh", "-c", script, "sh", *command], stdin=terminal,
-                                  stderr=terminal, timeout=60, check=False).returncode
-
-        self.cluster.create("old", replicas=2)
-        self.assertEqual(on_terminal('exec "$@"'), NOT_CONFIRMED)
-        self.assertEqual(on_terminal('"$@"; exit $?'), 0)
 
     def test_z_a_lag_without_a_partition_is_a_lower_bound(self):
         self.run_cli("topic", "create", "split", "--assign", "0=1", "--assign", "1=2")

@@ -184,10 +184,10 @@ class AnOrdinaryUser(LoginTest):
             ("--op alter --topic t", ["topic add-partitions t --add 1"]),
             ("--op describe-configs --topic t", ["config get --topic t", "config describe --topic t", "topic export"]),
             ("--op alter-configs --topic t",
-             ["topic alter t -c retention.ms=86400000", "config set --topic t --unset retention.ms",
-                                              "topic apply -f -"]),
-            ("--op delete --topic t", ["topic trim t --before end", "topic delete t", "topic list --deleted",
-                                       "topic undelete t", "topic delete t", "topic purge t"]),
+             ["topic alter t -c retention.ms=86400000 -y", "config set --topic t --unset retention.ms -y",
+              "topic apply -f - -y"]),
+            ("--op delete --topic t", ["topic trim t --before end -y", "topic delete t -y", "topic list --deleted",
+                                       "topic undelete t", "topic delete t -y", "topic purge t -y"]),
         ]
         self.cluster.barnabas("user", "add", "bob", stdin=PASSWORD)
         settings = self.java_settings("bob", "SCRAM-SHA-512", "bob")

@@ -83,7 +83,7 @@ class QuorumTest(harness.ClusterTest):
         self.assertEqual([name for name in self.creator.created if name not in listed], [])
         self.assert_faithful(self.producer.finish())
         if self.creator.created:
-            self.cluster.barnabas("topic", "delete", *self.creator.created)
+            self.cluster.barnabas("topic", "delete", *self.creator.created, "--yes")
 
 
 class Changes(QuorumTest):

@@ -54,14 +54,15 @@ class SchemaCommands(CliTest):
                          ['-    {"name": "a", "type": "int"}', '+    {"name": "a", "type": "long"}'])
         self.assertEqual([one["direction"] for one in changes["breaks"]], ["forward"])
 
-        self.assertEqual(self.asked("schema", "delete", "life:latest")["versions"], [2])
-        self.assertIn("warning: this deletes the latest version of life", self.said)
+        refusal = self.problem("schema", "delete", "life:latest", exit_code=8)
+        self.assertIn("this deletes the latest version of life", refusal["cause"])
+        self.assertEqual(self.asked("schema", "delete", "life:latest", "--yes")["versions"], [2])
         self.assertEqual([(one["version"], one["deleted"]) for one in
                           self.asked("schema", "list", "life", "--deleted")["versions"]], [(1, False), (2, True)])
         self.run_cli("schema", "delete", "life", "--yes")
         self.assertNotIn("life", self.run_cli("schema", "list", "-q").split())
         self.assertRegex(self.run_cli("schema", "list", "--deleted"), r"life +2 +\d+ +AVRO +deleted")
-        self.assertEqual(self.asked("schema", "delete", "life", "--permanent")["versions"], [1, 2])
+        self.assertEqual(self.asked("schema", "delete", "life", "--permanent", "--yes")["versions"], [1, 2])
         self.problem("schema", "get", "life:1", exit_code=3)
 
     def test_check_tells_incompatible_from_invalid(self):
@@ -89,7 +90,7 @@ class SchemaCommands(CliTest):
         self.register("locked", '"int"')
         shown = self.asked("schema", "config", "locked", "--compatibility", "NONE", "--mode", "READONLY")
         self.assertEqual((shown["compatibility"], shown["mode"], shown["mode_inherited"]), ("NONE", "READONLY", False))
-        self.problem("schema", "delete", "locked", exit_code=8)
+        self.problem("schema", "delete", "locked", "--yes", exit_code=8)
         self.assertEqual(self.run_cli("schema", "config", "locked", "--compatibility", "inherit", "--mode", "inherit"),
                          "locked   compatibility BACKWARD (inherited)   mode READWRITE (inherited)\n")
         self.problem("schema", "config", "", "--mode", "READONLY", exit_code=2)
@@ -111,18 +112,18 @@ class SchemaCommands(CliTest):
 
     def test_an_export_moves_everything_to_another_cluster(self):
         self.register("gap", '"float"')
-        self.run_cli("schema", "delete", "gap", "--permanent")
+        self.run_cli("schema", "delete", "gap", "--permanent", "--yes")
         self.register(":.eu:z/money", record("Money", cents="int"))
         self.register(":.eu:order", record("Order", price="Money"), "--reference", "Money=z/money")
         self.rest("POST", "/subjects/owned/versions", {
             "schema": '"int"', "metadata": {"properties": {"by": "zoë"}},
             "ruleSet": {"domainRules": [{"name": "r", "kind": "CONDITION"}]}})
         self.register("owned", '"long"')
-        self.run_cli("schema", "delete", "owned:1")
+        self.run_cli("schema", "delete", "owned:1", "--yes")
         self.register("base", record("Base", a="int"))
         self.register("dangling", record("User", base="Base"), "--reference", "Base=base")
-        self.run_cli("schema", "delete", "dangling")
-        self.run_cli("schema", "delete", "base", "--permanent")
+        self.run_cli("schema", "delete", "dangling", "--yes")
+        self.run_cli("schema", "delete", "base", "--permanent", "--yes")
         self.register("hidden", '"bytes"')
         self.rest("PUT", "/config/hidden", {"alias": "owned"})
         self.run_cli("schema", "config", "owned", "--compatibility", "FULL", "--mode", "READONLY")
@@ -139,7 +140,7 @@ class SchemaCommands(CliTest):
         squatted = self.save("squatted.json", exported.replace(
             '"versions":[', '"versions":[{"subject":"squatter","version":1,"id":99,"schema":"\\"null\\""},'))
         self.assertIn("conflict squatter:1", self.run_cli("schema", "import", squatted, exit_code=4, **there))
-        self.run_cli("schema", "delete", "squatter", "--permanent", **there)
+        self.run_cli("schema", "delete", "squatter", "--permanent", "--yes", **there)
         self.assertIn("soft-delete", self.run_cli("schema", "import", path, "--dry-run", **there))
         self.assertEqual(self.run_cli("schema", "list", "-q", "--deleted", **there), "")
 

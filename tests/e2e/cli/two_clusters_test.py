@@ -127,9 +127,10 @@ class TwoClusters(CliTest):
         nobody = f"127.0.0.1:{harness.free_ports(1)}"
         environment = {"BARNABAS_BROKERS": self.cluster.bootstrap, "BARNABAS_REGISTRY": url}
         for controllers, code in (self.second.controllers, PRECONDITION), (nobody, UNREACHABLE):
-            self.run_cli("schema", "delete", "orders-value", "--controllers", controllers, exit_code=code,
-                         environment=environment)
+            words = "schema", "delete", "orders-value", "--controllers", controllers
+            self.run_cli(*words, exit_code=PRECONDITION, environment=environment)
             self.assertIn(f"(registry {url}", self.said)
+            self.run_cli(*words, "--yes", exit_code=code, environment=environment)
         self.run_cli("schema", "check", "orders-value", "-", "--type", "avro", "--controllers", self.second.controllers,
                      stdin='"int"', environment=environment, exit_code=PRECONDITION)
         self.assertIn("another cluster",
@@ -199,11 +200,11 @@ class TwoClusters(CliTest):
 
         self.assertGreater(abs(producer_id(self.cluster) - producer_id(self.second)), 100_000)
 
-    def test_a_warning_names_the_cluster_and_the_profile(self):
+    def test_a_refusal_names_the_cluster_and_the_profile(self):
         home = {"XDG_CONFIG_HOME": self.second.directory, "BARNABAS_CONTROLLERS": ""}
         self.run_cli("profile", "add", "production", "--use", "-b", self.cluster.bootstrap, environment=home)
         self.cluster.create("doomed", replicas=1)
-        self.run_cli("topic", "delete", "doomed", environment=home)
+        self.run_cli("topic", "delete", "doomed", environment=home, exit_code=PRECONDITION)
         identity = self.cluster.asked("status")["cluster"]["cluster_id"]
         self.assertIn(f"(cluster {identity}, profile production)", self.said)
 

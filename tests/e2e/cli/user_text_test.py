@@ -135,7 +135,7 @@ class UserText(CliTest):
                 self.assertIn("m\\x1b[2J\\nE0101 forged", text)
             # LeaveGroup v3, by instance id. The other cases expect their own groups only.
             member.ask(wire.header(13, 3) + odd + struct.pack(">i", 1) + wire.string("") + odd)
-        self.assert_inert(self.output("group", "delete", group))
+        self.assert_inert(self.output("group", "delete", group, "--yes"))
 
     def test_each_group_has_its_own_valid_metric_label(self):
         def labels():
