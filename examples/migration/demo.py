@@ -48,7 +48,7 @@ def demo(example: Example) -> None:
     reader = board.read(kafka, "readers")
     board.read(kafka, "archive").stop()
     print("deleting the first 100 posts, as retention would, so that the logs do not start at offset 0")
-    kafka.cli("topic", "trim", "board", "--before", "end")
+    kafka.cli("topic", "trim", "board", "--before", "end", "--yes")
     board.post(kafka)
     board.read(kafka, "archive").stop()
 

@@ -70,7 +70,7 @@ class Cases:
 
         topic_id = self.asked("topic", "describe", "doomed")["topics"][0]["id"]
         self.assertIn(topic_id, str(self.server.keys(BUCKET)))
-        self.run_cli("topic", "delete", "doomed")
+        self.run_cli("topic", "delete", "doomed", "--yes")
         wait_until("its objects are deleted", lambda: topic_id not in str(self.server.keys(BUCKET)), SECONDS, every=0.2)
         self.wait_no_tier_condition()
         self.assert_secret_is_hidden()

@@ -164,7 +164,7 @@ def user(bed: Testbed, number: int) -> None:
     bed.barnabas("user", "add", name, stdin="a password")
     bed.barnabas("acl", "add", *rule)
     bed.barnabas("acl", "remove", *rule)
-    bed.barnabas("user", "delete", name)
+    bed.barnabas("user", "delete", name, "--yes")
 
 
 def acls(bed: Testbed, number: int) -> None:

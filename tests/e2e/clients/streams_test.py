@@ -52,7 +52,7 @@ class Streams(CliTest):
         for partition, count in ((0, 20), (1, 3)):
             self.run_cli("produce", "uneven", "-q", "-p", partition,
                          stdin="".join(f"{partition}/{i}\n" for i in range(count)))
-        self.run_cli("topic", "trim", "uneven:0", "--before", "-5", "-q")
+        self.run_cli("topic", "trim", "uneven:0", "--before", "-5", "-q", "--yes")
 
         def read(place):
             lines = self.run_cli("consume", "uneven", "-o", place, "-e").splitlines()

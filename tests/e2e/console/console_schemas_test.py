@@ -313,7 +313,7 @@ class Schemas(BrowserTest):
             barnabas("schema", "register", subject, "-", "--type", "avro", stdin='"int"')
         barnabas("user", "add", "ann", stdin="ann-password")
         barnabas("acl", "add", "ann", "--topic", "mine", "--op", "read")
-        barnabas("schema", "delete", "mine-value", "-X", "basic.auth.user.info=ann:ann-password", code=5)
+        barnabas("schema", "delete", "mine-value", "-X", "basic.auth.user.info=ann:ann-password", "--yes", code=5)
         api = Api(dev.url)
         harness.wait_until("ann logs in", lambda: api.request(
             "POST", "/api/login", json.dumps({"user": "ann", "password": "ann-password"})).status == 200, every=0.5)

@@ -152,7 +152,7 @@ class OneReplica(DiskTest):
         with self.stopped():
             self.unplug(self.second)
         self.assert_leaderless("two")
-        self.assertEqual(self.asked("topic", "elect", "two:0", "--unclean")["partitions"],
+        self.assertEqual(self.asked("topic", "elect", "two:0", "--unclean", "--yes")["partitions"],
                          [{"topic": "two", "partition": 0, "leader": 1}])
         self.wait_holds(self.first, "two", [0])
         self.assertEqual(self.read("two"), [])

@@ -40,7 +40,7 @@ class ForcedElection(harness.ClusterTest):
         doctor = cluster.barnabas("doctor", f"127.0.0.1:{shorter.port}", check=False)
         self.assertNotEqual(doctor.returncode, 0)
         self.assertIn("waits for a second replica", doctor.stdout)
-        self.assertEqual(cluster.asked("topic", "elect", f"{topic}:0", "--unclean")["partitions"],
+        self.assertEqual(cluster.asked("topic", "elect", f"{topic}:0", "--unclean", "--yes")["partitions"],
                          [{"topic": topic, "partition": 0, "leader": shorter.number}])
 
         cluster.restart(longer)
@@ -54,23 +54,23 @@ class ForcedElection(harness.ClusterTest):
         self.assertNotIn("on-both", dump)
         shutil.rmtree(kept)
         wait_until("the cluster is healthy", lambda: self.reasons() == "")
-        cluster.barnabas("topic", "delete", topic)
+        cluster.barnabas("topic", "delete", topic, "--yes")
 
     def test_a_follower_of_an_emptied_partition_rejoins_after_a_forced_election(self):
         cluster = self.cluster
         cluster.create("emptied", replicas=2, min_insync_replicas=2)
         cluster.barnabas("produce", "emptied", stdin="deleted\n")
-        cluster.barnabas("topic", "trim", "emptied", "--before", "end")
+        cluster.barnabas("topic", "trim", "emptied", "--before", "end", "--yes")
         first, second = cluster.of("broker")
         cluster.kill(first)
         cluster.kill(second)
         cluster.restart(first)
         wait_until("status names the wait", lambda: "barnabas topic elect" in self.reasons())
-        cluster.barnabas("topic", "elect", "--all", "--unclean")
+        cluster.barnabas("topic", "elect", "--all", "--unclean", "--yes")
         cluster.restart(second)
         cluster.wait_in_sync("emptied")
         cluster.barnabas("produce", "emptied", stdin="new\n")
-        cluster.barnabas("topic", "delete", "emptied")
+        cluster.barnabas("topic", "delete", "emptied", "--yes")
 
 
 if __name__ == "__main__":

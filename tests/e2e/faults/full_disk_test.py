@@ -82,7 +82,7 @@ class FullDisk(harness.ClusterTest):
         self.assertGreater(len(cluster.barnabas("topic", "list", "-q").stdout), 0)
 
         filled = time.monotonic()
-        cluster.barnabas("topic", "delete", "big")
+        cluster.barnabas("topic", "delete", "big", "--yes")
         wait_until("records are taken again", lambda: cluster.barnabas(
             "produce", "small", "--timeout", "2s", stdin="one\n", check=False).returncode == 0, 60)
         print(f"filled and refused within {filled - begun:.1f} s, records taken again "

@@ -79,7 +79,7 @@ class Replicas(harness.ClusterTest):
             producer.process.wait(60)
             judgement = self.assert_faithful(producer.finish())
             self.assertEqual(judgement["read"], count)
-            cluster.barnabas("topic", "delete", "again")
+            cluster.barnabas("topic", "delete", "again", "--yes")
             self.assertEqual(cluster.barnabas("topic", "describe", "again", check=False).returncode,
                              3)
         self.assertEqual(len(ids), 3)
@@ -93,7 +93,7 @@ class Replicas(harness.ClusterTest):
         self.assert_faithful(producer.finish())
         gone = cluster.of("broker")[-1]
         cluster.kill(gone)
-        cluster.barnabas("topic", "delete", "away")
+        cluster.barnabas("topic", "delete", "away", "--yes")
         cluster.restart(gone)  # it comes back with the old topic's records on its disk
         cluster.create("away", min_insync_replicas=2)
         producer = self.produce("away", "--count", "300")

@@ -186,7 +186,7 @@ class DeletedTopics(Disaster):
             self.write(topic, 0, 3)
         self.cluster.stop([self.broker(2)])
         for topic in ("known", "unknown", "wanted"):
-            self.run_cli("topic", "delete", topic)
+            self.run_cli("topic", "delete", topic, "--yes")
         self.run_cli("topic", "create", "last", "--assign", "0=1")
         self.write("last", 0, 1)
         self.cluster.down()

@@ -55,7 +55,7 @@ class FileSettings(unittest.TestCase):
 
     def test_the_log_and_doctor_name_a_shadowed_line_and_their_command_clears_it(self):
         self.up({"log.retention.hours": 2})
-        self.cluster.barnabas("config", "set", "--cluster", "log.retention.ms=5000")
+        self.cluster.barnabas("config", "set", "--cluster", "log.retention.ms=5000", "--yes")
         wait_until("the broker applies it",
                    lambda: self.value("log.retention.ms", "--node", 1) == ("5000", "cluster"))
         (warning,) = self.doctor_warnings()

@@ -85,7 +85,7 @@ class Takeover(FreshClusterTest):
         self.assertEqual(rest.text_of(1), avro("Old"))
         self.assert_error(rest.call(*NEW), 42205, "cleanup.policy=compact")
         self.wait_condition("schemas_read_only")
-        self.cluster.barnabas("config", "set", "--topic", "_schemas", "cleanup.policy=compact")
+        self.cluster.barnabas("config", "set", "--topic", "_schemas", "cleanup.policy=compact", "--yes")
         wait_until("changes are accepted", lambda: rest.call(*NEW)[0] == 200)
 
 

@@ -132,7 +132,7 @@ class Anonymous(CliTest):
         restart(self.settings)
         self.assertNotIn("hidden", [topic["name"] for topic in self.asked("topic", "list")["topics"]])
         self.assertIn("TOPIC_AUTHORIZATION_FAILED", self.problem(
-            "topic", "alter", "hidden", "-c", "retention.ms=1", exit_code=5)["came_back"])
+            "topic", "alter", "hidden", "-c", "retention.ms=1", "--yes", exit_code=5)["came_back"])
         wait_audited(self.cluster, controller, event="denied", host="127.0.0.1", resource="hidden")
         self.assertEqual(status_of(self.cluster, controller, "/metrics"), 200)
 
@@ -224,10 +224,11 @@ class Users(CliTest):
         month = "2592000000"  # more than the built-in default
         for words, warning in (([f"retention.ms={month}"], f"the cluster's default -> {month}"),
                                (["--unset", "retention.ms"], f"{month} -> the cluster's default")):
-            self.assertIn("the cluster's default", self.cli_as("alice", "config", "set", "--topic", "owned", *words))
+            command = "config", "set", "--topic", "owned", *words
+            self.cli_as("alice", *command, exit_code=8)
             self.assertIn(f"delete records of topic owned (retention.ms: {warning})", self.said)
+            self.assertIn("the cluster's default", self.cli_as("alice", *command, "--yes"))
         self.cli_as("alice", "config", "set", "--topic", "owned", "retention.ms=-1")
-        self.assertNotIn("delete records", self.said)
 
     def test_configs_that_the_user_may_not_read_are_not_taken_for_none(self):
         self.run_cli("topic", "create", "ledger", "-r", 1, "-c", "retention.ms=-1")

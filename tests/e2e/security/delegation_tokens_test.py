@@ -178,7 +178,7 @@ class Tokens(TokenTest):
         token = self.create("leaver")
         session = self.log_in(token, 2)
         self.assertTrue(is_served(session))
-        self.cluster.barnabas("user", "delete", "leaver")
+        self.cluster.barnabas("user", "delete", "leaver", "--yes")
         self.cluster.barnabas("user", "add", "leaver", stdin=PASSWORD)
         self.wait_applied()
         wait_until("its session ends", lambda: not is_served(session), every=0.05)

@@ -196,7 +196,7 @@ class Logins(LoginTest):
         self.cluster.barnabas("user", "passwd", "bob", stdin="second")
         self.wait_applied()
         self.assertTrue(is_served(bob))
-        self.cluster.barnabas("user", "delete", "bob")
+        self.cluster.barnabas("user", "delete", "bob", "--yes")
         self.cluster.barnabas("user", "add", "bob", stdin="first")
         self.wait_applied()
         self.assertEqual((is_served(bob), is_served(alice)), (False, True))

@@ -106,16 +106,16 @@ class Logins(LoginTest):
         logs_in(first, 0)
         self.assertEqual(self.cluster.barnabas("user", "add", "bob", stdin="other", check=False).returncode, 4)
         self.run_cli("user", "delete", "alice", "--command-config",
-                     self.java_settings("bob", "PLAIN", "bob", first), exit_code=UNAUTHORISED)
+                     self.java_settings("bob", "PLAIN", "bob", first), "--yes", exit_code=UNAUTHORISED)
         self.cluster.barnabas("user", "passwd", "bob", "--iterations", 8192, stdin="second-4711\n")
         logs_in(first, UNAUTHORISED)
         logs_in("second-4711", 0)
         self.assertIn({"name": "bob", "credentials": [{"mechanism": "SCRAM-SHA-256", "iterations": 8192},
                                                       {"mechanism": "SCRAM-SHA-512", "iterations": 8192}]},
                       self.cluster.asked("user", "list")["users"])
-        self.cluster.barnabas("user", "delete", "bob")
+        self.cluster.barnabas("user", "delete", "bob", "--yes")
         logs_in("second-4711", UNAUTHORISED)
-        self.assertEqual(self.cluster.barnabas("user", "delete", "bob", check=False).returncode, 3)
+        self.assertEqual(self.cluster.barnabas("user", "delete", "bob", "--yes", check=False).returncode, 3)
 
     def test_the_drop_in_tools_manage_credentials_and_move_records(self):
         server = ["--bootstrap-server", self.cluster.bootstrap]

@@ -42,7 +42,7 @@ class Admin(ShareTest):
 
         member = self.start_member("jobs")
         self.problem("share", "reset", "jobs", "--to", "start", "--execute", exit_code=8)
-        self.problem("share", "delete", "jobs", exit_code=8)
+        self.problem("share", "delete", "jobs", "--yes", exit_code=8)
         member.terminate()
         self.assertEqual(member.wait(60), 0)
         self.assertEqual(self.asked("share", "reset", "jobs", "--to", "-3")["offsets"][0]["to"], 1)
@@ -50,9 +50,9 @@ class Admin(ShareTest):
         self.run_cli("share", "reset", "jobs", "--to", "-3", "--execute")
         self.assertEqual(self.take("jobs", 1), ["b"])
 
-        self.run_cli("share", "delete", "jobs", "--topic", "jobs")
+        self.run_cli("share", "delete", "jobs", "--topic", "jobs", "--yes")
         self.assertEqual(self.take("jobs", 1), ["a"])
-        self.run_cli("share", "delete", "jobs")
+        self.run_cli("share", "delete", "jobs", "--yes")
         self.assertNotIn("jobs", self.run_cli("share", "list", "-q").split())
         self.problem("share", "describe", "jobs", exit_code=3)
         self.assertEqual(self.take("jobs", 1), ["a"])
@@ -84,7 +84,7 @@ class Admin(ShareTest):
         self.create("other", replicas=1)
         self.take("gone", 1, "--ack", "reject")
         self.wait_lag("gone", 0)
-        self.run_cli("topic", "trim", "gone", "--before", "end")
+        self.run_cli("topic", "trim", "gone", "--before", "end", "--yes")
         headers = [word for each in ("group=gone", "topic=other", "partition=0", "offset=0")
                    for word in ("-H", f"__dlq.errors.{each}")]
         self.run_cli("produce", "dlq.gone", *headers, stdin="not from this group\n")

@@ -39,7 +39,7 @@ class Findings(ShareTest):
         self.queue("late", ["a"], "share.delivery.delay.ms=7200000")
         self.start_member("late")
         self.assertEqual(self.asked("share", "describe", "late")["warnings"], [])
-        self.run_cli("topic", "alter", "late", "-c", "retention.ms=3600000")
+        self.run_cli("topic", "alter", "late", "-c", "retention.ms=3600000", "--yes")
         found, = wait_until("doctor has advice", lambda: self.advice("late"))
         self.assertIn("retention.ms=3600000", found["cause"])
         self.assertEqual(self.asked("share", "describe", "late")["warnings"], [found["cause"]])

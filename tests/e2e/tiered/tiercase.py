@@ -84,7 +84,8 @@ class Topic:
         wait_until(f"{self.name} is served", lambda: self.offset(LATEST) >= 0, SECONDS, every=0.05)
 
     def configure(self, configs):
-        self.cluster.barnabas("topic", "alter", self.name, *(f"-c{key}={value}" for key, value in configs.items()))
+        self.cluster.barnabas("topic", "alter", self.name, "--yes",
+                              *(f"-c{key}={value}" for key, value in configs.items()))
 
         def cluster_state():
             return self.cluster.asked("status", check=False)["cluster"]

@@ -73,7 +73,7 @@ class Deletion(DeletionCase):
             topic.fill_and_tier(0, 50)
         folders = doomed.folders()
         self.assertTrue(self.objects(folders))
-        self.run_cli("topic", "delete", "doomed")
+        self.run_cli("topic", "delete", "doomed", "--yes")
         again = self.topic("doomed", (2, 1))
         again.fill_and_tier(0, 30)
         self.wait_no_objects(folders)

@@ -39,7 +39,7 @@ class Restore(TierTest):
         wait_until("the copy's objects are deleted", lambda: not self.objects(own, ".log"), SECONDS)
         owner = self.objects(own)[0].relative_to(self.store).parts[0]
         self.assertEqual(second.asked("node", "list")["tier_owner"], owner)
-        second.barnabas("topic", "delete", "orders")
+        second.barnabas("topic", "delete", "orders", "--yes")
         wait_until("the copy's folder is empty", lambda: not self.objects(own), SECONDS)
         self.assertEqual({path: path.read_bytes() for path in self.objects(folders)}, before)
         original.fill_and_tier(150, 200)
