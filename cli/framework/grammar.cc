@@ -1,33 +1,14 @@
 #include "cli/framework/grammar.h"
 
-#include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
 
-#include "cli/framework/profiles.h"
-#include "client/broker_relay.h"
-#include "client/connection/addresses.h"
-#include "client/connection/security_settings.h"
-#include "client/registry/keys.h"
 #include "common/version.h"
 
 namespace barnabas::cli {
 namespace {
-
-bool lists_all(std::string_view list, std::string_view addresses) {
-  const std::vector<std::string> listed = client::split_addresses(list);
-  return std::ranges::all_of(client::split_addresses(addresses), [&](const std::string& address) {
-    return std::ranges::count(listed, address) > 0;
-  });
-}
-
-bool has_registry_url(const ClientProperties& properties) {
-  return std::ranges::any_of(properties, [](const auto& property) {
-    return property.first == "schema.registry.url" && !property.second.empty();
-  });
-}
 
 constexpr const char* kExitCodes =
     "exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 exists, 5 unauthorized, 6 unreachable,\n"
@@ -111,20 +92,20 @@ Grammar::Grammar(CommandTable table, CommandLine& line) : table_(table), line_(l
   common.option("-q,--quiet", line_.common.quiet, "Print data only");
   common.option("--timeout", raw_.timeout,
                 "Time limit, such as 500ms or 2m (default: 10s for most subcommands)");
-  common.option("--controllers", raw_.controllers,
+  common.option("--controllers", raw_.client.controllers,
                 "Controllers as HOST:PORT,... (default: BARNABAS_CONTROLLERS, local ports "
                 "9640-9642, or through a broker)");
-  common.option("-b,--bootstrap,--bootstrap-server", raw_.bootstrap,
+  common.option("-b,--bootstrap,--bootstrap-server", raw_.client.bootstrap,
                 "Brokers as HOST:PORT,... (default: BARNABAS_BROKERS, ask the controllers, or "
                 "localhost:9092)");
-  common.option("--command-config", raw_.command_config,
+  common.option("--command-config", raw_.client.command_config,
                 "File with client properties, for TLS and SASL (default: BARNABAS_CONFIG)");
   common
-      .option("--profile", raw_.profile,
+      .option("--profile", raw_.client.profile,
               "Saved client properties, or none (default: BARNABAS_PROFILE, or the current "
               "profile)")
       .excludes("--command-config");
-  common.option("-X", raw_.properties,
+  common.option("-X", raw_.client.properties,
                 "Client property as key=value: client.id, a TLS or SASL setting, or any librdkafka "
                 "property for produce, consume and bench");
   for (const Option& option : common.options()) add_option(app_, option);
@@ -203,101 +184,6 @@ bool Grammar::select_hidden(const std::string& name) {
   return false;
 }
 
-// An address comes from its flag, a file named by a flag, the environment, or another file.
-Result<void> Grammar::read_client_settings(const Environment& environment) {
-  CommonOptions& common = line_.common;
-  TRY(parse_pairs("-X", raw_.properties, common.properties));
-  // A damaged profile must not stop the commands that need no cluster.
-  const bool connects = line_.command->run != nullptr || line_.path == "doctor";
-  // The console reads the files, but takes no credentials from them.
-  const bool reads_files = connects || line_.path == "console" || !raw_.profile.empty();
-  const Environment none = [](const std::string&) { return std::nullopt; };
-  const auto refusal = [](const absl::Status& status) {
-    return Problem{ExitCode::kUsage, "read the client settings", std::string(status.message()),
-                   "--command-config, BARNABAS_CONFIG, a profile or -X has a wrong path or value",
-                   "correct it; barnabas profile list shows the profiles"};
-  };
-  auto chosen =
-      choose_client_properties(raw_.command_config, raw_.profile, reads_files ? environment : none);
-  if (!chosen.ok()) return refusal(chosen.status());
-  common.origin = chosen->origin;
-  ClientProperties& all = common.given_properties = std::move(chosen->properties);
-  enum class Rank { kAbsent, kOtherFile, kVariable, kNamedFile, kFlag };
-  const auto take_address = [&](const char* key, const char* variable, std::string& value) {
-    if (!value.empty()) {
-      all.emplace_back(key, value);
-      return Rank::kFlag;
-    }
-    const auto in_file = std::ranges::find(all, key, &ClientProperties::value_type::first);
-    if (in_file != all.end() && (chosen->by_flag || !environment(variable))) {
-      value = in_file->second;
-      if (!value.empty()) return chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
-    }
-    value = environment(variable).value_or("");
-    return value.empty() ? Rank::kAbsent : Rank::kVariable;
-  };
-  for (const auto& [key, value] : common.properties) {
-    // librdkafka prefers these properties to any other address.
-    if (line_.command->takes_properties && raw_.bootstrap.empty() &&
-        (key == "bootstrap.servers" || key == "metadata.broker.list")) {
-      raw_.bootstrap = value;
-    }
-  }
-  constexpr char kControllersKey[] = "bootstrap.controllers";
-  const auto listed = std::ranges::find(all, kControllersKey, &ClientProperties::value_type::first);
-  const std::string controllers_in_file = listed == all.end() ? "" : listed->second;
-  const Rank controllers = take_address(kControllersKey, "BARNABAS_CONTROLLERS", raw_.controllers);
-  const Rank brokers = take_address("bootstrap.servers", "BARNABAS_BROKERS", raw_.bootstrap);
-  constexpr std::string_view kProfile = "profile ";
-  if (const Rank strongest = std::max(controllers, brokers);
-      (strongest == Rank::kOtherFile || strongest == Rank::kNamedFile) &&
-      common.origin.starts_with(kProfile)) {
-    common.profile_of_cluster = common.origin.substr(kProfile.size());
-  }
-  // Controllers from a lower source may belong to another cluster than the brokers.
-  common.connection.controllers_are_guessed = controllers == Rank::kAbsent || controllers < brokers;
-  // So may brokers from a lower source.
-  if (brokers != Rank::kAbsent && controllers > brokers) {
-    common.connection.controllers_name_the_cluster = true;
-    common.connection.brokers_need_no_controller =
-        lists_all(brokers == Rank::kVariable ? environment("BARNABAS_CONTROLLERS").value_or("")
-                                             : controllers_in_file,
-                  raw_.controllers);
-  }
-  Rank registry = Rank::kAbsent;
-  if (has_registry_url(all)) registry = chosen->by_flag ? Rank::kNamedFile : Rank::kOtherFile;
-  if (has_registry_url(common.properties)) registry = Rank::kFlag;
-  // BARNABAS_REGISTRY comes before the property, unless the environment describes one cluster and
-  // the property belongs to addresses that outrank it.
-  const Rank cluster = brokers > Rank::kVariable ? brokers : controllers;
-  if (!environment("BARNABAS_BROKERS") || cluster <= Rank::kVariable || registry < cluster) {
-    common.registry_variable = environment("BARNABAS_REGISTRY").value_or("");
-    if (!common.registry_variable.empty()) registry = Rank::kVariable;
-  }
-  if (common.connection.controllers_name_the_cluster && registry != Rank::kAbsent &&
-      controllers > registry) {
-    common.brokers_of_registry = client::normalize_addresses(raw_.bootstrap);
-  }
-  all.insert(all.end(), common.properties.begin(), common.properties.end());
-  for (const auto& [key, value] : all) {
-    if (key == "client.id") common.connection.client_id = value;
-  }
-  if (!connects) return {};
-  ClientProperties others = all;
-  if (const absl::Status status = client::take_security_settings(others, common.connection);
-      !status.ok()) {
-    return refusal(status);
-  }
-  // Addresses from one source belong to one cluster.
-  if (controllers == brokers && client::needs_relay(common.connection)) {
-    common.connection.controllers_are_guessed = true;
-  }
-  std::erase_if(common.properties, [&](const auto& typed) {
-    return client::is_registry_key(typed.first) || std::ranges::find(others, typed) == others.end();
-  });
-  return {};
-}
-
 Result<void> Grammar::finish_common(const Environment& environment) {
   line_.common.format = format_of(raw_.format);
   if (raw_.wide && line_.common.format == Format::kTable) line_.common.format = Format::kWide;
@@ -314,28 +200,7 @@ Result<void> Grammar::finish_common(const Environment& environment) {
   } else {
     line_.common.timeout = line_.command->default_timeout;
   }
-  TRY(read_client_settings(environment));
-  if (raw_.controllers.empty()) {
-    raw_.controllers = environment("BARNABAS_CONTROLLERS").value_or(kDefaultControllers);
-  }
-  line_.common.connection.controllers = client::split_addresses(raw_.controllers);
-  for (const std::string& endpoint : line_.common.connection.controllers) {
-    const size_t colon = endpoint.rfind(':');
-    int port = 0;
-    if (colon == std::string::npos || colon == 0 ||
-        !absl::SimpleAtoi(endpoint.substr(colon + 1), &port) || port < 1 || port > 65535) {
-      return usage_problem(absl::StrCat("'", endpoint, "' is not HOST:PORT"),
-                           "--controllers or BARNABAS_CONTROLLERS names a controller without its "
-                           "port, or with one beyond 65535",
-                           "--controllers 127.0.0.1:9640");
-    }
-  }
-  if (line_.common.connection.controllers.empty()) {
-    return usage_problem("no controller is named", "--controllers or BARNABAS_CONTROLLERS is empty",
-                         "--controllers 127.0.0.1:9640");
-  }
-  line_.common.connection.bootstrap = client::normalize_addresses(raw_.bootstrap);
-  return {};
+  return read_client_settings(raw_.client, environment, line_);
 }
 
 Result<void> Grammar::finish(const std::vector<std::string>& words, const Environment& environment,

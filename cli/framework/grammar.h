@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "cli/framework/client_settings.h"
 #include "cli/framework/command_line.h"
 
 namespace barnabas::cli {
@@ -45,13 +46,12 @@ class Grammar {
  private:
   // The words as CLI11 leaves them, before they are given their meaning.
   struct Raw {
-    std::string format = "table", timeout, controllers, bootstrap, command_config, profile;
-    std::vector<std::string> properties;
+    std::string format = "table", timeout;
+    ClientFlags client;
     bool wide = false, no_headers = false;
   };
 
   void add(const CommandEntry& entry);
-  Result<void> read_client_settings(const Environment& environment);
   Result<void> finish_common(const Environment& environment);
 
   CommandTable table_;
