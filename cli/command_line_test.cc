@@ -117,8 +117,8 @@ TEST(CommandLine, TakesConsumeAndProduce) {
                   "-X", "fetch.wait.max.ms=10", "--bootstrap", "h:1"});
   EXPECT_EQ(consume.command->stored<ConsumeOptions>().from.kind, Position::Kind::kLast);
   EXPECT_EQ(consume.command->stored<ConsumeOptions>().from.value, 10);
-  EXPECT_EQ(consume.command->stored<ConsumeOptions>().count, 5);
-  EXPECT_TRUE(consume.command->stored<ConsumeOptions>().exit_at_end);
+  EXPECT_EQ(consume.command->stored<ConsumeOptions>().limits.count, 5);
+  EXPECT_TRUE(consume.command->stored<ConsumeOptions>().limits.exit_at_end);
   EXPECT_EQ(consume.command->stored<ConsumeOptions>().stream.connection.bootstrap, "h:1");
   ASSERT_EQ(consume.command->stored<ConsumeOptions>().stream.properties.size(), 1U);
   const CommandLine produce =

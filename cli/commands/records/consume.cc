@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/commands/records/streams.h"
@@ -29,9 +31,9 @@ constexpr auto kSilenceBeforeAWord = std::chrono::seconds(2);
 constexpr auto kStallBeforeCheck = std::chrono::seconds(2);
 constexpr std::chrono::milliseconds kCheckTimeout{2000};
 
-// Reads partitions of one topic into one queue, without a group.
-constexpr std::chrono::milliseconds kLastResponseWait{5000};
+using PolledMessage = std::unique_ptr<rd_kafka_message_t, decltype(&rd_kafka_message_destroy)>;
 
+// Reads partitions of one topic into one queue, without a group.
 class Reader {
  public:
   Reader(rd_kafka_t* handle, const ConsumeOptions& options, std::vector<int32_t> partitions)
@@ -50,7 +52,7 @@ class Reader {
   rd_kafka_resp_err_t start(std::chrono::milliseconds timeout) {
     Offsets first;
     rd_kafka_resp_err_t error = find_first(timeout, first);
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR && options_.exit_at_end) {
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR && options_.limits.exit_at_end) {
       error = offsets_at(RD_KAFKA_OFFSET_END, timeout, ends_);
     }
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR) return error;
@@ -64,9 +66,9 @@ class Reader {
     return RD_KAFKA_RESP_ERR_NO_ERROR;
   }
 
-  // Null if nothing came in time. The caller destroys it.
-  rd_kafka_message_t* next(int timeout_ms) {
-    rd_kafka_message_t* message = rd_kafka_consume_queue(queue_, timeout_ms);
+  // Null if nothing came in time.
+  PolledMessage next(int timeout_ms) {
+    PolledMessage message(rd_kafka_consume_queue(queue_, timeout_ms), rd_kafka_message_destroy);
     if (message == nullptr || !progress_.contains(message->partition)) return message;
     Progress& progress = progress_[message->partition];
     if (message->err == RD_KAFKA_RESP_ERR_NO_ERROR) {
@@ -104,8 +106,10 @@ class Reader {
     return std::nullopt;
   }
 
-  // Where the topic ended at the start; only asked for with exit_at_end.
-  int64_t end(int32_t partition) const { return ends_.at(partition); }
+  // Where the partition ended at the start; known only with exit_at_end.
+  std::optional<int64_t> end(int32_t partition) const {
+    return options_.limits.exit_at_end ? std::optional(ends_.at(partition)) : std::nullopt;
+  }
 
   // The explanation that `consume` prints when there are no records.
   std::string why_nothing(size_t at_end, std::chrono::milliseconds timeout) {
@@ -232,101 +236,114 @@ Problem unreadable_problem(const client::UnreadableBatch& batch, const std::stri
                        "   continues after it")};
 }
 
-// Of a run that a time limit ends.
-Problem unread_problem(const ConsumeOptions& options, size_t unread, const std::string& tried) {
-  return {ExitCode::kTimedOut, tried,
-          counted(unread, "partition", "partitions") + " could not be read",
-          "a partition has no leader, or its leader does not respond",
-          "barnabas topic describe " + shell_quote(options.stream.topic)};
-}
+// Prints what the reader delivers, until a limit, an error or an interrupt.
+class ConsumeLoop {
+ public:
+  ConsumeLoop(Reader& reader, const Output& output, const ConsumeOptions& options,
+              RecordPrinter& printer, size_t partitions, Milliseconds timeout,
+              const std::string& tried)
+      : reader_(reader),
+        output_(output),
+        options_(options),
+        printer_(printer),
+        timeout_(timeout),
+        tried_(tried),
+        progress_(options.limits, partitions, timeout, start_) {}
 
-// Until there is enough, the end, or an interrupt. The error that ended it, if one did.
-Result<void> read_all(Reader& reader, const Output& output, const ConsumeOptions& options,
-                      RecordPrinter& printer, size_t partitions, std::chrono::milliseconds timeout,
-                      const std::string& tried) {
-  int64_t printed = 0;
-  std::map<int32_t, bool> at_end;
-  bool said = false;
-  const auto start = SteadyClock::now();
-  auto heard = start;
-  const auto ended = [&] {
-    return static_cast<size_t>(std::count_if(at_end.begin(), at_end.end(),
-                                             [](const auto& entry) { return entry.second; }));
-  };
-  // The reader of stdout may have exited, or its disk may be full.
-  while (!interrupted() && output.out.good() && (options.count < 0 || printed < options.count)) {
-    // After --for, nothing is printed, but every partition must have responded.
-    const auto overtime =
-        SteadyClock::now() - start - options.duration.value_or(std::chrono::seconds(0));
-    const bool is_over = options.duration.has_value() && overtime >= overtime.zero();
-    if (is_over && at_end.size() == partitions) break;
-    if (is_over && overtime > std::min(timeout, kLastResponseWait)) {
-      return unread_problem(options, partitions - at_end.size(), tried);
-    }
-    rd_kafka_message_t* message = reader.next(100);
-    const auto silence = message == nullptr || message->err != RD_KAFKA_RESP_ERR_NO_ERROR
-                             ? SteadyClock::now() - heard
-                             : SteadyClock::duration::zero();
-    if (message == nullptr && options.idle.has_value() && silence > *options.idle) {
-      if (ended() == partitions) break;
-      if (silence > timeout) return unread_problem(options, partitions - ended(), tried);
-    }
-    // With -e, fail if the end is not reached in time.
-    if (options.exit_at_end ? SteadyClock::now() - heard > timeout
-                            : options.times_out && silence > timeout) {
-      if (message != nullptr) rd_kafka_message_destroy(message);
-      if (const auto batch = reader.examine_stalled()) return unreadable_problem(*batch, tried);
-      if (!options.exit_at_end && ended() == partitions) {
-        return Problem{ExitCode::kTimedOut, tried,
-                       absl::StrCat(printed, " of ", options.count, " records came in time"),
-                       "no more records were produced",
-                       "--for 30s or --idle 5s ends without an error; -e ends at the topic's end"};
+  Result<void> run() {
+    // The reader of stdout may have exited, or its disk may be full.
+    while (!interrupted() && output_.out.good()) {
+      if (const auto stop = progress_.before_poll(SteadyClock::now())) return finish(*stop);
+      const PolledMessage message = reader_.next(100);
+      if (const auto stop = progress_.after_poll(kind_of(message), SteadyClock::now())) {
+        return finish(*stop);
       }
-      return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried, options.stream);
+      TRY(message == nullptr ? on_silence() : on_message(*message));
     }
-    if (message == nullptr) {
-      output.out.flush();
-      if (const auto batch = reader.examine_stalled()) return unreadable_problem(*batch, tried);
-      if (printed == 0 && !said && ended() == partitions &&
-          SteadyClock::now() - start >= kSilenceBeforeAWord) {
-        said = true;
-        output.note(reader.why_nothing(ended(), timeout) + "; waiting for new ones (^C ends)");
-      }
-      continue;
-    }
-    const rd_kafka_resp_err_t error = message->err;
-    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) {
-      // The topic may grow faster than it is read: what came after the start is not waited for.
-      const int64_t left =
-          options.exit_at_end ? reader.end(message->partition) - message->offset : INT64_MAX;
-      at_end[message->partition] = left <= 1;
-      if (left >= 1 && !is_over) {
-        printer.print(record_view(options.stream.topic, *message, /*with_headers=*/true));
-        ++printed;
-        heard = SteadyClock::now();
-      }
-    } else if (error == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-      at_end[message->partition] = true;
-    }
-    const int32_t partition = message->partition;
-    rd_kafka_message_destroy(message);
-    const bool passing = error == RD_KAFKA_RESP_ERR_NO_ERROR ||
-                         error == RD_KAFKA_RESP_ERR__PARTITION_EOF ||
-                         error == RD_KAFKA_RESP_ERR__TRANSPORT;
-    if (!passing) {
-      if (const auto batch = reader.examine(partition)) return unreadable_problem(*batch, tried);
-      return kafka_problem(error, tried, options.stream);
-    }
-    if (options.exit_at_end && ended() == partitions) break;
+    return finish({});
   }
-  output.out.flush();
-  if (printed == 0 && !interrupted() && options.count != 0) {
-    output.note(reader.why_nothing(ended(), timeout));
-  } else if (options.exit_at_end && ended() == partitions && !output.quiet) {
-    if (const std::string why = reader.why_not_all(timeout); !why.empty()) output.note(why);
+
+ private:
+  static ConsumeProgress::Polled kind_of(const PolledMessage& message) {
+    using enum ConsumeProgress::Polled;
+    if (message == nullptr) return kNothing;
+    return message->err == RD_KAFKA_RESP_ERR_NO_ERROR ? kRecord : kEvent;
   }
-  return {};
-}
+
+  Result<void> on_message(const rd_kafka_message_t& message) {
+    const int32_t partition = message.partition;
+    if (message.err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
+      progress_.on_end(partition);
+    } else if (message.err == RD_KAFKA_RESP_ERR_NO_ERROR) {
+      if (!progress_.on_record(partition, message.offset, reader_.end(partition))) return {};
+      printer_.print(record_view(options_.stream.topic, message, /*with_headers=*/true));
+      progress_.on_printed(SteadyClock::now());
+    } else if (message.err != RD_KAFKA_RESP_ERR__TRANSPORT) {
+      if (const auto batch = reader_.examine(partition)) return unreadable_problem(*batch, tried_);
+      return kafka_problem(message.err, tried_, options_.stream);
+    }
+    return {};
+  }
+
+  Result<void> on_silence() {
+    output_.out.flush();
+    TRY(check_stalled());
+    if (progress_.printed() == 0 && progress_.all_at_end() &&
+        SteadyClock::now() - start_ >= kSilenceBeforeAWord && !std::exchange(has_noted_, true)) {
+      output_.note(why_nothing() + "; waiting for new ones (^C ends)");
+    }
+    return {};
+  }
+
+  Result<void> finish(const ConsumeStop& stop) {
+    using enum ConsumeStop::Reason;
+    if (stop.reason == kDone) {
+      note_missing_records();
+      return {};
+    }
+    if (stop.reason == kUnread) {
+      return Problem{ExitCode::kTimedOut, tried_,
+                     counted(stop.unread, "partition", "partitions") + " could not be read",
+                     "a partition has no leader, or its leader does not respond",
+                     "barnabas topic describe " + shell_quote(options_.stream.topic)};
+    }
+    TRY(check_stalled());
+    if (stop.reason == kTimedOut) {
+      return kafka_problem(RD_KAFKA_RESP_ERR__TIMED_OUT, tried_, options_.stream);
+    }
+    return Problem{
+        ExitCode::kTimedOut, tried_,
+        absl::StrCat(progress_.printed(), " of ", options_.limits.count, " records came in time"),
+        "no more records were produced",
+        "--for 30s or --idle 5s ends without an error; -e ends at the topic's end"};
+  }
+
+  void note_missing_records() {
+    output_.out.flush();
+    if (progress_.printed() == 0 && !interrupted() && options_.limits.count != 0) {
+      output_.note(why_nothing());
+    } else if (options_.limits.exit_at_end && progress_.all_at_end() && !output_.quiet) {
+      if (const std::string why = reader_.why_not_all(timeout_); !why.empty()) output_.note(why);
+    }
+  }
+
+  Result<void> check_stalled() {
+    if (const auto batch = reader_.examine_stalled()) return unreadable_problem(*batch, tried_);
+    return {};
+  }
+
+  std::string why_nothing() { return reader_.why_nothing(progress_.partitions_at_end(), timeout_); }
+
+  Reader& reader_;
+  const Output& output_;
+  const ConsumeOptions& options_;
+  RecordPrinter& printer_;
+  const Milliseconds timeout_;
+  const std::string& tried_;
+  const SteadyClock::time_point start_ = SteadyClock::now();
+  ConsumeProgress progress_;
+  bool has_noted_ = false;
+};
 
 }  // namespace
 
@@ -334,7 +351,8 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
             std::chrono::milliseconds timeout) {
   watch_interrupts();
   const std::string tried = absl::StrCat("consume from ", options.stream.topic);
-  const bool ends = options.exit_at_end || options.duration.has_value() || options.idle.has_value();
+  const ConsumeLimits& limits = options.limits;
+  const bool ends = limits.exit_at_end || limits.duration.has_value() || limits.idle.has_value();
   ASSIGN_OR_FAIL(output, auto opened,
                  client::open_kafka(RD_KAFKA_CONSUMER, options.stream,
                                     {{"enable.partition.eof", "true"},
@@ -357,7 +375,7 @@ int consume(const Output& output, const ConsumeOptions& options, RecordPrinter& 
       error != RD_KAFKA_RESP_ERR_NO_ERROR) {
     return output.fail(kafka_problem(error, tried, options.stream));
   }
-  const auto result = read_all(reader, output, options, printer, count, timeout, tried);
+  const auto result = ConsumeLoop(reader, output, options, printer, count, timeout, tried).run();
   output.out.flush();
   const int exit = printer.finish();
   TRY_OR_FAIL(output, result);
@@ -371,11 +389,12 @@ void define_consume(Command& command) {
   command.option(
       "-o,--offset", from,
       "Start at: start, end (default), -10 (the last ten), 1200, @2026-11-20T14:00, @-5m");
-  command.option("-n,--count", options.count, "Exit after this many records")
+  command.option("-n,--count", options.limits.count, "Exit after this many records")
       .range<int64_t>(0, INT64_MAX);
-  command.option("-e,--exit-at-end", options.exit_at_end, "Exit at the current end of the topic");
-  command.duration("--for", options.duration, "Exit after this time, such as 30s");
-  command.duration("--idle", options.idle, "Exit once no record has come for this time");
+  command.option("-e,--exit-at-end", options.limits.exit_at_end,
+                 "Exit at the current end of the topic");
+  command.duration("--for", options.limits.duration, "Exit after this time, such as 30s");
+  command.duration("--idle", options.limits.idle, "Exit once no record has come for this time");
   command
       .option("--isolation", options.isolation,
               "read_committed (default) skips aborted records and waits for open transactions")
@@ -387,7 +406,7 @@ void define_consume(Command& command) {
   decode_options(command, decoding);
   command.validate([&](const Input& input) -> Result<void> {
     TRY(parse_place("-o", from, input.now_ms, false, options.from));
-    options.times_out = input.common.timeout_given && options.count >= 0;
+    options.limits.times_out = input.common.timeout_given && options.limits.count >= 0;
     const std::string mistake = check_layout(options.layout);
     if (mistake.empty()) return {};
     return usage_problem(absl::StrCat("-f ", options.layout, ": ", mistake),

@@ -4,6 +4,7 @@
 
 #include <istream>
 
+#include "cli/commands/records/consume_limits.h"
 #include "cli/framework/command.h"
 #include "client/kafka_client.h"
 
@@ -26,11 +27,7 @@ struct ProduceOptions {
 struct ConsumeOptions {
   client::StreamOptions stream;
   Position from;
-  int64_t count = -1;  // -1: no limit
-  bool exit_at_end = false;
-  std::optional<Milliseconds> duration;  // --for
-  std::optional<Milliseconds> idle;
-  bool times_out = false;  // --timeout limits the wait for each record
+  ConsumeLimits limits;
   std::string isolation = "read_committed";
   std::string layout = "%v\\n";
 };
