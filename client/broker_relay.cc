@@ -238,7 +238,7 @@ std::unique_ptr<Relay> choose_relay(const ConnectionSettings& settings, AdminCli
   proto::AdminRequest request;
   request.mutable_describe_quorum();
   const auto local = direct.call_any(request, "identify the cluster");
-  if (!local.ok()) return relay;
+  if (!local) return relay;
   // After a failure, the relay's cluster id may stay empty.
   relay->connect(steady_clock::now() + std::min(timeout, kBrokerAttempt)).IgnoreError();
   const bool is_direct = relay->cluster_id().empty()

@@ -23,8 +23,7 @@ Result<void> identify_cluster(const ClusterPin& pin, AdminClient& client, Millis
   request.mutable_describe_configs();  // needs no ACL, and any response names the cluster
   const auto answer = client.call(std::move(request), "identify the cluster", limit,
                                   [&] { return !pin.id().empty(); });
-
-  if (answer.ok() || !pin.id().empty()) return {};
+  if (answer || !pin.id().empty()) return {};
   Problem problem = answer.error();
   if (problem.exit == ExitCode::kTimedOut) {
     problem.exit = ExitCode::kUnreachable;

@@ -11,7 +11,6 @@
 #include "client/connection/tls_client.h"
 #include "common/status.h"
 #include "kafka/errors.h"
-#include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/metadata.h"
 
 namespace barnabas::client {
@@ -22,8 +21,6 @@ using std::chrono::steady_clock;
 
 constexpr milliseconds kPause{30};
 constexpr int16_t kNamesTopics = 12;  // the newest Metadata that takes names alone
-
-constexpr int16_t kManyKeys = 4;  // the first FindCoordinator with several keys
 
 // A broker that is gone, or that is not among those which run: another one takes its place.
 bool may_pass(const Problem& problem) {
@@ -304,43 +301,31 @@ Result<ErrorCode> BrokerPool::ask_leader(
   return code;
 }
 
-Result<std::map<std::string, BrokerPool::Coordinator>> BrokerPool::coordinators(
+Result<std::map<std::string, FoundCoordinator>> BrokerPool::coordinators(
     const std::set<std::string>& wanted, const std::string& tried) {
-  std::map<std::string, Coordinator> found;
-  std::set<std::string> groups;
+  std::map<std::string, FoundCoordinator> found;
+  std::vector<std::string> groups;
   for (const std::string& group : wanted) {
     const auto known = coordinators_.find(group);
     if (known == coordinators_.end()) {
-      groups.insert(group);
+      groups.push_back(group);
     } else {
       found[group] = known->second;
     }
   }
   if (groups.empty()) return found;
   TRY_ASSIGN(auto link, any(tried));
-  const auto learn = [&](int32_t id, std::string_view host, int32_t port) {
-    if (id >= 0) nodes_[id] = {id, endpoint_text(host, port), nodes_[id].rack};
-  };
-  kafka::FindCoordinatorRequest request;
-  request.key_type = static_cast<int8_t>(coordinator_type_);
-  if (has_version(*link, kafka::FindCoordinatorRequest::kApiKey, kManyKeys)) {
-    request.coordinator_keys.assign(groups.begin(), groups.end());
-    auto answer = link->call<kafka::FindCoordinatorResponse>(request, deadline());
-    if (!answer.ok()) return broken(answer.status(), tried);
-    for (const auto& one : answer->body.coordinators) {
-      found[std::string(one.key)] = {one.node_id, error_of(one),
-                                     std::string(one.error_message.value_or(""))};
-      if (error_of(one) == ErrorCode::kNone) learn(one.node_id, one.host, one.port);
+  using Request = kafka::FindCoordinatorRequest;
+  const auto version =
+      link->version_of(Request::kApiKey, {Request::kMinVersion, Request::kMaxVersion});
+  if (!version.ok()) return broken(version.status(), tried);
+  for (const Request& request : find_coordinator_requests(groups, coordinator_type_, *version)) {
+    TRY_ASSIGN(const auto answer, call<kafka::FindCoordinatorResponse>(link, request, tried));
+    for (const auto& [group, one] : coordinators_in(request, answer.body)) {
+      found[group] = one;
+      if (one.code != ErrorCode::kNone || one.node < 0) continue;
+      nodes_[one.node] = {one.node, endpoint_text(one.host, one.port), nodes_[one.node].rack};
     }
-    return found;
-  }
-  for (const std::string& group : groups) {
-    request.key = group;
-    auto answer = link->call<kafka::FindCoordinatorResponse>(request, deadline(), kManyKeys - 1);
-    if (!answer.ok()) return broken(answer.status(), tried);
-    const auto& one = answer->body;
-    found[group] = {one.node_id, error_of(one), std::string(one.error_message.value_or(""))};
-    if (error_of(one) == ErrorCode::kNone) learn(one.node_id, one.host, one.port);
   }
   return found;
 }
@@ -393,7 +378,7 @@ Result<void> BrokerPool::ask_batch(std::set<std::string> wanted, const std::stri
     std::map<int32_t, std::set<std::string>> by_node;
     std::set<std::string> again;
     for (const std::string& group : wanted) {
-      const Coordinator& one = where.value()[group];
+      const FoundCoordinator& one = where.value()[group];
       if (one.code == ErrorCode::kNone) {
         coordinators_[group] = one;
         by_node[one.node].insert(group);

@@ -17,6 +17,7 @@
 
 #include "client/connection/connection.h"
 #include "client/kafka_admin/cluster_port.h"
+#include "client/kafka_admin/read_requests.h"
 #include "kafka/messages/metadata.h"
 
 namespace barnabas::client {
@@ -32,9 +33,6 @@ bool is_transient_error(ErrorCode code);
 
 // Bounds the size of a request and of its response, and the time that a broker spends on it.
 inline constexpr size_t kGroupsPerRequest = 1000;
-
-// As FindCoordinator numbers them.
-enum class CoordinatorType : int8_t { kGroup = 0, kTransaction = 1 };
 
 struct CoordinatorReply {
   ErrorCode code = ErrorCode::kNone;
@@ -139,13 +137,8 @@ class BrokerPool {
   void pause();
 
  private:
-  struct Coordinator {
-    int32_t node = -1;
-    ErrorCode code = ErrorCode::kNone;
-    std::string message;
-  };
-  Result<std::map<std::string, Coordinator>> coordinators(const std::set<std::string>& groups,
-                                                          const std::string& tried);
+  Result<std::map<std::string, FoundCoordinator>> coordinators(const std::set<std::string>& groups,
+                                                               const std::string& tried);
   Result<void> ask_batch(std::set<std::string> wanted, const std::string& tried, AskGroups ask,
                          LostGroup lost);
   absl::StatusOr<Connection*> open(const std::string& endpoint, Deadline deadline);
@@ -170,8 +163,8 @@ class BrokerPool {
   std::map<std::string, std::unique_ptr<Connection>> links_;
   std::map<int32_t, Node> nodes_;
   std::map<std::string, Topic> topics_;
-  absl::flat_hash_map<std::string, Coordinator> coordinators_;  // as they were last seen
-  CoordinatorType coordinator_type_ = CoordinatorType::kGroup;  // of coordinators_
+  absl::flat_hash_map<std::string, FoundCoordinator> coordinators_;  // as they were last seen
+  CoordinatorType coordinator_type_ = CoordinatorType::kGroup;       // of coordinators_
 };
 
 }  // namespace barnabas::client

@@ -78,6 +78,7 @@ struct CommittedOffset {
   std::string metadata;
   ErrorCode code = ErrorCode::kNone;
   int32_t leader_epoch = -1;  // -1: not known
+  bool is_copied = false;     // by a mirror; known only if the request has kCopiedOffsetTag
 };
 
 using OffsetsByGroup = std::map<std::string, std::map<TopicPartition, CommittedOffset>>;

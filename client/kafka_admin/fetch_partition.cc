@@ -3,7 +3,6 @@
 #include <chrono>
 
 #include "common/status.h"
-#include "kafka/messages/fetch.h"
 
 namespace barnabas::client {
 namespace {
@@ -11,30 +10,22 @@ namespace {
 constexpr int32_t kStoreWaitMs = 500;  // of each repeated fetch
 constexpr int kMaxStoreWaits = 10;
 
-absl::StatusOr<FetchedBatches> fetch_once(Connection& leader, const kafka::FetchRequest& request,
-                                          Deadline deadline) {
+absl::StatusOr<FetchedBatches> fetch_once(Connection& leader, const FetchTarget& target,
+                                          const FetchOptions& options, Deadline deadline) {
   constexpr int16_t kFetchByName = 12;  // the newest version that names topics by name
   ASSIGN_OR_RETURN(const auto response,
-                   leader.call<kafka::FetchResponse>(request, deadline, kFetchByName));
-  const bool committed = request.isolation_level == static_cast<int8_t>(Isolation::kReadCommitted);
-  const int64_t offset = request.topics[0].partitions[0].fetch_offset;
-  FetchedBatches fetched{error_of(response.body), ""};
-  for (const auto& each : response.body.responses) {
-    for (const auto& result : each.partitions) {
-      fetched.code = error_of(result);
-      fetched.high_watermark = result.high_watermark;
-      fetched.log_start = result.log_start_offset;
-      if (fetched.code == ErrorCode::kNone && result.records.has_value())
-        fetched.batches = result.records->view();
-      const int64_t readable_end = committed ? result.last_stable_offset : result.high_watermark;
-      if (fetched.code == ErrorCode::kNone && fetched.batches.empty() && offset < readable_end) {
-        fetched.code = kRecordsNotReady;
-      }
-      if (!result.aborted_transactions.has_value()) continue;
-      for (const auto& aborted : *result.aborted_transactions) {
-        fetched.aborted.emplace(aborted.first_offset, aborted.producer_id);
-      }
-    }
+                   leader.call<kafka::FetchResponse>(fetch_request({&target, 1}, options), deadline,
+                                                     kFetchByName));
+  const auto& topics = response.body.responses;
+  if (topics.empty() || topics[0].partitions.empty())
+    return FetchedBatches{error_of(response.body), ""};
+  const auto& data = topics[0].partitions[0];
+  FetchedBatches fetched = batches_in(data, options.isolation);
+  const int64_t readable_end = options.isolation == Isolation::kReadCommitted
+                                   ? data.last_stable_offset
+                                   : data.high_watermark;
+  if (fetched.code == ErrorCode::kNone && fetched.batches.empty() && target.offset < readable_end) {
+    fetched.code = kRecordsNotReady;
   }
   return fetched;
 }
@@ -44,25 +35,18 @@ absl::StatusOr<FetchedBatches> fetch_once(Connection& leader, const kafka::Fetch
 absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPartition& partition,
                                                int64_t offset, int32_t max_bytes, Deadline deadline,
                                                Isolation isolation, bool waits_for_store) {
-  kafka::FetchRequest request;
-  request.min_bytes = 0;
-  request.isolation_level = static_cast<int8_t>(isolation);
-  auto& topic = request.topics.emplace_back();
-  topic.topic = partition.topic;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = partition.partition;
-  wanted.fetch_offset = offset;
-  wanted.partition_max_bytes = max_bytes;
+  const FetchTarget target{partition, offset, max_bytes};
+  FetchOptions options{isolation};
   for (int waits = 0;; ++waits) {
-    ASSIGN_OR_RETURN(FetchedBatches fetched, fetch_once(leader, request, deadline));
+    ASSIGN_OR_RETURN(FetchedBatches fetched, fetch_once(leader, target, options, deadline));
     if (fetched.code != kRecordsNotReady || !waits_for_store || waits == kMaxStoreWaits) {
       return fetched;
     }
     // The caller keeps time for its other requests.
     const auto left = deadline - std::chrono::steady_clock::now();
     if (left < 2 * std::chrono::milliseconds(kStoreWaitMs)) return fetched;
-    request.min_bytes = 1;
-    request.max_wait_ms = kStoreWaitMs;
+    options.min_bytes = 1;
+    options.max_wait_ms = kStoreWaitMs;
   }
 }
 

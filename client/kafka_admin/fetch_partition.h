@@ -8,13 +8,12 @@
 #include <absl/status/statusor.h>
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "client/connection/connection.h"
 #include "client/kafka_admin/broker_pool.h"
 #include "client/kafka_admin/cluster_port.h"
-#include "kafka/errors.h"
+#include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::client {
 
@@ -23,17 +22,6 @@ inline constexpr int32_t kSmallFetchBytes = 16 << 10;
 inline constexpr int32_t kLargeFetchBytes = 512 << 10;
 
 inline constexpr ErrorCode kRecordsNotReady = ErrorCode::kRequestTimedOut;
-
-enum class Isolation : int8_t { kReadUncommitted = 0, kReadCommitted = 1 };
-
-struct FetchedBatches {
-  ErrorCode code = ErrorCode::kNone;
-  std::string batches;  // the last one may be cut off
-  int64_t high_watermark = -1;
-  // With kReadCommitted: the producer of each aborted transaction, by its first offset.
-  std::multimap<int64_t, int64_t> aborted = {};
-  int64_t log_start = -1;
-};
 
 absl::StatusOr<FetchedBatches> fetch_partition(Connection& leader, const TopicPartition& partition,
                                                int64_t offset, int32_t max_bytes, Deadline deadline,

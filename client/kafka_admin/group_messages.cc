@@ -4,61 +4,31 @@
 
 #include "common/bytes.h"
 #include "kafka/messages/offset_commit.h"
-#include "kafka/messages/offset_fetch.h"
 
 namespace barnabas::client {
 namespace {
 
 // Later versions name topics by id, and the ids are not known here.
-constexpr int16_t kOffsetFetchByName = 9;
 constexpr int16_t kOffsetCommitByName = 9;
-constexpr int16_t kWholeGroup = 2;  // the first OffsetFetch that need not name topics
-constexpr int16_t kManyGroups = 8;  // the first OffsetFetch with several groups
-
-template <class Topics>
-void collect(const Topics& topics, std::map<TopicPartition, CommittedOffset>& out) {
-  for (const auto& topic : topics) {
-    for (const auto& partition : topic.partitions) {
-      if (error_of(partition) == ErrorCode::kNone && partition.committed_offset < 0)
-        continue;  // none
-      out[{std::string(topic.name), partition.partition_index}] = {
-          partition.committed_offset, std::string(partition.metadata.value_or("")),
-          error_of(partition), partition.committed_leader_epoch};
-    }
-  }
-}
 
 }  // namespace
 
 absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
     Connection& coordinator, const std::set<std::string>& groups, Deadline deadline) {
-  using kafka::OffsetFetchRequest;
-  OffsetFetchRequest request;
-  ASSIGN_OR_RETURN(const auto version, coordinator.version_of(OffsetFetchRequest::kApiKey,
-                                                              {kWholeGroup, kOffsetFetchByName}));
+  ASSIGN_OR_RETURN(const int16_t version,
+                   coordinator.version_of(kafka::OffsetFetchRequest::kApiKey,
+                                          {kOldestWholeOffsetFetch, kNewestOffsetFetchByName}));
+  const std::vector<std::string> names(groups.begin(), groups.end());
   std::map<std::string, CommittedOffsets> out;
-  if (version < kManyGroups) {
-    request.topics.reset();  // all
-    for (const std::string& group : groups) {
-      request.group_id = group;
-      ASSIGN_OR_RETURN(const auto answer,
-                       coordinator.call_as<kafka::OffsetFetchResponse>(request, version, deadline));
-      out[group].error = error_of(answer.body);
-      collect(answer.body.topics, out[group].partitions);
-    }
-    return out;
+  for (const auto& request : offset_fetch_requests(names, version)) {
+    ASSIGN_OR_RETURN(const auto answer,
+                     coordinator.call_as<kafka::OffsetFetchResponse>(request, version, deadline));
+    out.merge(commits_in(request, answer.body));
   }
-  for (const std::string& group : groups) {
-    auto& one = request.groups.emplace_back();
-    one.group_id = group;
-    one.topics.reset();  // all
-  }
-  ASSIGN_OR_RETURN(const auto answer,
-                   coordinator.call_as<kafka::OffsetFetchResponse>(request, version, deadline));
-  for (const auto& one : answer.body.groups) {
-    CommittedOffsets& offsets = out[std::string(one.group_id)];
-    offsets.error = error_of(one);
-    collect(one.topics, offsets.partitions);
+  for (auto& [group, offsets] : out) {
+    std::erase_if(offsets.partitions, [](const auto& one) {
+      return one.second.code == ErrorCode::kNone && one.second.offset < 0;
+    });
   }
   return out;
 }

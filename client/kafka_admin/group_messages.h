@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "client/connection/connection.h"
-#include "client/kafka_admin/cluster_port.h"
+#include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::client {
 
@@ -27,25 +27,25 @@ auto& element_for(Topics& topics, const TopicPartition& one) {
   return partition;
 }
 
-// The error code of each partition in the topics of a response.
-template <class Topics>
-std::map<TopicPartition, ErrorCode> partition_codes(const Topics& topics) {
-  std::map<TopicPartition, ErrorCode> codes;
+// Converts each partition in the topics of a response.
+template <class Topics, class Convert>
+auto by_partition(const Topics& topics, Convert convert) {
+  std::map<TopicPartition, decltype(convert(topics.front().partitions.front()))> out;
   for (const auto& topic : topics) {
     for (const auto& partition : topic.partitions) {
-      codes[{std::string(topic.name), partition.partition_index}] = error_of(partition);
+      out[{std::string(topic.name), partition.partition_index}] = convert(partition);
     }
   }
-  return codes;
+  return out;
 }
 
-struct CommittedOffsets {
-  ErrorCode error = ErrorCode::kNone;  // of the whole group
-  std::map<TopicPartition, CommittedOffset>
-      partitions;  // those that have something committed, or an error
-};
+template <class Topics>
+std::map<TopicPartition, ErrorCode> partition_codes(const Topics& topics) {
+  return by_partition(topics, [](const auto& partition) { return error_of(partition); });
+}
 
-// By group. One request, unless the broker is too old to take several groups in one.
+// By group, with the partitions that have a commit or an error.
+// One request, unless the broker is too old to take several groups in one.
 absl::StatusOr<std::map<std::string, CommittedOffsets>> fetch_committed(
     Connection& coordinator, const std::set<std::string>& groups, Deadline deadline);
 

@@ -13,7 +13,6 @@
 #include "kafka/messages/delete_records.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/describe_log_dirs.h"
-#include "kafka/messages/list_offsets.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
@@ -35,27 +34,23 @@ std::set<TopicPartition> keys_of(const std::map<TopicPartition, Value>& map) {
   return out;
 }
 
-// A request whose answer is an offset and a code for each partition. `put` fills a partition's
-// element of the request, `offset` reads one of the answer.
-template <class Response, class Request, class Put, class Read>
-Result<std::map<TopicPartition, OffsetAnswer>> ask_offsets(
-    BrokerPool& pool, const std::string& tried, const std::map<TopicPartition, int64_t>& wanted,
-    const Request& empty, int16_t newest, Put put, Read offset) {
-  std::map<TopicPartition, OffsetAnswer> found;
+using OffsetAnswers = std::map<TopicPartition, OffsetAnswer>;
+
+// `ask` sends one request for some partitions of one leader.
+Result<OffsetAnswers> ask_offsets(
+    BrokerPool& pool, const std::string& tried, std::set<TopicPartition> wanted,
+    absl::FunctionRef<absl::StatusOr<OffsetAnswers>(Connection&, const std::set<TopicPartition>&)>
+        ask) {
+  OffsetAnswers found;
   TRY(pool.ask_leaders(
-      keys_of(wanted), tried,
+      std::move(wanted), tried,
       [&](Connection& link,
           const std::set<TopicPartition>& chosen) -> absl::StatusOr<std::set<TopicPartition>> {
-        Request request = empty;
-        for (const auto& one : chosen) put(element_for(request.topics, one), wanted.at(one));
-        ASSIGN_OR_RETURN(auto answer, link.call<Response>(request, pool.deadline(), newest));
+        ASSIGN_OR_RETURN(const OffsetAnswers answers, ask(link, chosen));
         std::set<TopicPartition> again;
-        for (const auto& topic : answer.body.topics) {
-          for (const auto& partition : topic.partitions) {
-            const TopicPartition one{std::string(topic.name), partition.partition_index};
-            if (is_transient_error(error_of(partition))) again.insert(one);
-            found[one] = {offset(partition), error_of(partition)};
-          }
+        for (const auto& [partition, answer] : answers) {
+          if (is_transient_error(answer.code)) again.insert(partition);
+          found[partition] = answer;
         }
         return again;
       },
@@ -158,16 +153,20 @@ Result<std::map<std::string, std::vector<int32_t>>> WireCluster::partitions(
 
 Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::offsets(
     const std::map<TopicPartition, int64_t>& at) {
-  kafka::ListOffsetsRequest empty;
-  empty.replica_id = -1;
   int16_t newest = kPlainOffsets;
   for (const auto& [partition, time] : at) {
     if (time < kLastPlainTime) newest = INT16_MAX;
   }
-  return ask_offsets<kafka::ListOffsetsResponse>(
-      pool_, "ask for offsets", at, empty, newest,
-      [](auto& partition, int64_t time) { partition.timestamp = time; },
-      [](const auto& partition) { return partition.offset; });
+  const auto ask = [&](Connection& link,
+                       const std::set<TopicPartition>& chosen) -> absl::StatusOr<OffsetAnswers> {
+    OffsetQueries queries;
+    for (const TopicPartition& one : chosen) queries[one] = {at.at(one)};
+    ASSIGN_OR_RETURN(const auto answer,
+                     link.call<kafka::ListOffsetsResponse>(list_offsets_request(queries),
+                                                           pool_.deadline(), newest));
+    return offsets_in(answer.body);
+  };
+  return ask_offsets(pool_, "ask for offsets", keys_of(at), ask);
 }
 
 Result<RecordTimes> WireCluster::record_times(std::map<TopicPartition, std::set<int64_t>> at) {
@@ -197,12 +196,18 @@ Result<RecordTimes> read_record_times(BrokerPool& pool,
 
 Result<std::map<TopicPartition, OffsetAnswer>> WireCluster::delete_records(
     const std::map<TopicPartition, int64_t>& before) {
-  kafka::DeleteRecordsRequest empty;
-  empty.timeout_ms = static_cast<int32_t>(timeout_.count());
-  return ask_offsets<kafka::DeleteRecordsResponse>(
-      pool_, "delete records", before, empty, INT16_MAX,
-      [](auto& partition, int64_t offset) { partition.offset = offset; },
-      [](const auto& partition) { return partition.low_watermark; });
+  const auto ask = [&](Connection& link,
+                       const std::set<TopicPartition>& chosen) -> absl::StatusOr<OffsetAnswers> {
+    kafka::DeleteRecordsRequest request;
+    request.timeout_ms = static_cast<int32_t>(timeout_.count());
+    for (const auto& one : chosen) element_for(request.topics, one).offset = before.at(one);
+    ASSIGN_OR_RETURN(const auto answer,
+                     link.call<kafka::DeleteRecordsResponse>(request, pool_.deadline()));
+    return by_partition(answer.body.topics, [](const auto& one) {
+      return OffsetAnswer{one.low_watermark, error_of(one)};
+    });
+  };
+  return ask_offsets(pool_, "delete records", keys_of(before), ask);
 }
 
 Result<ReplicaRecords> WireCluster::read_replica(int32_t node, const TopicPartition& partition,

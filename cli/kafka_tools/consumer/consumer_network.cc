@@ -1,7 +1,7 @@
 #include "cli/kafka_tools/consumer/consumer_network.h"
 
 #include "client/connection/addresses.h"
-#include "kafka/messages/find_coordinator.h"
+#include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -67,18 +67,20 @@ std::string ConsumerNetwork::next_endpoint() {
 
 absl::Status ConsumerNetwork::find_coordinator() {
   constexpr int16_t kWithOneKey = 3;
-  kafka::FindCoordinatorRequest request;
-  request.key = options_.group;
+  const auto request = client::find_coordinator_requests(
+                           {&options_.group, 1}, client::CoordinatorType::kGroup, kWithOneKey)
+                           .front();
   while (coordinator_.empty()) {
     ASSIGN_OR_RETURN(const auto response, ask_any(request, kWithOneKey));
-    const auto& found = response.body;
-    if (is_worth_retrying(client::error_of(found))) {
+    const client::FoundCoordinator found =
+        client::coordinators_in(request, response.body).at(options_.group);
+    if (is_worth_retrying(found.code)) {
       preferred_ = next_endpoint();
       RETURN_IF_ERROR(back_off());
       continue;
     }
-    RETURN_IF_ERROR(group_error(client::error_of(found), found.error_message));
-    coordinator_ = to_string(Endpoint{std::string(found.host), static_cast<uint16_t>(found.port)});
+    RETURN_IF_ERROR(group_error(found.code, found.message));
+    coordinator_ = to_string(Endpoint{found.host, static_cast<uint16_t>(found.port)});
   }
   return absl::OkStatus();
 }

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "client/connection/connection_settings.h"
-#include "client/kafka_admin/cluster_port.h"
+#include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -46,6 +46,9 @@ struct ConsumerOptions {
   OffsetReset reset = OffsetReset::kLatest;
   Time reset_duration{0};
   bool read_committed = false;
+  client::Isolation isolation() const {
+    return read_committed ? client::Isolation::kReadCommitted : client::Isolation::kReadUncommitted;
+  }
   bool check_crcs = true;
   std::optional<std::string> rack;
   Time fetch_max_wait{500};

@@ -22,7 +22,7 @@ bool Fetcher::reset_recreated_topics() {
 }
 
 void Fetcher::send_fetches() {
-  std::map<int32_t, std::vector<Wanted>> by_broker;
+  std::map<int32_t, std::vector<client::FetchTarget>> by_broker;
   const client::Deadline now = steady_now();
   for (auto& [partition, position] : positions_) {
     if (!position.known() || now < position.retry_at) continue;
@@ -33,44 +33,35 @@ void Fetcher::send_fetches() {
     if (!network_.brokers().contains(position.read_replica)) position.read_replica = -1;
     const int32_t broker = position.read_replica < 0 ? leader->id : position.read_replica;
     if (flights_.contains(broker) || buffer_.holds_data_of(broker)) continue;
-    kafka::FetchRequest::FetchPartition wanted;
-    wanted.partition = partition.partition;
-    wanted.fetch_offset = position.offset;
-    wanted.partition_max_bytes = std::max(options_.partition_max_bytes, 1);
+    client::FetchTarget target{partition, position.offset,
+                               std::max(options_.partition_max_bytes, 1), position.topic_id};
     // A stale leader must reject the fetch, and not call the offset out of range.
-    wanted.current_leader_epoch = std::max(leader->epoch, position.epoch);
+    target.leader_epoch = std::max(leader->epoch, position.epoch);
     // Detects truncation. Brokers without topic ids lack the field.
     if (broker == leader->id && !leader->topic_id.is_none())
-      wanted.last_fetched_epoch = position.epoch;
-    by_broker[broker].emplace_back(&partition, wanted);
+      target.last_fetched_epoch = position.epoch;
+    by_broker[broker].push_back(std::move(target));
   }
-  for (auto& [broker, partitions] : by_broker) send_fetch(broker, partitions);
+  for (auto& [broker, targets] : by_broker) send_fetch(broker, targets);
 }
 
 // By name, a fetch would read a recreated topic from the old topic's offset.
-void Fetcher::send_fetch(int32_t broker, std::vector<Wanted>& partitions) {
+void Fetcher::send_fetch(int32_t broker, std::vector<client::FetchTarget>& targets) {
   constexpr int16_t kWithTopicNames = 12;
   constexpr int16_t kWithTopicIds = 13;
-  std::ranges::rotate(partitions,
-                      std::ranges::upper_bound(partitions, last_served_[broker], {},
-                                               [](const Wanted& one) { return *one.first; }));
-  kafka::FetchRequest request;
-  request.max_wait_ms = static_cast<int32_t>(options_.fetch_max_wait.count());
-  request.min_bytes = options_.fetch_min_bytes;
-  request.max_bytes = std::max(options_.fetch_max_bytes, 1);
-  request.isolation_level = options_.read_committed ? 1 : 0;
-  if (options_.rack.has_value()) request.rack_id = *options_.rack;
+  std::ranges::rotate(targets, std::ranges::upper_bound(targets, last_served_[broker], {},
+                                                        &client::FetchTarget::partition));
   Flight& flight = flights_[broker];
-  for (const auto& [partition, wanted] : partitions) {
-    if (request.topics.empty() || request.topics.back().topic != partition->topic) {
-      auto& topic = request.topics.emplace_back();
-      topic.topic = partition->topic;
-      topic.topic_id = positions_.at(*partition).topic_id;
-      if (use_topic_ids_) flight.names[topic.topic_id] = partition->topic;
-    }
-    request.topics.back().partitions.push_back(wanted);
-    flight.offsets[*partition] = wanted.fetch_offset;
+  for (const client::FetchTarget& target : targets) {
+    if (use_topic_ids_) flight.names[target.topic_id] = target.partition.topic;
+    flight.offsets[target.partition] = target.offset;
   }
+  const kafka::FetchRequest request = client::fetch_request(
+      targets, {.isolation = options_.isolation(),
+                .min_bytes = options_.fetch_min_bytes,
+                .max_wait_ms = static_cast<int32_t>(options_.fetch_max_wait.count()),
+                .max_bytes = std::max(options_.fetch_max_bytes, 1),
+                .rack = options_.rack.has_value() ? *options_.rack : std::string_view()});
   flight.response =
       network_.start(network_.brokers().at(broker), request,
                      use_topic_ids_ ? kWithTopicIds : kWithTopicNames, options_.fetch_max_wait);
@@ -153,13 +144,9 @@ absl::Status Fetcher::accept(int32_t broker, const TopicPartition& partition,
   } else if (code != ErrorCode::kNone) {
     return topic_error(code, partition.topic);
   } else if (data.records.has_value() && !data.records->view().empty()) {
-    client::FetchedBatches fetched{code, std::string(data.records->view())};
-    if (options_.read_committed && data.aborted_transactions.has_value()) {
-      for (const auto& one : *data.aborted_transactions)
-        fetched.aborted.emplace(one.first_offset, one.producer_id);
-    }
     last_served_[broker] = partition;
-    return buffer_.add(broker, partition, position.offset, std::move(fetched));
+    return buffer_.add(broker, partition, position.offset,
+                       client::batches_in(data, options_.isolation()));
   } else if (data.preferred_read_replica >= 0) {
     position.read_replica = data.preferred_read_replica;
     if (!network_.brokers().contains(position.read_replica)) retry_at_leader(position);

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "cli/kafka_tools/consumer/fetch_buffer.h"
-#include "kafka/messages/fetch.h"
+#include "client/kafka_admin/read_requests.h"
 
 namespace barnabas::cli::kafka_tools {
 
@@ -30,9 +30,7 @@ class Fetcher {
     std::future<ResponseTo<kafka::FetchRequest>> response;
   };
 
-  using Wanted = std::pair<const TopicPartition*, kafka::FetchRequest::FetchPartition>;
-
-  void send_fetch(int32_t broker, std::vector<Wanted>& partitions);
+  void send_fetch(int32_t broker, std::vector<client::FetchTarget>& targets);
   // Null if the partition was revoked or has moved since the request.
   FetchPosition* position_in(const Flight& flight, const TopicPartition& partition);
   absl::Status collect(int32_t broker, Flight& flight);

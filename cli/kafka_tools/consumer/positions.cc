@@ -2,15 +2,12 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "client/kafka_admin/group_messages.h"
+#include "client/kafka_admin/read_requests.h"
 #include "common/clock.h"
-#include "kafka/messages/list_offsets.h"
-#include "kafka/messages/offset_fetch.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {
 
-constexpr int16_t kOffsetFetchVersion = 7;
 constexpr int16_t kListOffsetsVersion = 7;
 constexpr std::chrono::milliseconds kPositionRetry{100};
 
@@ -25,6 +22,8 @@ absl::Status for_each_offset(const std::map<TopicPartition, Answer>& answers,
       metadata.refresh_soon();
       continue;
     }
+    RETURN_IF_ERROR(topic_error(one.code, partition.topic));
+    use(one, partition, found->second);
   }
   return absl::OkStatus();
 }
@@ -32,29 +31,27 @@ absl::Status for_each_offset(const std::map<TopicPartition, Answer>& answers,
 absl::Status load_committed(const std::string& group, ConsumerNetwork& network,
                             ConsumerMetadata& metadata, FetchPositions& positions) {
   using enum FetchPosition::Source;
-  kafka::OffsetFetchRequest request;
-  request.group_id = group;
-  request.require_stable = true;
-  auto& topics = *request.topics;
+  std::vector<TopicPartition> wanted;
   for (auto& [partition, position] : positions) {
     if (position.source != kCommitted || steady_now() < position.retry_at) continue;
     position.retry_at = steady_now() + kPositionRetry;
-    if (topics.empty() || topics.back().name != partition.topic)
-      topics.emplace_back().name = partition.topic;
-    topics.back().partition_indexes.push_back(partition.partition);
+    wanted.push_back(partition);
   }
-  if (topics.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const auto response, network.ask_coordinator(request, kOffsetFetchVersion));
-  RETURN_IF_ERROR(network.group_error(client::error_of(response.body)));
+  if (wanted.empty()) return absl::OkStatus();
+  const auto request = client::stable_offset_fetch_request(group, wanted);
+  ASSIGN_OR_RETURN(const auto response,
+                   network.ask_coordinator(request, client::kNewestOffsetFetchOfOneGroup));
+  const client::CommittedOffsets commits = client::commits_in(request, response.body).at(group);
+  RETURN_IF_ERROR(network.group_error(commits.error));
   return for_each_offset(
-      response.body, metadata, positions,
+      commits.partitions, metadata, positions,
       [&](const auto& one, const TopicPartition& partition, FetchPosition& position) {
-        position = {one.committed_offset < 0 ? kResetPolicy : kKnown, one.committed_offset};
+        position = {one.offset < 0 ? kResetPolicy : kKnown, one.offset};
         // Detects truncation since the commit. An epoch above the leader's may be another
         // cluster's.
         const auto* leader = metadata.find_leader(partition);
-        if (leader != nullptr && one.committed_leader_epoch <= leader->epoch)
-          position.epoch = one.committed_leader_epoch;
+        if (leader != nullptr && one.leader_epoch <= leader->epoch)
+          position.epoch = one.leader_epoch;
       });
 }
 
@@ -72,7 +69,7 @@ absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& 
                                ConsumerMetadata& metadata, FetchPositions& positions) {
   using enum FetchPosition::Source;
   RETURN_IF_ERROR(load_committed(options.group, network, metadata, positions));
-  std::map<int32_t, kafka::ListOffsetsRequest> requests;
+  std::map<int32_t, client::OffsetQueries> by_leader;
   for (auto& [partition, position] : positions) {
     if (position.source == kResetPolicy) {
       if (options.reset == OffsetReset::kNone) {
@@ -88,13 +85,10 @@ absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& 
     const auto* leader = metadata.find_leader(partition);
     if (leader == nullptr) continue;
     position.retry_at = steady_now() + kPositionRetry;
-    auto& wanted = client::element_for(requests[leader->id].topics, partition);
-    wanted.timestamp = position.offset;
-    wanted.current_leader_epoch = leader->epoch;
+    by_leader[leader->id][partition] = {position.offset, leader->epoch};
   }
-  for (auto& [broker, request] : requests) {
-    request.replica_id = -1;
-    request.isolation_level = options.read_committed ? 1 : 0;
+  for (const auto& [broker, queries] : by_leader) {
+    const auto request = client::list_offsets_request(queries, options.isolation());
     const auto response = network.ask(network.brokers().at(broker), request, kListOffsetsVersion);
     RETURN_IF_ERROR(network.check(response.status()));
     if (!response.ok()) {
@@ -103,7 +97,7 @@ absl::Status resolve_positions(const ConsumerOptions& options, ConsumerNetwork& 
     }
     // A time after the last record has no offset until another record arrives.
     RETURN_IF_ERROR(
-        for_each_offset(response->body, metadata, positions,
+        for_each_offset(client::offsets_in(response->body), metadata, positions,
                         [](const auto& one, const TopicPartition&, FetchPosition& position) {
                           if (one.offset >= 0) position = {kKnown, one.offset};
                         }));

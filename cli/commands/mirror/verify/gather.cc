@@ -7,12 +7,12 @@
 
 #include "cli/commands/mirror/verify/patterns.h"
 #include "client/acls/cluster_acls.h"
+#include "client/kafka_admin/read_requests.h"
 #include "common/topic_names.h"
 #include "kafka/errors.h"
 #include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
-#include "kafka/messages/list_offsets.h"
 #include "metadata/schema_settings.h"
 #include "metadata/source_settings.h"
 #include "security/acl/acl_set.h"
@@ -82,35 +82,23 @@ void find_source_topics(Reader& reader, Facts& facts) {
 
 void list_offsets(Reader& reader, int32_t leader, const TopicNames& names, int64_t when,
                   ClusterFacts& cluster) {
-  kafka::ListOffsetsRequest request;
-  request.replica_id = -1;
+  client::OffsetQueries queries;
   for (const std::string& name : names) {
     const std::vector<PartitionFacts>& partitions = cluster.topics.at(name).partitions;
     for (size_t i = 0; i < partitions.size(); ++i) {
-      if (partitions[i].leader != leader) continue;
-      if (request.topics.empty() || request.topics.back().name != name) {
-        request.topics.emplace_back().name = name;
-      }
-      auto& wanted = request.topics.back().partitions.emplace_back();
-      wanted.partition_index = static_cast<int32_t>(i);
-      wanted.timestamp = when;
+      if (partitions[i].leader == leader) queries[{name, static_cast<int32_t>(i)}] = {when};
     }
   }
-  if (request.topics.empty()) return;
-  // After a failure the offsets stay unknown.
-  reader.try_ask(leader, {1, 7}, request, [&](const kafka::ListOffsetsResponse& response) {
-    for (const auto& topic : response.topics) {
-      const auto known = cluster.topics.find(std::string(topic.name));
-      if (known == cluster.topics.end()) continue;
-      for (const auto& one : topic.partitions) {
-        const auto index = static_cast<size_t>(one.partition_index);
-        if (client::error_of(one) != ErrorCode::kNone || index >= known->second.partitions.size())
-          continue;
-        PartitionFacts& partition = known->second.partitions[index];
-        (when == client::kAtStart ? partition.start : partition.end) = one.offset;
-      }
+  if (queries.empty()) return;
+  const auto take = [&](const kafka::ListOffsetsResponse& response) {
+    for (const auto& [id, one] : client::offsets_in(response)) {
+      if (one.code != ErrorCode::kNone || !queries.contains(id)) continue;
+      PartitionFacts& partition =
+          cluster.topics.at(id.topic).partitions[static_cast<size_t>(id.partition)];
+      (when == client::kAtStart ? partition.start : partition.end) = one.offset;
     }
-  });
+  };
+  reader.try_ask(leader, {1, 7}, client::list_offsets_request(queries), take);
 }
 
 // Calls `step` with a part of the names at a time, which bounds each request and response.

@@ -6,13 +6,12 @@
 
 #include "cli/commands/mirror/verify/gather.h"
 #include "cli/commands/mirror/verify/patterns.h"
+#include "client/kafka_admin/read_requests.h"
 #include "common/topic_names.h"
 #include "kafka/errors.h"
 #include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_share_group_offsets.h"
-#include "kafka/messages/find_coordinator.h"
 #include "kafka/messages/list_groups.h"
-#include "kafka/messages/offset_fetch.h"
 
 namespace barnabas::cli::verify {
 namespace {
@@ -96,27 +95,16 @@ class OffsetReader {
       for (const auto& [name, commits] : client::commits_in(requests[i], response)) {
         take_commits(found_[name], commits);
       }
-    }
-    return reader_.ask_each(broker, version, requests,
-                            [&](size_t i, const kafka::OffsetFetchResponse& response) {
-                              if (!is_batched) take_commits(names[i], response);
-                              for (const auto& group : response.groups)
-                                take_commits(group.group_id, group);
-                            });
+    });
   }
 
-  template <class Described>
-  void take_commits(std::string_view name, const Described& described) {
-    GroupOffsets& group = found_[std::string(name)];
-    group.error = client::error_of(described);
-    for (const auto& topic : described.topics) {
-      const auto index = topics_.find(topic.name);
+  void take_commits(GroupOffsets& group, const client::CommittedOffsets& commits) {
+    group.error = commits.error;
+    for (const auto& [id, one] : commits.partitions) {
+      const auto index = topics_.find(id.topic);
       if (index == topics_.end()) continue;
-      for (const auto& one : topic.partitions) {
-        add(group, client::error_of(one),
-            {index->second, one.partition_index, one.committed_offset,
-             one.committed_leader_epoch >= 0, kafka::has_copied_offset_tag(one.unknown_tags)});
-      }
+      add(group, one.code,
+          {index->second, id.partition, one.offset, one.leader_epoch >= 0, one.is_copied});
     }
   }
 
@@ -166,7 +154,6 @@ GroupNames names_for_each_coordinator(const std::string& stem) {
 
 // Returns the names whose coordinator is down, or nullopt if the request has failed.
 std::optional<GroupNames> without_coordinator(Reader& reader, const GroupNames& names) {
-  constexpr int16_t kFirstWithManyKeys = 4;
   const int32_t broker = reader.any();
   const auto version = reader.version(broker, kafka::FindCoordinatorRequest::kApiKey, {0, 6});
   if (!version) return std::nullopt;
@@ -174,9 +161,8 @@ std::optional<GroupNames> without_coordinator(Reader& reader, const GroupNames& 
       client::find_coordinator_requests(names, client::CoordinatorType::kGroup, *version);
   GroupNames down;
   const auto take = [&](size_t i, const kafka::FindCoordinatorResponse& response) {
-    if (client::error_of(response) == kNoCoordinator && !is_batched) down.push_back(names[i]);
-    for (const auto& one : response.coordinators) {
-      if (client::error_of(one) == kNoCoordinator) down.emplace_back(one.key);
+    for (const auto& [name, found] : client::coordinators_in(requests[i], response)) {
+      if (found.code == kNoCoordinator) down.push_back(name);
     }
   };
   if (!reader.ask_each(broker, version.value(), requests, take).has_value()) return std::nullopt;

@@ -4,10 +4,10 @@
 
 #include "cli/commands/mirror/verify/gather.h"
 #include "cli/commands/mirror/verify/schema_log.h"
+#include "client/kafka_admin/read_requests.h"
 #include "common/crc32c.h"
 #include "kafka/errors.h"
 #include "kafka/extensions/source_relay.h"
-#include "kafka/messages/fetch.h"
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
 #include "metadata/schema_settings.h"
@@ -43,25 +43,19 @@ class RecordFetcher {
   // One request to one leader. Calls `take` for each partition without an error, with its batches.
   void fetch(const std::vector<Wanted>& wanted,
              absl::FunctionRef<void(const Wanted&, std::string_view)> take) {
-    kafka::FetchRequest request;
-    request.max_bytes = kafka::kMaxRelayedFetchBytes;
+    client::FetchOptions options{.max_bytes = kafka::kMaxRelayedFetchBytes};
     // The records exist, but a tiered partition may have to load them.
     const Wanted& first = wanted.front();
     if (first.offset < partition_of(&topic(first), first.partition).end) {
-      request.min_bytes = 1;
-      request.max_wait_ms = kafka::kMaxRelayedFetchWaitMs;
+      options.min_bytes = 1;
+      options.max_wait_ms = kafka::kMaxRelayedFetchWaitMs;
     }
-    for (const Wanted& one : wanted) {
-      if (request.topics.empty() || request.topics.back().topic != one.topic) {
-        request.topics.emplace_back().topic = one.topic;
-      }
-      auto& partition = request.topics.back().partitions.emplace_back();
-      partition.partition = one.partition;
-      partition.fetch_offset = one.offset;
-      partition.partition_max_bytes = one.max_bytes;
-    }
+    std::vector<client::FetchTarget> targets;
     std::map<std::pair<std::string_view, int32_t>, const Wanted*> open;
-    for (const Wanted& one : wanted) open[{one.topic, one.partition}] = &one;
+    for (const Wanted& one : wanted) {
+      targets.push_back({{one.topic, one.partition}, one.offset, one.max_bytes});
+      open[{one.topic, one.partition}] = &one;
+    }
     const auto visit = [&](const kafka::FetchResponse& response) {
       for (const auto& named : response.responses) {
         for (const auto& data : named.partitions) {
