@@ -19,7 +19,6 @@ WallTime CheckedClock::wall() const {
 
 std::optional<WallTime> CheckedClock::expiry_time() const {
   const WallTime own = own_.wall();
-  if (!is_compared_) return own;
   if (is_confirmed_ && clocks_agree(clock_offset(own, own_.now()), majority_offset_)) return own;
   return std::nullopt;
 }

@@ -5,8 +5,7 @@
 // no further confirmation while the quorum is down.
 //
 //   own clock, against the majority's      expiry_time()   wall()
-//   not compared (metadata.version < 10)   own             own
-//   no majority known yet                  none            own
+//    no majority known yet                  none            own
 //   near                                   own             own
 //   far, and stepped since confirm()       none            own: all clocks may have stepped
 //   far, as it was at confirm()            none            the majority's
@@ -49,7 +48,6 @@ class CheckedClock final : public Clock {
   WallTime wall() const override;
   std::optional<WallTime> expiry_time() const override;
 
-  void set_compared(bool compared) { is_compared_ = compared; }
   // `majority` is the time now, by a majority of the clocks.
   void confirm(WallTime majority);
   // Returns to the state before the first confirm().
@@ -61,7 +59,6 @@ class CheckedClock final : public Clock {
 
  private:
   const Clock& own_;
-  std::atomic<bool> is_compared_{true};
   std::atomic<bool> is_confirmed_{false};
   std::atomic<bool> was_far_{false};
   std::atomic<std::chrono::milliseconds> majority_offset_{};

@@ -20,8 +20,6 @@ class CheckedClockTest : public testing::Test, public Clock {
 
 TEST_F(CheckedClockTest, NothingExpiresBeforeTheFirstConfirmation) {
   EXPECT_EQ(clock_.expiry_time(), std::nullopt);
-  clock_.set_compared(false);
-  EXPECT_EQ(clock_.expiry_time(), wall());
 }
 
 TEST_F(CheckedClockTest, ARightClockNeedsNoFurtherConfirmation) {

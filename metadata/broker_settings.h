@@ -140,8 +140,7 @@ struct BrokerSettings {
           .kafka_min = 0);
   SETTING(size_t, replica_fetchers, "num.replica.fetchers", kInt, "1",
           "Fetchers for each leader broker, divided among the log directories; if unset, half of "
-          "num.network.threads, from 1 to 8. At most 64 run for one directory, and one before "
-          "metadata.version 10.",
+          "num.network.threads, from 1 to 8. At most 64 run for one directory.",
           .min = 1, .max = INT32_MAX, .change = KeyChange::kRuntime, .kafka_min = 0);
   SETTING(Duration, replica_fetch_wait, "replica.fetch.wait.max.ms", kInt, "500",
           "How long a follower's fetch waits for records.", .min = 1, .max = 60'000,

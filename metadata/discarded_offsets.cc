@@ -7,8 +7,6 @@
 #include <cstdint>
 #include <utility>
 
-#include "metadata/feature_levels.h"
-
 namespace barnabas::metadata {
 
 absl::StatusOr<std::vector<DiscardedOffsets>> parse_discarded_offsets(std::string_view text) {
@@ -42,14 +40,6 @@ std::vector<DiscardedOffsets> discarded_offsets(const Image& image, const std::s
   auto ranges = parse_discarded_offsets(setting->second).value_or(std::vector<DiscardedOffsets>());
   std::erase_if(ranges, [&](const auto& range) { return range.partition != partition; });
   return ranges;
-}
-
-absl::Status check_discard_allowed(const Image& image, std::string_view key) {
-  if (key != kDiscardDamagedOffsets || is_finalized(image, Level::kBrokerReports)) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      std::string(key), " needs metadata.version 2; run 'barnabas upgrade finalize' first."));
 }
 
 std::string discard_command(const std::string& topic, const std::vector<DiscardedOffsets>& ranges) {

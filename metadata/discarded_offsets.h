@@ -29,9 +29,6 @@ absl::StatusOr<std::vector<DiscardedOffsets>> parse_discarded_offsets(std::strin
 std::vector<DiscardedOffsets> discarded_offsets(const Image& image, const std::string& topic,
                                                 PartitionIndex partition);
 
-// Fails for this key until the upgrade is finalized: the previous release does not know it.
-absl::Status check_discard_allowed(const Image& image, std::string_view key);
-
 // The CLI command that discards `ranges`, for use in operator messages.
 std::string discard_command(const std::string& topic, const std::vector<DiscardedOffsets>& ranges);
 

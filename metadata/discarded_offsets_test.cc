@@ -21,10 +21,5 @@ TEST(DiscardedOffsets, MalformedRangesAreRejected) {
   }
 }
 
-TEST(DiscardedOffsets, TheKeyNeedsAFinalizedUpgrade) {
-  EXPECT_FALSE(check_discard_allowed(Image(), kDiscardDamagedOffsets).ok());
-  EXPECT_TRUE(check_discard_allowed(Image(), "retention.ms").ok());
-}
-
 }  // namespace
 }  // namespace barnabas::metadata

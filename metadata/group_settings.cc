@@ -12,7 +12,6 @@
 #include "common/topic_names.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -194,17 +193,6 @@ absl::Status check_dead_letter_topic(const Image& image, std::string_view topic)
   if (enabled != own.end() && enabled->second == "true") return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("dead letter topic ", name, " does not have ", kDeadLetterEnableKey, "=true"));
-}
-
-absl::Status check_group_feature_key_allowed(const Image& image, std::string_view key) {
-  const bool of_streams = key.starts_with("streams.") || key.starts_with("group.streams.");
-  const Level level = of_streams ? Level::kStreamsGroups : Level::kConsumerGroups;
-  const bool is_new =
-      of_streams || key.starts_with("group.") || key.starts_with("errors.deadletterqueue.");
-  if (!is_new || is_finalized(image, level)) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(std::string(key), " needs metadata.version ",
-                                                    static_cast<int32_t>(level),
-                                                    "; run 'barnabas upgrade finalize' first."));
 }
 
 absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& after,

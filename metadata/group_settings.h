@@ -326,8 +326,6 @@ absl::Status check_dead_letter_topic(const Image& image, std::string_view topic)
 // "earliest", "latest" or "by_duration:PnDTnHnMn.nS".
 std::optional<ShareOffsetReset> parse_share_offset_reset(std::string_view text);
 
-// Checks that the level which this topic, group or broker key needs is finalized.
-absl::Status check_group_feature_key_allowed(const Image& image, std::string_view key);
 // Checks the values that differ from `before` against the bounds in `defaults`, and each other.
 absl::Status check_group_settings(const ConfigMap& before, const ConfigMap& after,
                                   const ConfigMap& defaults);

@@ -5,8 +5,6 @@
 #include <random>
 
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
-#include "metadata/key_levels.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::metadata {
@@ -38,22 +36,11 @@ TEST(GroupSettings, EveryKeyWithAnEffectChangesASetting) {
   }
 }
 
-TEST(GroupSettings, OrderAndDelayAreValidatedAndNeedTheirLevel) {
+TEST(GroupSettings, OrderAndDelayAreValidated) {
   EXPECT_FALSE(check_group_config("share.ordering", "partition").ok());
   EXPECT_FALSE(check_group_config("share.delivery.delay.ms", "-1").ok());
   EXPECT_EQ(share_group_settings({{"share.delivery.delay.ms", "2592000000"}}, {}).delivery_delay,
             std::chrono::days(30));
-  for (const int32_t level : {9, 10}) {
-    Image image;
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(kMetadataVersion);
-    record.set_level(level);
-    image.apply(LogIndex{1}, decision);
-    for (const char* key : {"share.ordering", "share.delivery.delay.ms"}) {
-      EXPECT_EQ(check_key_level(image, key).ok(), level == 10) << key;
-    }
-  }
 }
 
 TEST(GroupSettings, OnlyAGroupsOwnValueIsClamped) {

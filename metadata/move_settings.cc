@@ -10,7 +10,6 @@
 
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -65,19 +64,6 @@ int64_t throttled_rate(const ConfigMap& settings, const char* key) {
 
 BalanceSettings balance_settings(const Image& image) {
   return settings_from<BalanceSettings>(cluster_defaults(image.all_configs()));
-}
-
-bool is_balance_key(std::string_view key) { return key.starts_with("balance."); }
-
-absl::Status check_move_key_allowed(const Image& image, std::string_view key) {
-  const bool is_new = is_balance_key(key) || key == kLeaderThrottledRate ||
-                      key == kFollowerThrottledRate || key == kLogDirThrottledRate ||
-                      key == kCordonedLogDirs;
-  const Level level = key == kCordonedLogDirs ? Level::kLogDirectories : Level::kReassignments;
-  if (!is_new || is_finalized(image, level)) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(std::string(key), " needs metadata.version ",
-                                                    static_cast<int32_t>(level),
-                                                    "; run 'barnabas upgrade finalize' first."));
 }
 
 }  // namespace barnabas::metadata

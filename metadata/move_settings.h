@@ -77,9 +77,5 @@ struct BalanceSettings {
           .min = -1, .change = KeyChange::kCluster);
 };
 BalanceSettings balance_settings(const Image& image);
-bool is_balance_key(std::string_view key);
-
-// Broker keys that an earlier release does not know can be set only once the level is finalized.
-absl::Status check_move_key_allowed(const Image& image, std::string_view key);
 
 }  // namespace barnabas::metadata

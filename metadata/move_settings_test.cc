@@ -28,8 +28,6 @@ TEST(MoveSettings, ByDefaultNothingIsThrottledOrBalanced) {
   EXPECT_EQ(throttled_rate({}, kLeaderThrottledRate), 0);
   EXPECT_EQ(throttled_rate({{kLeaderThrottledRate, "0"}}, kLeaderThrottledRate), 1);
   EXPECT_FALSE(balance_settings(Image()).continuous);
-  EXPECT_FALSE(check_move_key_allowed(Image(), kFollowerThrottledRate).ok());
-  EXPECT_TRUE(check_move_key_allowed(Image(), "log.retention.ms").ok());
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include "common/config/host_limits.h"
 #include "common/config/listener_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::metadata {
 namespace {
@@ -114,15 +113,6 @@ std::string why_not_at_runtime(std::string_view name) {
   return absl::StrCat("'", shown,
                       "' cannot be changed on a running broker. Of a listener's settings, only its "
                       "key store and trust store can.");
-}
-
-absl::Status check_runtime_key_allowed(const Image& image, std::string_view name) {
-  if (find_runtime_key(name) == nullptr || is_finalized(image, Level::kRuntimeSettings)) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "Changing ", std::string(name), " at runtime needs metadata.version ",
-      static_cast<int32_t>(Level::kRuntimeSettings), "; run 'barnabas upgrade finalize' first."));
 }
 
 bool is_public_key(std::string_view name) {

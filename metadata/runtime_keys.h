@@ -27,7 +27,6 @@ const ConfigKey* find_runtime_key(std::string_view name);
 absl::Status check_runtime_value(std::string_view name, std::string_view value);
 // For a security setting or a limit that Apache Kafka accepts at runtime; else empty.
 std::string why_not_at_runtime(std::string_view name);
-absl::Status check_runtime_key_allowed(const Image& image, std::string_view name);
 
 // Whether a log or an event may have the value of this key of any resource. False if it is unknown.
 bool is_public_key(std::string_view name);

@@ -5,7 +5,6 @@
 
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::metadata {
@@ -48,14 +47,6 @@ SchemaRules schema_rules(const ConfigMap& own) {
 
 absl::Status check_schema_settings(const Image& image, std::string_view topic,
                                    const ConfigMap& before, const ConfigMap& after) {
-  for (const auto& [key, value] : after) {
-    if (!key.starts_with("confluent.") && !key.starts_with("schema.")) continue;
-    if (!before.contains(key) && !is_finalized(image, Level::kSchemaRegistry)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(key, " needs metadata.version ", static_cast<int>(Level::kSchemaRegistry),
-                       "; run 'barnabas upgrade finalize' first."));
-    }
-  }
   // Every topic is described with the default.
   if (const std::string owner = own_value(after, kSchemasOwnerKey);
       !owner.empty() && owner != "auto" && topic != kSchemasTopic) {

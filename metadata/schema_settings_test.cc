@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "metadata/feature_levels.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::metadata {
@@ -11,15 +10,9 @@ namespace {
 
 constexpr char kChecksValues[] = "confluent.value.schema.validation";
 
-std::string schema_settings_error(int32_t level, const char* topic, const ConfigMap& values,
+std::string schema_settings_error(const char* topic, const ConfigMap& values,
                                   const ConfigMap& before = {}) {
-  proto::Decision decision;
-  auto& feature = *decision.add_records()->mutable_feature_level();
-  feature.set_name(kMetadataVersion);
-  feature.set_level(level);
-  Image image;
-  image.apply(LogIndex{1}, decision);
-  return std::string(check_schema_settings(image, topic, before, values).message());
+  return std::string(check_schema_settings(Image(), topic, before, values).message());
 }
 
 TEST(SchemaSettings, TakeConfluentsNames) {
@@ -38,25 +31,22 @@ TEST(SchemaSettings, TakeConfluentsNames) {
 
 TEST(SchemaSettings, AreRefusedWhereTheyCannotWork) {
   using testing::HasSubstr;
-  EXPECT_EQ(schema_settings_error(9, "t", {{kChecksValues, "true"}}), "");
+  EXPECT_EQ(schema_settings_error("t", {{kChecksValues, "true"}}), "");
   const ConfigMap strict = {{"schema.validation.level", "strict"}};
-  EXPECT_THAT(schema_settings_error(9, "t", strict), HasSubstr("checks nothing"));
-  EXPECT_EQ(schema_settings_error(9, "t", strict, strict), "");
-  EXPECT_THAT(schema_settings_error(8, "t", {{kChecksValues, "true"}}),
-              HasSubstr("upgrade finalize"));
-  EXPECT_THAT(schema_settings_error(9, "t", {{kSchemasOwnerKey, "other"}}), HasSubstr("only for"));
-  EXPECT_THAT(
-      schema_settings_error(
-          9, "t", {{kChecksValues, "true"}, {"errors.deadletterqueue.group.enable", "true"}}),
-      HasSubstr("dead letter topic"));
-  EXPECT_THAT(schema_settings_error(9, "t", {{"confluent.schema.validation.context.name", ":.a:"}}),
+  EXPECT_THAT(schema_settings_error("t", strict), HasSubstr("checks nothing"));
+  EXPECT_EQ(schema_settings_error("t", strict, strict), "");
+  EXPECT_THAT(schema_settings_error("t", {{kSchemasOwnerKey, "other"}}), HasSubstr("only for"));
+  EXPECT_THAT(schema_settings_error(
+                  "t", {{kChecksValues, "true"}, {"errors.deadletterqueue.group.enable", "true"}}),
+              HasSubstr("dead letter topic"));
+  EXPECT_THAT(schema_settings_error("t", {{"confluent.schema.validation.context.name", ":.a:"}}),
               HasSubstr("without a colon"));
 }
 
 TEST(SchemaSettings, RetentionCannotBeTurnedOnForTheRegistrysTopic) {
   const ConfigMap owned = {{kSchemasOwnerKey, "builtin"}, {"cleanup.policy", "compact"}};
-  EXPECT_EQ(schema_settings_error(9, kSchemasTopic, {{"cleanup.policy", "compact"}}, owned), "");
-  EXPECT_THAT(schema_settings_error(9, kSchemasTopic, {}, owned), testing::HasSubstr("retention"));
+  EXPECT_EQ(schema_settings_error(kSchemasTopic, {{"cleanup.policy", "compact"}}, owned), "");
+  EXPECT_THAT(schema_settings_error(kSchemasTopic, {}, owned), testing::HasSubstr("retention"));
 }
 
 }  // namespace

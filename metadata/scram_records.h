@@ -12,9 +12,6 @@
 namespace barnabas::metadata {
 
 inline constexpr size_t kMaxCredentialChanges = 1000;  // in one request
-inline constexpr char kUsersNeedUpgrade[] =
-    "SCRAM credentials need metadata.version 5. Upgrade every node, then run: barnabas upgrade "
-    "finalize";
 
 void apply_scram_record(const proto::ScramCredential& record, ScramUsers& users);
 

@@ -25,7 +25,7 @@ struct TierState {
   int64_t bytes = 0;                        // of the manifest's objects
   int64_t newest_ms = -1;                   // no object's age is measured from a later time
   Offset foreign_end{0};                    // the objects below it belong to another owner
-  // From Level::kTierRepairs: the folder of the last of those, for the rebuild of a lost manifest.
+  // The folder of the last of those, for the rebuild of a lost manifest.
   std::string foreign_folder{};
   // After a restore or a disaster recovery: the folder whose newest manifest the leader must
   // import. The partition is not served until then.

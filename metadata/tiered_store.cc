@@ -6,18 +6,12 @@
 #include "common/status.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/stored_values.h"
 
 namespace barnabas::metadata {
 namespace {
 
 absl::Status check_tiering_is_possible(const Image& image) {
-  if (!is_finalized(image, Level::kTieredStorage)) {
-    return absl::InvalidArgumentError(absl::StrCat("Tiered storage needs metadata.version ",
-                                                   static_cast<int32_t>(Level::kTieredStorage),
-                                                   "; run 'barnabas upgrade finalize' first."));
-  }
   bool any = false;
   for (const auto& [id, broker] : image.brokers()) {
     any |= has_tiered_store(broker);

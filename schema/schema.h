@@ -59,9 +59,6 @@ class Schema {
 
   // A part that validate() cannot check, and why. Empty if it checks all.
   virtual std::string unenforceable_part() const { return ""; }
-  // A feature for which a broker of level 9 refuses the schema, or its records if `is_validated`.
-  // Empty if there is none.
-  virtual std::string level_10_feature(bool /*is_validated*/) const { return ""; }
 
   // A `payload` is a record's key or value behind the schema id. A Protobuf payload starts with its
   // message indexes.

@@ -79,7 +79,7 @@ run_examples() {
 run_asan() { run --config=asan --test_lang_filters=cc,shared --test_tag_filters=-full,-no-asan "$@"; }
 
 run_long() {
-  local kafka=$cache/barnabas-kafka plugin=$cache/barnabas-kafka-plugin avro=$cache/barnabas-avro release second third
+  local kafka=$cache/barnabas-kafka plugin=$cache/barnabas-kafka-plugin avro=$cache/barnabas-avro release
   tests/differential/fetch_kafka.sh "$kafka" || { kafka=''; counts+=("Apache Kafka" 1); }
   local kafka2=$cache/barnabas-kafka-2 kafka3=$cache/barnabas-kafka-3
   tests/differential/fetch_kafka.sh "$kafka2" 2 || { kafka2=''; counts+=("Apache Kafka 2" 1); }
@@ -87,12 +87,9 @@ run_long() {
   tests/e2e/tiered/fetch_plugin.sh "$plugin" || { plugin=''; counts+=("Apache Kafka's tiering plugin" 1); }
   tests/schema/avro/fetch_avro.sh "$avro" || { avro=''; counts+=("Apache Avro" 1); }
   need_packages kerberos
-  release=$(tests/e2e/upgrades/build_release.sh 349bd24) || counts+=("first release" 1)
-  second=$(tests/e2e/upgrades/build_release.sh 31ae2deb) || counts+=("second release" 1)
-  third=$(tests/e2e/upgrades/build_release.sh 4e457c19) || counts+=("third release" 1)
+  release=$(tests/e2e/upgrades/build_release.sh) || counts+=("previous release" 1)
   run --test_env="BARNABAS_KAFKA=$kafka" --test_env="BARNABAS_RELEASE_BIN=$release" \
-    --test_env="BARNABAS_SECOND_RELEASE_BIN=$second" --test_env="BARNABAS_KAFKA_PLUGIN=$plugin" \
-    --test_env="BARNABAS_THIRD_RELEASE_BIN=$third" --test_env="BARNABAS_AVRO=$avro" \
+    --test_env="BARNABAS_KAFKA_PLUGIN=$plugin" --test_env="BARNABAS_AVRO=$avro" \
     --test_env="BARNABAS_KAFKA_2=$kafka2" --test_env="BARNABAS_KAFKA_3=$kafka3" \
     --test_timeout=120,360,900,3600 --test_tag_filters=full,-secure,-s3,-containers,-kubernetes,-arm64 //...
 }
@@ -120,11 +117,11 @@ run_containers() {
     need_packages containers,bootstrap,java
     need_conda "$programs/compose" docker-compose docker-compose
     prepare Testcontainers tests/containers/modules/install.sh "$programs/modules" "$python"
-    release=$(tests/e2e/upgrades/build_release.sh 4e457c19) || counts+=("third release" 1)
+    release=$(tests/e2e/upgrades/build_release.sh) || counts+=("previous release" 1)
   fi
   run --test_env="PATH=${test_path%%:*}:$PATH:$programs/compose/bin" \
     --test_env="BARNABAS_TESTCONTAINERS=$programs/modules" \
-    --test_env="BARNABAS_THIRD_RELEASE_BIN=$release" --cache_test_results=no --test_tag_filters=containers //tests/...
+    --test_env="BARNABAS_RELEASE_BIN=$release" --cache_test_results=no --test_tag_filters=containers //tests/...
   # Outside Bazel, because it needs the whole checkout. It uses the binaries that were just built.
   PYTHONPATH=tests/harness:tests/package step "container build under podman" \
     python3 -B tests/containers/podman_host.py --host-network python3 -B tests/containers/build_test.py

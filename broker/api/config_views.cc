@@ -11,7 +11,6 @@
 
 #include "common/config/foreign_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/key_levels.h"
 #include "metadata/runtime_keys.h"
 #include "metadata/schema_settings.h"
 #include "metadata/throttle_rates.h"
@@ -241,7 +240,6 @@ std::vector<ConfigView> topic_configs(const Image& image, std::string_view topic
   const Defaults defaults(image, options);
   std::vector<ConfigView> out;
   for (const ConfigKey& key : metadata::topic_keys()) {
-    if (!metadata::is_described(image, key.name)) continue;
     ConfigView& view = out.emplace_back(key);
     view.value = key.default_value;
     if (defaults.is_converted(key.broker_key)) {
@@ -263,7 +261,6 @@ std::vector<ConfigView> group_configs(const Image& image, std::string_view group
   const Defaults defaults(image, options);
   std::vector<ConfigView> out;
   for (const ConfigKey& key : metadata::group_keys()) {
-    if (!metadata::is_described(image, key.name)) continue;
     ConfigView& view = out.emplace_back(key);
     add_if_set(own, key.name, ConfigSource::kGroup, view);
     defaults.add(key.broker_key.empty() ? key.name : key.broker_key, key.default_value, view);

@@ -29,18 +29,8 @@ inline constexpr std::string_view kGroupVersion = "group.version";
 // 0: the feature is off.
 inline int16_t kafka_feature_level(const metadata::Image& image, std::string_view name) {
   if (name == metadata::kMetadataVersion) return kKafkasMetadataVersion;
-  if (name == kTransactionVersion) {
-    return metadata::is_finalized(image, metadata::Level::kTransactions) ? 2 : 0;
-  }
-  if (name == kGroupVersion) {
-    return metadata::is_finalized(image, metadata::Level::kConsumerGroups) ? 1 : 0;
-  }
-  if (name == kShareVersion) {
-    return metadata::is_finalized(image, metadata::Level::kShareGroups) ? 2 : 0;
-  }
-  if (name == kStreamsVersion) {
-    return metadata::is_finalized(image, metadata::Level::kStreamsGroups) ? 1 : 0;
-  }
+  if (name == kTransactionVersion || name == kShareVersion) return 2;
+  if (name == kGroupVersion || name == kStreamsVersion) return 1;
   return static_cast<int16_t>(image.feature_level(name));
 }
 

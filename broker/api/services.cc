@@ -15,11 +15,4 @@ std::vector<Executor*> handler_loops(const Services& services,
   return network_loops;
 }
 
-bool is_finalized(const Services& services, metadata::Level level) {
-  bool finalized = false;
-  services.session.with_image(
-      [&](const metadata::Image& image) { finalized = metadata::is_finalized(image, level); });
-  return finalized;
-}
-
 }  // namespace barnabas::api

@@ -26,7 +26,6 @@
 #include "common/clock.h"
 #include "common/config/access_config.h"
 #include "common/ids.h"
-#include "metadata/feature_levels.h"
 #include "metadata/image.h"
 
 namespace barnabas {
@@ -150,7 +149,5 @@ struct Services {
 // The loops on which handlers run: `network_loops`, and the workers'.
 std::vector<Executor*> handler_loops(const Services& services,
                                      std::vector<Executor*> network_loops);
-
-bool is_finalized(const Services& services, metadata::Level level);
 
 }  // namespace barnabas::api

@@ -3,8 +3,6 @@
 #include <absl/strings/str_cat.h>
 
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
-#include "metadata/key_levels.h"
 #include "metadata/published_keys.h"
 
 namespace barnabas::broker {
@@ -27,36 +25,22 @@ void add_published_keys(const BrokerConfig& config, metadata::ConfigMap& values)
 
 std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image& image,
                                                           const BrokerConfig& config) {
-  const bool finalized = metadata::is_finalized(image, metadata::Level::kBrokerReports);
-  const auto type =
-      finalized ? metadata::ResourceType::kBrokerFile : metadata::ResourceType::kBroker;
-  const std::string name = finalized ? std::to_string(config.node.value()) : "";
-  const metadata::ConfigMap& stored = metadata::configs_of(image.all_configs(), type, name);
+  constexpr auto kType = metadata::ResourceType::kBrokerFile;
+  const std::string name = std::to_string(config.node.value());
+  metadata::ConfigMap values = config.topic_defaults;
+  add_published_keys(config, values);
+  if (values == metadata::configs_of(image.all_configs(), kType, name)) return std::nullopt;
 
   proto::AdminRequest request;  // without a principal, so it counts as the node's own
-  request.mutable_alter_configs()->set_replace(finalized);
+  request.mutable_alter_configs()->set_replace(true);
   proto::ConfigResource& resource = *request.mutable_alter_configs()->add_resources();
-  resource.set_type(static_cast<int32_t>(type));
+  resource.set_type(static_cast<int32_t>(kType));
   resource.set_name(name);
-  metadata::ConfigMap values = config.topic_defaults;
-  if (!metadata::is_finalized(image, metadata::Level::kStreamsGroups)) {
-    // A controller of an earlier release would refuse these keys, and all others with them.
-    std::erase_if(values,
-                  [](const auto& line) { return line.first.starts_with("group.streams."); });
-  }
-  std::erase_if(values,
-                [&](const auto& line) { return !metadata::is_described(image, line.first); });
-  if (metadata::is_finalized(image, metadata::Level::kDeletionGuards)) {
-    add_published_keys(config, values);
-  }
   for (const auto& [key, value] : values) {
-    if (!finalized && (!metadata::is_shared_key(key) || stored.contains(key))) continue;
     proto::ConfigChange& change = *resource.add_changes();
     change.set_key(key);
     change.set_value(value);
-    change.set_operation(finalized ? proto::ConfigChange::SET : proto::ConfigChange::OFFER);
   }
-  if (finalized ? stored == values : resource.changes().empty()) return std::nullopt;
   return request;
 }
 

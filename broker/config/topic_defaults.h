@@ -13,8 +13,7 @@
 
 namespace barnabas::broker {
 
-// Returns nullopt if the image is up to date. Before the level that has published files is
-// finalized, it offers the shared keys as cluster-wide defaults: older controllers read only those.
+// Returns nullopt if the image is up to date.
 std::optional<proto::AdminRequest> publish_topic_defaults(const metadata::Image& image,
                                                           const BrokerConfig& config);
 

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "metadata/feature_levels.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::broker {
@@ -30,49 +29,27 @@ class TopicDefaults : public testing::Test {
   BrokerConfig config_;
 };
 
-TEST_F(TopicDefaults, BeforeFinalizationOnlySharedKeysAreOffered) {
-  const auto request = publish_topic_defaults(image_, config_).value().alter_configs();
-  EXPECT_FALSE(request.replace());
-  EXPECT_EQ(request.resources(0).type(), proto::RESOURCE_BROKER);
-  ASSERT_EQ(request.resources(0).changes_size(), 1);
-  EXPECT_EQ(request.resources(0).changes(0).key(), "min.insync.replicas");
-}
-
 TEST_F(TopicDefaults, TheFileIsPublishedWheneverTheImageDiffers) {
-  proto::Decision decision;
-  proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-  level.set_name(metadata::kMetadataVersion);
-  level.set_level(2);
-  image_.apply(image_.index().next(), decision);
   const auto request = publish_topic_defaults(image_, config_).value().alter_configs();
   EXPECT_TRUE(request.replace());
   EXPECT_EQ(request.resources(0).type(), proto::RESOURCE_BROKER_FILE);
   EXPECT_EQ(request.resources(0).name(), "1");
-  store(proto::RESOURCE_BROKER_FILE, "1", "log.retention.ms", "-1");
-  store(proto::RESOURCE_BROKER_FILE, "1", "min.insync.replicas", "2");
+  for (const proto::ConfigChange& change : request.resources(0).changes()) {
+    store(proto::RESOURCE_BROKER_FILE, "1", change.key().c_str(), change.value().c_str());
+  }
   EXPECT_FALSE(publish_topic_defaults(image_, config_).has_value());
   config_.topic_defaults.clear();
   EXPECT_TRUE(publish_topic_defaults(image_, config_).has_value()) << "removed lines";
 }
 
-TEST_F(TopicDefaults, TheLinesForControllersArePublishedFromTheirLevel) {
+TEST_F(TopicDefaults, TheLinesForControllersArePublished) {
   config_.delete_topics = false;
-  const auto published_at = [&](int32_t version) {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(version);
-    image_.apply(image_.index().next(), decision);
-    const proto::AdminRequest request = publish_topic_defaults(image_, config_).value();
-    metadata::ConfigMap values;
-    for (const proto::ConfigChange& change : request.alter_configs().resources(0).changes()) {
-      values[change.key()] = change.value();
-    }
-    return values;
-  };
-  const auto level = static_cast<int32_t>(metadata::Level::kDeletionGuards);
-  EXPECT_EQ(published_at(level - 1), config_.topic_defaults);
-  metadata::ConfigMap values = published_at(level);
+  const proto::AdminRequest request = publish_topic_defaults(image_, config_).value();
+  metadata::ConfigMap values;
+  for (const proto::ConfigChange& change : request.alter_configs().resources(0).changes()) {
+    values[change.key()] = change.value();
+  }
+  EXPECT_EQ(values["log.retention.ms"], "-1");
   EXPECT_EQ(values["delete.topic.enable"], "false");
   EXPECT_EQ(values["offsets.topic.replication.factor"], "3");
   EXPECT_FALSE(values.contains("schema.registry.topic.replication.factor")) << "it has no listener";

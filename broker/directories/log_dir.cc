@@ -68,8 +68,6 @@ void LogDir::make_replicas(const ReplicaWiring& wiring, Random& random) {
   options.environment.damage = scrubber_.get();
   options.environment.disk = &seams_.disk;
   options.environment.tail_kept = &storage_->state().tail_kept;
-  options.environment.transactions_enabled = &level_.transactions();
-  options.environment.log_options.compaction_marks = &level_.compaction_marks();
   open_files_ =
       options.environment.log_options.resources->files().limit() / config_.directories.size();
   options.background = config_.compaction ? seams_.background_loop : nullptr;

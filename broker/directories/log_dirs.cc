@@ -11,7 +11,6 @@
 #include "broker/config/log_dirs.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/move_settings.h"
 #include "storage/directory/state_files.h"
 #include "storage/log/resources.h"
@@ -227,13 +226,9 @@ void LogDirs::read_settings(const metadata::Image& image) {
   const auto set = own.find(metadata::kCordonedLogDirs);
   const std::string& value = set != own.end() ? set->second : config_.cordoned_directories;
   const broker::Cordons cordons = broker::parse_cordons(value, paths_);
-  const bool enabled = metadata::is_finalized(image, metadata::Level::kLogDirectories);
-  for (size_t i = 0; i < paths_.size(); ++i)
-    entries_[i].set_cordoned(enabled && cordons.cordoned[i]);
+  for (size_t i = 0; i < paths_.size(); ++i) entries_[i].set_cordoned(cordons.cordoned[i]);
   std::string trouble;
-  if (!enabled && !value.empty()) {
-    trouble = "cordoned.log.dirs: run barnabas upgrade finalize";
-  } else if (set != own.end() && !cordons.unknown.empty()) {
+  if (set != own.end() && !cordons.unknown.empty()) {
     trouble = absl::StrCat(
         "cordoned.log.dirs: ", cordons.unknown[0],
         " is not in log.dirs; it was set at runtime, and barnabas disk uncordon removes it");

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "metadata/feature_levels.h"
-
 namespace barnabas::directories {
 namespace {
 
@@ -66,7 +64,7 @@ void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory) {
   for (int32_t index = 0; const LogDir* dir : dirs.online()) dir->add_to(inventory, index++);
 }
 
-void add_disk_health(LogDirs& dirs, const metadata::Image& image, proto::Heartbeat& heartbeat) {
+void add_disk_health(LogDirs& dirs, proto::Heartbeat& heartbeat) {
   // Sums, because the controller plans moves between brokers with them.
   uint64_t free = 0, total = 0;
   for (const LogDir* dir : dirs.online()) {
@@ -79,17 +77,12 @@ void add_disk_health(LogDirs& dirs, const metadata::Image& image, proto::Heartbe
   const partition::DiskState& disk = dirs.state();
   heartbeat.set_disk_full(disk.full);
   heartbeat.set_kept_replicas(disk.kept_replicas.load());
-  if (metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
-    heartbeat.set_disk_wait_ms(disk.wait_ms.load());
-    scrub::DamageReport damage;
-    add_damage(dirs, damage);
-    for (auto& range : damage.ranges()) *heartbeat.add_damaged() = std::move(range);
-  }
-  if (metadata::is_finalized(image, metadata::Level::kReassignments))
-    dirs.sizes().add_to(heartbeat);
-  if (metadata::is_finalized(image, metadata::Level::kVerifiedData)) {
-    heartbeat.set_kept_tails(disk.kept_tails.load());
-  }
+  heartbeat.set_kept_tails(disk.kept_tails.load());
+  heartbeat.set_disk_wait_ms(disk.wait_ms.load());
+  scrub::DamageReport damage;
+  add_damage(dirs, damage);
+  for (auto& range : damage.ranges()) *heartbeat.add_damaged() = std::move(range);
+  if (dirs.has_metadata()) dirs.sizes().add_to(heartbeat);
 }
 
 void add_damage(const LogDirs& dirs, scrub::DamageReport& report) {

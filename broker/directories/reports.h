@@ -14,7 +14,7 @@ namespace barnabas::directories {
 void add_to_registration(const LogDirs& dirs, proto::Register& registration);
 void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory);
 // The space, the damage and the replica sizes, as far as the image's level has them.
-void add_disk_health(LogDirs& dirs, const metadata::Image& image, proto::Heartbeat& heartbeat);
+void add_disk_health(LogDirs& dirs, proto::Heartbeat& heartbeat);
 
 // ---- Thread-safe ----
 void add_damage(const LogDirs& dirs, scrub::DamageReport& report);

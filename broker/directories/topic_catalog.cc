@@ -8,7 +8,6 @@
 #include "common/topic_names.h"
 #include "metadata/default_layers.h"
 #include "metadata/deletion_settings.h"
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 #include "storage/directory/topic_catalog_file.h"
 
@@ -55,12 +54,6 @@ void TopicCatalog::load() {
 }
 
 void TopicCatalog::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
-  if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
-  const bool records_tiers = metadata::is_finalized(image, metadata::Level::kTierRepairs);
-  if (std::exchange(records_tiers_, records_tiers) != records_tiers) following_ = false;
-  if (contents_.defaults.has_value() !=
-      metadata::is_finalized(image, metadata::Level::kDeletionGuards))
-    following_ = false;
   if (!following_ || metadata::affects(delta, metadata::ResourceType::kBroker))
     record_defaults(image);
   if (!std::exchange(following_, true) || delta.whole) {
@@ -110,24 +103,17 @@ void TopicCatalog::record_topic(const metadata::Image& image, const metadata::To
 void TopicCatalog::record_configs(const metadata::Image& image, const metadata::TopicImage& topic) {
   constexpr auto kType = metadata::ResourceType::kTopic;
   const metadata::ConfigMap& all = metadata::configs_of(image.all_configs(), kType, topic.name);
-  metadata::ConfigMap configs;
-  if (is_internal_topic(topic.name)) {
-    configs = all;
-  } else if (contents_.defaults.has_value()) {
-    configs = metadata::deletion_settings(kType, all);
-  }
+  const metadata::ConfigMap configs =
+      is_internal_topic(topic.name) ? all : metadata::deletion_settings(kType, all);
   if (std::exchange(contents_.topics[topic.id].configs, configs) != configs) outdated_ = true;
 }
 
 void TopicCatalog::record_defaults(const metadata::Image& image) {
   constexpr auto kType = metadata::ResourceType::kBroker;
-  std::optional<Defaults> defaults;
-  if (metadata::is_finalized(image, metadata::Level::kDeletionGuards)) {
-    defaults.emplace();
-    for (const auto& [resource, all] : metadata::resources_of(image.all_configs(), kType)) {
-      metadata::ConfigMap values = metadata::deletion_settings(kType, all);
-      if (!values.empty()) defaults->emplace(resource.second, std::move(values));
-    }
+  Defaults defaults;
+  for (const auto& [resource, all] : metadata::resources_of(image.all_configs(), kType)) {
+    metadata::ConfigMap values = metadata::deletion_settings(kType, all);
+    if (!values.empty()) defaults.emplace(resource.second, std::move(values));
   }
   if (std::exchange(contents_.defaults, defaults) != defaults) outdated_ = true;
 }
@@ -145,15 +131,14 @@ void TopicCatalog::record_partition(const metadata::TopicImage& topic, int32_t i
 }
 
 void TopicCatalog::record_tier(const metadata::Image& image, const metadata::TopicImage& topic) {
-  std::optional<std::string> folder;
-  if (records_tiers_) folder = metadata::folder_to_recover(image, topic);
+  const std::string folder = metadata::folder_to_recover(image, topic);
   if (std::exchange(contents_.topics[topic.id].tier_folder, folder) != folder) outdated_ = true;
 }
 
 void TopicCatalog::record_deletion(const metadata::Image& image, const Uuid& id) {
   contents_.topics.erase(id);
   contents_.deleted.push_back(id);
-  if (const metadata::TrashedTopic* trashed = image.trashed(id); trashed && records_tiers_) {
+  if (const metadata::TrashedTopic* trashed = image.trashed(id)) {
     TrashedTier tier{static_cast<int32_t>(trashed->topic.partitions.size()),
                      metadata::folder_to_recover(image, trashed->topic)};
     if (!tier.folder.empty()) contents_.trashed[id] = std::move(tier);

@@ -63,7 +63,7 @@ class TopicCatalog {
   // A copy is cheap, so that the files thread can encode it.
   struct Contents {
     int64_t index = 0;                 // Raft index of the recorded image; 0: there is no catalog
-    std::optional<Defaults> defaults;  // nullopt: no settings that govern deletion are recorded
+    std::optional<Defaults> defaults;  // nullopt: the file has no settings that govern deletion
     SharedMap<Uuid, Entry> topics;
     std::deque<Uuid> deleted;  // oldest first
     // Of `deleted`. It outlasts the trash, which a recovery empties.
@@ -84,7 +84,6 @@ class TopicCatalog {
   partition::FileWorker& files_;
   Contents contents_;
   bool following_ = false;  // the previous image was recorded
-  bool records_tiers_ = false;
   bool outdated_ = false;
   bool writing_ = false;
   uint64_t damaged_ = 0;

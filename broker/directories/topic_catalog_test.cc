@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 
 #include "common/sim/simulation.h"
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 #include "storage/testing/memory_disk.h"
 
@@ -31,13 +30,6 @@ class TopicCatalogTest : public ::testing::Test {
     const metadata::Delta delta = image.apply(image.index().next(), decision);
     if (seen) catalog->image_changed(image, delta);
     simulation.run_for(std::chrono::milliseconds(1));
-  }
-  void finalize(metadata::Level to = metadata::Level::kVerifiedData) {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(static_cast<int32_t>(to));
-    commit(decision);
   }
   // The id consists of the name's last character.
   void create(const std::string& name, int32_t partitions) {
@@ -76,11 +68,9 @@ class TopicCatalogTest : public ::testing::Test {
   std::optional<TopicCatalog> catalog;
 };
 
-TEST_F(TopicCatalogTest, RecordsTopicsAndDeletionsOnceTheLevelIsFinalized) {
+TEST_F(TopicCatalogTest, RecordsTopicsAndDeletions) {
   create("a", 1);
   create("b", 1);
-  EXPECT_FALSE(disk.exists(kPath));
-  finalize();
   create("__consumer_offsets", 2);
   remove('a', /*seen=*/true);
   EXPECT_EQ(restart().catalog().deleted_size(), 1);
@@ -101,14 +91,9 @@ TEST_F(TopicCatalogTest, RecordsTopicsAndDeletionsOnceTheLevelIsFinalized) {
   EXPECT_EQ(offsets.lineages(0).leader_epoch(), 7);
 }
 
-TEST_F(TopicCatalogTest, RecordsTheFoldersOfTieredTopicsFromLevel10) {
-  finalize();
+TEST_F(TopicCatalogTest, RecordsTheFoldersOfTieredTopics) {
   create("a", 1);
   create("b", 1);
-  proto::Inventory before;
-  catalog->add_to(before);
-  EXPECT_FALSE(before.catalog().topics(0).has_tier_folder());
-  finalize(metadata::Level::kTierRepairs);
   const Uuid id = image.topic_by_name("b")->id;
   proto::Decision decision;
   proto::PartitionChange& change = *decision.add_records()->mutable_partition_change();
@@ -122,7 +107,7 @@ TEST_F(TopicCatalogTest, RecordsTheFoldersOfTieredTopicsFromLevel10) {
   EXPECT_EQ(stored.topics(1).tier_folder(), metadata::tier_folder(Uuid().text(), id, 8));
 }
 
-TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletionFromLevel10) {
+TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletion) {
   const auto set = [&](proto::ResourceType type, const char* name, const char* key,
                        const char* value) {
     proto::Decision decision;
@@ -133,17 +118,11 @@ TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletionFromLevel10) {
     if (value != nullptr) config.set_value(value);
     commit(decision);
   };
-  finalize();
   create("a", 1);
   set(proto::RESOURCE_TOPIC, "a", "retention.ms", "5");
-  proto::TopicCatalog stored = restart().catalog();
-  EXPECT_FALSE(stored.records_deletion_settings());
-  EXPECT_TRUE(stored.topics(0).configs().empty());
-
-  finalize(metadata::Level::kDeletionGuards);
   set(proto::RESOURCE_BROKER, "", "num.partitions", "3");
   set(proto::RESOURCE_BROKER, "2", "log.retention.ms", "7");
-  stored = restart().catalog();
+  const proto::TopicCatalog stored = restart().catalog();
   EXPECT_TRUE(stored.records_deletion_settings());
   ASSERT_EQ(stored.topics(0).configs_size(), 1);
   EXPECT_EQ(stored.topics(0).configs(0).value(), "5");
@@ -157,7 +136,6 @@ TEST_F(TopicCatalogTest, RecordsTheSettingsThatGovernDeletionFromLevel10) {
 }
 
 TEST_F(TopicCatalogTest, KeepsTheFolderOfATieredTopicThatGoesToTheTrash) {
-  finalize(metadata::Level::kTierRepairs);
   create("a", 1);
   create("b", 1);
   const Uuid id = image.topic_by_name("b")->id;
@@ -182,7 +160,6 @@ TEST_F(TopicCatalogTest, KeepsTheFolderOfATieredTopicThatGoesToTheTrash) {
 }
 
 TEST_F(TopicCatalogTest, ADamagedFileIsNotReportedAndIsRebuilt) {
-  finalize();
   create("a", 1);
   const std::string sound = storage::read_file(disk, kPath).value();
   for (size_t i = 0; i < sound.size(); ++i) {

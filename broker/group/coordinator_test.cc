@@ -172,9 +172,13 @@ TEST_F(CoordinatorTest, OffsetsGoWithATopicWhoseDeletionNobodySaw) {
   make_offsets_topic();
   const Uuid castle = port.add_topic("castle");
   EXPECT_EQ(commit(*client, "g", {}, 7, "castle"), 0);
+  proto::Decision removal;
+  removal.add_records()->mutable_remove_topic()->set_id(castle.bytes());
+  port.session.commit(removal);
+  port.add_topic("castle");
   metadata::Delta delta;
   delta.whole = true;
-  delta.missed_topics[castle] = "castle";  // there is another one of that name by now
+  delta.missed_topics[castle] = "castle";
   port.groups.image_changed(port.session.image, delta, /*registered=*/true);
   settle();
   EXPECT_EQ(fetch(*client, "g", "castle").offset, -1);

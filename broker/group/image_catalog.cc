@@ -4,7 +4,6 @@
 
 #include "common/probe.h"
 #include "common/topic_names.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::group {
 namespace {
@@ -73,14 +72,6 @@ void ImageCatalog::each_topic(absl::FunctionRef<void(const std::string& name)> v
   session_.with_image([&](const metadata::Image& image) {
     for (const auto& [name, id] : image.topics_by_name()) visit(name);
   });
-}
-
-bool ImageCatalog::offsets_have_topic_ids() const {
-  bool finalized = false;
-  session_.with_image([&](const metadata::Image& image) {
-    finalized = metadata::is_finalized(image, metadata::Level::kVerifiedData);
-  });
-  return finalized;
 }
 
 void ImageCatalog::offsets_renewed(const Uuid& mirror, WallTime at) {

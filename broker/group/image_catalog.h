@@ -35,7 +35,6 @@ class ImageCatalog final : public Catalog {
   std::string stored_name(const Uuid& id) const override;
   void each_topic(absl::FunctionRef<void(const std::string& name)> visit) const override;
   std::optional<std::vector<std::string>> created_since(uint64_t version) const override;
-  bool offsets_have_topic_ids() const override;
   CopiedOffsetBounds copied_offset_bounds(std::string_view topic, int32_t partition) const override;
   metadata::ConsumerGroupSettings consumer_settings(std::string_view group) const override;
   metadata::ShareGroupSettings share_settings(std::string_view group) const override;

@@ -19,8 +19,8 @@ class OffsetTopicIds : public ::testing::Test {
   OffsetTopicIds() { reload(); }
 
   // Another broker becomes the coordinator.
-  void reload() {
-    machine.emplace(Options{.catalog = catalog}, *random);
+  void reload(bool stores_ids = true) {
+    machine.emplace(Options{.catalog = stores_ids ? catalog : nullptr}, *random);
     for (const Append& append : log) {
       const auto* guard = std::get_if<partition::TransactionGuard>(&append.transaction);
       for (const auto& [key, value] : append.records) {
@@ -327,14 +327,12 @@ TEST_F(OffsetTopicIds, AnOffsetFromTheTrashSupersedesNoNewerCommit) {
   }
 }
 
-TEST_F(OffsetTopicIds, AnOffsetWithoutAnIdGetsOneWhenTheLevelAllowsIt) {
-  catalog->topic_ids = false;
+TEST_F(OffsetTopicIds, AnOffsetWithoutAnIdGetsOne) {
+  reload(/*stores_ids=*/false);
   commit(100);
-  reload();
   StoredOffset expected = last_record().value();
   EXPECT_TRUE(expected.topic_id.is_none());
-  catalog->topic_ids = true;
-  reconcile();
+  reload();
   expected.topic_id = topic_id;
   EXPECT_EQ(last_record(), expected);
   recreate();
@@ -343,11 +341,10 @@ TEST_F(OffsetTopicIds, AnOffsetWithoutAnIdGetsOneWhenTheLevelAllowsIt) {
 }
 
 TEST_F(OffsetTopicIds, GivingIdsDoesNotOverrideAnOpenTransaction) {
-  catalog->topic_ids = false;
+  reload(/*stores_ids=*/false);
   commit(100);
   commit(200, /*transactional=*/true);
-  catalog->topic_ids = true;
-  reconcile();
+  reload();
   commit_transaction();
   reload();
   EXPECT_EQ(fetch(), 200);

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "broker/partition/partitions.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::health {
 
@@ -21,10 +20,10 @@ HealthMonitor::HealthMonitor(BrokerId self, std::string listener, peer::Dialer d
 }
 
 void HealthMonitor::image_changed(const metadata::Image& image, const metadata::Delta& delta) {
-  if (is_stopped_ || (!delta.whole && !delta.features && delta.brokers.empty())) return;
+  if (is_stopped_ || (!delta.whole && delta.brokers.empty())) return;
   const metadata::BrokerImage* own = image.broker(self_);
   set_running(own != nullptr && own->served == own->epoch &&
-              metadata::is_finalized(image, metadata::Level::kDemotions) &&
+
               image.brokers().size() >= metadata::kMinBrokersForDemotion);
   if (own != nullptr && timer_.pending()) update_peers(image, *own);
 }

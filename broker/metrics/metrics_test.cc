@@ -10,7 +10,6 @@
 #include "broker/metrics/remote_offsets.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/records/builder.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
@@ -339,7 +338,7 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
     known = remote->look(facts.offsets, port_.session);
     return known[place].waiting["lodger"].timestamp_ms >= 0;
   }));
-  EXPECT_EQ(port_.metrics.fetches_of_consumers.requests.value(), 2);
+  EXPECT_EQ(port_.metrics.fetches_of_consumers.requests.value(), 0);
 
   // Of one that has gone on since, what was true then is told; of one that went back, nothing.
   facts.offsets[0].offset = 15;
@@ -348,12 +347,7 @@ TEST_F(CollectorTest, LeadersTellHowOldIsWhatWaitsElsewhere) {
   EXPECT_THAT(text(seconds(10)), Not(HasSubstr("lag_seconds{group=\"landlady\"}")));
 }
 
-TEST_F(CollectorTest, FromLevel10ALeaderSendsTimestampsAndNoBatches) {
-  proto::Decision decision;
-  proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-  level.set_name(metadata::kMetadataVersion);
-  level.set_level(static_cast<int32_t>(metadata::Level::kFirstUnread));
-  port_.session.commit(decision);
+TEST_F(CollectorTest, ALeaderSendsTimestampsAndNoBatches) {
   const int64_t start = port_.broker.clock().wall().time_since_epoch().count();
   const auto bytes_of_a_scrape = [&](const std::string& topic, int records) {
     const Uuid id = port_.add_topic(topic);

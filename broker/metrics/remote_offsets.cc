@@ -11,30 +11,26 @@
 #include "broker/partition/partitions.h"
 #include "broker/peer/kafka_client.h"
 #include "kafka/extensions/first_unread.h"
-#include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 namespace {
 
 constexpr int16_t kOffsetsVersion = 7;
-constexpr int16_t kFetchVersion = 12;  // the newest that names topics by name
+
 constexpr int64_t kLatest = -1;
 constexpr int64_t kEarliest = -2;
 
 }  // namespace
 
 // Queries one leader on its own connection. It sends two ListOffsets requests, since each may name
-// a partition only once. A third asks for the unread records. Below level 10, it fetches them one
-// by one instead: a batch may be large.
+// a partition only once. A third asks for the unread records.
 class RemoteOffsets::Question final : private peer::KafkaClient::Events {
  public:
   Question(RemoteOffsets& owner, BrokerId leader, const Leader& asked)
       : owner_(owner),
         leader_(leader),
         committed_(asked.committed),
-        leader_searches_(asked.searches),
         client_(owner.dialer_, owner.loop_, Channel::kKafka, *this) {
     client_.connect(asked.at);
   }
@@ -44,8 +40,6 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     Place place;
     std::string group;
     UnreadSearch search;
-    size_t bytes = api::kUnreadSearchBytes;
-    bool skips_aborted = true;  // false once that has returned nothing, as in an open transaction
   };
 
   void connected() override {
@@ -66,7 +60,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
       owner_.told(leader_, ranges_);
     }
     if (unread_.empty()) return client_.disconnect();
-    leader_searches_ ? ask_unread() : ask_batch(unread_.back());
+    ask_unread();
   }
   void ended(Close) override {}
 
@@ -86,7 +80,7 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     kafka::ListOffsetsRequest request;
     request.replica_id = -1;
     for (const auto& [place, groups] : committed_) add_partition(place, timestamp, request);
-    call<kafka::ListOffsetsResponse>(request, kOffsetsVersion);
+    call(request);
   }
 
   void ask_unread() {
@@ -100,24 +94,12 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
       for (const Offset offset : asked) kafka::first_unread::add_offset(offset.value(), field);
       add_partition(place, kEarliest, request).add({kafka::first_unread::kTag, field});
     }
-    call<kafka::ListOffsetsResponse>(request, kOffsetsVersion);
+    call(request);
   }
 
-  void ask_batch(const Unread& unread) {
-    kafka::FetchRequest request;
-    auto& topic = request.topics.emplace_back();
-    topic.topic = unread.place.first;
-    auto& line = topic.partitions.emplace_back();
-    line.partition = unread.place.second;
-    line.fetch_offset = unread.search.first.value();
-    line.partition_max_bytes = unread.skips_aborted ? static_cast<int32_t>(unread.bytes) : 1;
-    request.isolation_level = unread.skips_aborted ? 1 : 0;
-    call<kafka::FetchResponse>(request, kFetchVersion);
-  }
-
-  template <class Response, class Request>
-  void call(const Request& request, int16_t version) {
-    client_.call<Response>(request, {version, "barnabas-lag", 128 + 32 * committed_.size()},
+  void call(const kafka::ListOffsetsRequest& request) {
+    using Response = kafka::ListOffsetsResponse;
+    client_.call<Response>(request, {kOffsetsVersion, "barnabas-lag", 128 + 32 * committed_.size()},
                            [this](const absl::Status& status, const Response& response) {
                              answered(status.ok() ? read(response) : status);
                            });
@@ -180,48 +162,12 @@ class RemoteOffsets::Question final : private peer::KafkaClient::Events {
     }
   }
 
-  // Caches each timestamp immediately, because the next refresh may cancel the remaining fetches.
-  absl::Status read(const kafka::FetchResponse& response) {
-    Unread unread = std::move(unread_.back());
-    unread_.pop_back();
-    for (const auto& topic : response.responses) {
-      for (const auto& line : topic.partitions) {
-        if (line.error_code != 0) continue;
-        if (!line.records.has_value() || line.records->empty()) {
-          if (std::exchange(unread.skips_aborted, false)) unread_.push_back(unread);
-          continue;
-        }
-        std::vector<std::pair<ProducerId, Offset>> aborted;
-        if (line.aborted_transactions.has_value()) {
-          for (const auto& one : *line.aborted_transactions) {
-            aborted.emplace_back(ProducerId{one.producer_id}, Offset{one.first_offset});
-          }
-        }
-        const Offset from = unread.search.first;
-        unread.search.read(line.records->view(), std::move(aborted));
-        unread.search.may_abort = !unread.skips_aborted;
-        Range& range = ranges_[unread.place];
-        bytes_read_ += line.records->view().size();
-        if (unread.skips_aborted && !unread.search.is_over(range.high_watermark) &&
-            unread.search.first > from && bytes_read_ < api::kMaxUnreadSkipBytes) {
-          unread.bytes = api::kUnreadSkipStep;
-          unread_.push_back(unread);
-        }
-        range.waiting[unread.group] = unread.search;
-        owner_.told(leader_, {{unread.place, range}});
-      }
-    }
-    return absl::OkStatus();
-  }
-
   RemoteOffsets& owner_;
   const BrokerId leader_;
   const std::map<Place, std::map<std::string, Offset>> committed_;
-  const bool leader_searches_;
   Ranges ranges_;
   std::vector<Unread> unread_;
   int answers_ = 0;
-  size_t bytes_read_ = 0;
   peer::KafkaClient client_;
 };
 
@@ -263,7 +209,6 @@ RemoteOffsets::Ranges RemoteOffsets::look(const std::vector<group::OffsetFacts>&
       if (++count > kMaxPartitions) return;
       Leader& asked = leaders[leader->id];
       asked.at = *at;
-      asked.searches = metadata::is_finalized(image, metadata::Level::kFirstUnread);
       auto& groups = asked.committed[Place(place.first, place.second)];
       for (const group::OffsetFacts* offset : offsets) {
         groups[offset->group] = Offset{offset->offset};

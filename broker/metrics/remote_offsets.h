@@ -7,8 +7,7 @@
 //
 // So requests are sent only while metrics are scraped. A cached value is valid only while its
 // source is the leader. The leader finds a group's first unread record and returns its timestamp
-// (kafka/extensions/first_unread.h). Below level 10, its batch is fetched instead. Neither is
-// repeated until the group's offset changes.
+// (kafka/extensions/first_unread.h). That is not repeated until the group's offset changes.
 
 #pragma once
 
@@ -64,7 +63,7 @@ class RemoteOffsets final : public std::enable_shared_from_this<RemoteOffsets> {
   class Question;
   struct Leader {
     Endpoint at;
-    bool searches = false;                                     // for unread records
+
     std::map<Place, std::map<std::string, Offset>> committed;  // by group
   };
   struct Told {

@@ -7,7 +7,6 @@
 
 #include "broker/api/services.h"
 #include "broker/mirror/source/source.h"
-#include "metadata/feature_levels.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::mirror {
@@ -32,12 +31,6 @@ struct Context {
   bool can_reach_source() const { return source != nullptr && source->is_open(); }
   void with_image(absl::FunctionRef<void(const metadata::Image&)> read) const {
     broker.services.session.with_image(read);
-  }
-  bool is_finalized(metadata::Level level) const {
-    bool finalized = false;
-    with_image(
-        [&](const metadata::Image& image) { finalized = metadata::is_finalized(image, level); });
-    return finalized;
   }
   void send(proto::ChangeMirror change) const {
     change.set_name(link.name);

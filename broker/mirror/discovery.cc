@@ -303,7 +303,7 @@ void Discovery::compare_acls(const kafka::DescribeAclsResponse& response) {
   std::ranges::copy_if(wanted, std::back_inserter(differing),
                        [&](const acl::Acl& acl) { return !existing->contains(acl); });
   if (!differing.empty() || context_.link.awaits_acls) propose_acls(wanted);
-  if (is_reversed && context_.is_finalized(metadata::Level::kGradualMigration)) {
+  if (is_reversed) {
     wanted.merge(owned);
     next_.set_acl_warning(describe_kept_allows(*existing, wanted, selection, copies));
   }

@@ -46,7 +46,6 @@ void GroupSync::tick() {
   context_.with_image([&](const metadata::Image& image) {
     next_.set_coordinator_epochs(metadata::coordinator_epochs(image));
   });
-  reports_by_topic_ = context_.is_finalized(metadata::Level::kGradualMigration);
   began_ = context_.loop.clock().wall();
   const Duration retention = context_.broker.services.options.settings->offsets_retention;
   renew_before_ms_ =
@@ -77,7 +76,6 @@ void GroupSync::fail(const std::string& problem) {
 // S112
 void GroupSync::fail(const Uuid& topic, const std::string& problem) {
   INJECTED_BUG("mirror: a promotion waits for the offsets of all topics", return fail(problem));
-  if (!reports_by_topic_) return fail(problem);
   capped_.insert(topic);
   if (!failed_.insert(topic).second || next_.problems_size() >= kMaxTopicNotes) return;
   proto::MirrorReport::TopicNote& note = *next_.add_problems();
@@ -225,7 +223,7 @@ void GroupSync::check_topics() {
     if (next_.active_groups_size() < kMaxReportedGroups) {
       next_.add_active_groups(readable_utf8(cut_utf8(name, metadata::kMaxMirrorTextBytes)));
     }
-    if (!reports_by_topic_ || next_.promotion() == 0) continue;
+    if (next_.promotion() == 0) continue;
     for (const Uuid& topic : topics_of(group)) {
       if (next_.active_size() >= kMaxTopicNotes || !noted.insert(topic).second) continue;
       proto::MirrorReport::TopicNote& note = *next_.add_active();

@@ -105,7 +105,6 @@ class GroupSync {
   std::optional<metadata::MirrorSelection> selection_;
   WallTime began_{};
   int64_t renew_before_ms_ = 0;
-  bool reports_by_topic_ = false;
   std::map<std::string, Group> groups_;
   std::map<std::string, Uuid> topic_ids_;  // of the copies, by the source's name
   std::map<Place, Copy> copies_;

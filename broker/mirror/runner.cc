@@ -86,9 +86,7 @@ CopyTotals Runner::tick() {
   report.set_id(context_.link.id.bytes());
   report.set_promotion(context_.link.promotion);
   const bool is_promoted = context_.link.state == MirrorLink::State::kPromoted;
-  const bool watches = context_.is_finalized(metadata::Level::kGradualMigration);
-  if (is_promoted && watches && context_.source == nullptr && !late_writes_.is_idle())
-    open_source();
+  if (is_promoted && context_.source == nullptr && !late_writes_.is_idle()) open_source();
   if (context_.source != nullptr) context_.source->tick();
   if (discovery_.has_value() && groups_.has_value()) {
     report.set_problem(readable_utf8(context_.source->problem()));
@@ -97,7 +95,7 @@ CopyTotals Runner::tick() {
   }
   refresh_source();
   CopyTotals totals = copier_.tick(report);
-  if (watches) *report.mutable_late_writes() = late_writes_.summary().report;
+  *report.mutable_late_writes() = late_writes_.summary().report;
   totals.late_records = report.late_writes().records();
   const Instant now = context_.loop.now();
   const std::chrono::duration<double> elapsed = now - std::exchange(ticked_at_, now);
@@ -106,7 +104,7 @@ CopyTotals Runner::tick() {
     report.set_bytes_per_second(static_cast<int64_t>(static_cast<double>(bytes) / elapsed.count()));
   }
   raise_conditions(report, totals);
-  if (!is_promoted || watches) context_.broker.send(std::move(message));
+  context_.broker.send(std::move(message));
   return totals;
 }
 

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "broker/partition/partitions.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::partition {
 
@@ -127,9 +126,7 @@ void Leaders::unfollow(const metadata::TopicPartition& id) {
 }
 
 void Leaders::commit(const metadata::Image& image, BrokerEpoch own_epoch) {
-  // The leader of an earlier release would close the session of one fetcher for that of the next.
-  const bool several = metadata::is_finalized(image, metadata::Level::kSeveralFetchers);
-  set_fetchers(several ? std::clamp<size_t>(threads_.per_leader(), 1, kMaxFetchers) : 1);
+  set_fetchers(std::clamp<size_t>(threads_.per_leader(), 1, kMaxFetchers));
   if (own_epoch != own_epoch_) {
     own_epoch_ = own_epoch;
     for (auto& [id, to] : leaders_) to.replication->set_epoch(own_epoch);

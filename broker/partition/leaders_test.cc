@@ -10,7 +10,6 @@
 
 #include "common/sim/sim_transport.h"
 #include "common/sim/simulation.h"
-#include "metadata/feature_levels.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::partition {
@@ -55,13 +54,6 @@ class LeadersTest : public testing::Test {
     out.self = BrokerId{1};
     return out;
   }
-  void finalize() {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(static_cast<int32_t>(metadata::Level::kSeveralFetchers));
-    image_.apply(LogIndex{1}, decision);
-  }
   void follow_all(int32_t epoch, replication::Lane lane = replication::Lane::kLive) {
     metadata::PartitionImage state;
     state.leader = BrokerId{2};
@@ -94,21 +86,12 @@ class LeadersTest : public testing::Test {
 };
 
 TEST_F(LeadersTest, PartitionsAreSpreadEvenlyAndEachIsAssignedOnce) {
-  finalize();
   follow_all(1);
   EXPECT_EQ(commit(), (Sizes{3, 3, 3, 3}));
   for (const auto& replica : replicas_) EXPECT_EQ(replica->assignments, 1);
 }
 
-TEST_F(LeadersTest, ThereIsOneFetcherUntilTheLevelIsFinalized) {
-  follow_all(1);
-  EXPECT_EQ(commit(), Sizes{12});
-  finalize();
-  EXPECT_EQ(commit(), (Sizes{3, 3, 3, 3}));
-}
-
 TEST_F(LeadersTest, APartitionKeepsItsFetcherInANewEpoch) {
-  finalize();
   follow_all(1);
   commit();
   const auto before = replicas_[5]->fetcher.lock();
@@ -119,7 +102,6 @@ TEST_F(LeadersTest, APartitionKeepsItsFetcherInANewEpoch) {
 }
 
 TEST_F(LeadersTest, ALowerSettingStopsTheSpareFetchers) {
-  finalize();
   follow_all(1);
   commit();
   const auto fourth = replicas_[3]->fetcher;
@@ -129,7 +111,6 @@ TEST_F(LeadersTest, ALowerSettingStopsTheSpareFetchers) {
 }
 
 TEST_F(LeadersTest, TheThrottledLaneHasOneFetcher) {
-  finalize();
   follow_all(1, replication::Lane::kThrottled);
   EXPECT_EQ(commit(), Sizes{12});
 }

@@ -75,15 +75,14 @@ bool LogDirStorage::belongs_in_trash(const metadata::Image& image,
   return live == nullptr || (state->undeleted_epoch > LeaderEpoch{0} && live->name != topic);
 }
 
-// From feature level 8, the controller compares the logs after an unclean stop, so a replica that
+// The controller compares the logs after an unclean stop, so a replica that
 // lacks the records of a damaged round cannot make the others drop them.
 absl::StatusOr<storage::JournaledTails> LogDirStorage::read_journals() {
   INJECTED_BUG("journal: a damaged round stops the broker",
                return storage::read_journals(disk_, path(), nullptr));
   std::set<std::string> damaged;
-  const bool skip = data_->has_checksums();
   ASSIGN_OR_RETURN(storage::JournaledTails journaled,
-                   storage::read_journals(disk_, path(), skip ? &damaged : nullptr));
+                   storage::read_journals(disk_, path(), &damaged));
   for (const std::string& file : damaged) {
     LOG(ERROR) << file << " is damaged, and the damaged rounds are skipped. After a power cut, "
                << "this broker may lack their records. Check the device (dmesg, SMART)";
@@ -92,7 +91,7 @@ absl::StatusOr<storage::JournaledTails> LogDirStorage::read_journals() {
   return journaled;
 }
 
-// partition.metadata has no checksum, so from feature level 8 the topic checkpoint repeats each id.
+// partition.metadata has no checksum, so the topic checkpoint repeats each id.
 // It also lists the sole replicas, which recovery must know before the broker has any metadata.
 absl::StatusOr<std::vector<ReplicaDirectory>> LogDirStorage::find_replicas() {
   ASSIGN_OR_RETURN(std::vector<ReplicaDirectory> found, data_->partitions());

@@ -18,7 +18,6 @@
 #include "broker/partition/offline_replicas.h"
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
 #include "proto/session.pb.h"
@@ -46,8 +45,7 @@ void OfflineReplicas::fenced(const Shell& here) {
   if (image_ == nullptr || moving_ == id) return;
   const metadata::PartitionImage* state = directory_.assigned(*image_, id);
   if (state == nullptr) return;
-  if (!here->may_open_again() ||
-      !metadata::is_finalized(*image_, metadata::Level::kReplicaRetries)) {
+  if (!here->may_open_again()) {
     needs_restart_ = here;
     return;
   }

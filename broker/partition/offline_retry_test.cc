@@ -9,7 +9,6 @@
 #include "broker/partition/retry_schedule.h"
 #include "broker/partition/shell/locked_replica.h"
 #include "broker/partition/testing/one_broker.h"
-#include "metadata/feature_levels.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::partition {
@@ -49,11 +48,6 @@ class OfflineRetry : public OneBroker {
   static constexpr char kSegment[] = "/data/board-0/00000000000000000000.log";
 
   OfflineRetry() {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(static_cast<int32_t>(metadata::Level::kReplicaRetries));
-    apply(decision);
     id_ = create("board");
     for (int i = 0; i < 3; ++i) EXPECT_EQ(produce(id_), ErrorCode::kNone);
   }

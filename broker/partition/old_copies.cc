@@ -12,7 +12,6 @@
 
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
-#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "metadata/trash.h"
 #include "storage/directory/leftovers.h"
@@ -24,10 +23,6 @@ constexpr char kOldCopySuffix[] = "-old";
 
 }  // namespace
 
-bool OldCopies::is_enabled() const {
-  return image_ != nullptr && metadata::is_finalized(*image_, metadata::Level::kDeletionGuards);
-}
-
 bool OldCopies::is_replaced(const metadata::PartitionImage& state) const {
   INJECTED_BUG("partition: an old copy expires before its replacement is in sync", return true);
   const BrokerId self = options_.environment.self;
@@ -36,7 +31,7 @@ bool OldCopies::is_replaced(const metadata::PartitionImage& state) const {
 
 void OldCopies::set_aside(Retirement retirement, const metadata::PartitionImage& state) {
   retirement.stray = true;
-  if (is_enabled() && !is_replaced(state)) {
+  if (image_ != nullptr && !is_replaced(state)) {
     const ReplicaDirectory& replica = retirement.directory;
     retirement.suffix = absl::StrCat(".", replica.topic_id.text(), ".", replica.partition, ".",
                                      state.lineage.value(), kOldCopySuffix);
@@ -72,7 +67,7 @@ const char* OldCopies::next_suffix(const Copy& copy) const {
 }
 
 void OldCopies::tick() {
-  if (is_busy_ || !is_enabled()) return;
+  if (is_busy_ || image_ == nullptr) return;
   std::vector<std::pair<std::string, std::string>> renames;
   for (const Copy& copy : copies_) {
     if (const char* suffix = next_suffix(copy)) renames.emplace_back(copy.name, copy.stem + suffix);

@@ -40,7 +40,6 @@ class OldCopies {
   };
 
   static std::optional<Copy> parse(const std::string& name);
-  bool is_enabled() const;
   bool is_replaced(const metadata::PartitionImage& state) const;
   // The copy's next suffix. nullptr: it stays.
   const char* next_suffix(const Copy& copy) const;

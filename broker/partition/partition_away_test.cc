@@ -124,8 +124,7 @@ TEST_F(PartitionAway, S32_AReplicaThatOnlyMissedATrimKeepsItsProducers) {
   EXPECT_EQ(b.partition->describe_producers().producers.size(), 1U);
 }
 
-// A follower from before level 8 would repeat the fetch forever.
-TEST_F(PartitionAway, AFollowerIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
+TEST_F(PartitionAway, AFollowerAboveTheLeadersLogStartIsToldToStartAgain) {
   put_all("ab");
   ASSERT_TRUE(catch_up());
   FetchArgs args;
@@ -136,8 +135,6 @@ TEST_F(PartitionAway, AFollowerIsToldToStartAgainOnlyOnceTheLevelIsFinalized) {
   args.offset = Offset{2};
   args.replica = ReplicaIdentity{kOther, BrokerEpoch{10 + kOther.value()}, {}};
   EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kOffsetOutOfRange);
-  a.verified_data = false;
-  EXPECT_EQ(a.partition->fetch(args).error, kafka::ErrorCode::kNone);
 }
 
 TEST_F(PartitionAway, S32_AnEmptiedReplicaForgetsTheProducersOfALostHistory) {
@@ -289,13 +286,9 @@ TEST_F(PartitionAway, S32_ANewLeaderAdoptsTheLogStartOfItsIsr) {
   put_all("abcd");
   ASSERT_TRUE(catch_up());
   trim(Offset{2});
-  b.verified_data = false;
   elect(kOther);
-  for (int i = 0; i < 3; ++i) exchange();
-  EXPECT_EQ(view_of(b).log_start, Offset{0}) << "the follower's checkpoint has no checksum yet";
-  EXPECT_EQ(view_of(a).log_start, Offset{2}) << "an ISR member keeps its log";
-  b.verified_data = true;
   ASSERT_TRUE(catch_up());
+  EXPECT_EQ(view_of(a).log_start, Offset{2}) << "an ISR member keeps its log";
   EXPECT_EQ(view_of(b).log_start, Offset{2});
 }
 
@@ -348,13 +341,9 @@ TEST_F(PartitionAway, ATrimToTheEndFreesTheActiveSegmentOfEachReplica) {
   EXPECT_EQ(view_of(b).size_bytes, 0U);
 }
 
-TEST_F(PartitionAway, SegmentsAreMergedOnlyOnceTheLevelIsFinalized) {
+TEST_F(PartitionAway, CompactedSegmentsAreMerged) {
   configure(compacted_settings(400));
   follower_leaves();
-  a.verified_data = false;
-  compact_leader();
-  EXPECT_EQ(segments_of(a), 8U);
-  a.verified_data = true;
   compact_leader();
   EXPECT_LE(segments_of(a), 5U);
 }

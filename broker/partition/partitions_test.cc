@@ -219,6 +219,7 @@ TEST_F(PartitionsTest, DirectoriesWithoutAReadableTopicIdAreSetAsideAndTheReplic
   const TopicPartition two = create("two");
   down();
   disk.kill();
+  ASSERT_TRUE(disk.unlink("/data/topic-checkpoint").ok());  // it would restore the ids
   for (const char* name : {"/data/one-0/partition.metadata", "/data/two-0/partition.metadata"}) {
     ASSERT_TRUE(storage::replace_file(disk, name, "").ok());
   }
@@ -337,7 +338,7 @@ TEST_F(DamagedReplica, S25_IsCopiedAnewAtTheNextStartIfAnotherLeadsByThen) {
   EXPECT_TRUE(serves());
   EXPECT_EQ(partitions->find(id_)->view().log_end, Offset{0});
   EXPECT_EQ(proposer.back, std::vector<TopicPartition>{id_});
-  EXPECT_TRUE(has_name("-stray"));
+  EXPECT_TRUE(has_name("-old"));
 }
 
 // It had left both sets before: the controller has nothing to commit that would tell of it.
@@ -444,6 +445,7 @@ TEST_F(DamagedReplica, S10_AReplicaThatIsCountedOnIsNotRecreatedEmptyIfItsDirect
 TEST_F(DamagedReplica, S10_AReplicaThatLostItsTopicIdIsNotRecreatedEmpty) {
   down();
   disk.kill();
+  ASSERT_TRUE(disk.unlink("/data/topic-checkpoint").ok());  // it would restore the id
   ASSERT_TRUE(storage::replace_file(disk, "/data/board-0/partition.metadata", "").ok());
   start();
   apply_whole(true);

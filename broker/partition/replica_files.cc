@@ -27,8 +27,7 @@ ReplicaFiles::ReplicaFiles(PartitionEnvironment environment, LogDirStorage& dire
   environment_.recovery_points = &directory.checkpoints();
   environment_.log_starts = &log_starts;
   environment_.active = &active;
-  environment_.verified_data = &directory.data().has_checksums();
-  environment_.log_options.checksums = environment_.verified_data;
+  environment_.log_options.checksums = true;
   if (environment_.log_options.resources == nullptr) {
     environment_.log_options.resources = std::make_shared<storage::LogResources>();
   }

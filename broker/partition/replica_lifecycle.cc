@@ -6,7 +6,6 @@
 
 #include "common/metrics/conditions.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 #include "metadata/trash.h"
 
 namespace barnabas::partition {
@@ -64,13 +63,12 @@ void ReplicaLifecycle::report_emptied(const Uuid& topic, const std::string& deta
 
 void ReplicaLifecycle::update_topics(const metadata::Image& image, const metadata::Delta& delta,
                                      bool all) {
-  if (!metadata::is_finalized(image, metadata::Level::kVerifiedData)) return;
   const BrokerId self = options_.environment.self;
   std::set<Uuid> changed;
   const auto note = [&](const auto& partitions) {
     for (const TopicPartition& id : partitions) changed.insert(changed.end(), id.topic);
   };
-  if (all || delta.features) {
+  if (all) {
     topics_.clear();
     topics_stale_ = true;
     note(image.partitions_of(self));

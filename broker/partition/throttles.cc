@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::partition {
 namespace {
@@ -32,9 +31,7 @@ bool Throttles::read_settings(const metadata::Image& image, const metadata::Delt
   };
   const bool any_is_set =
       sets_rate(metadata::ResourceType::kBroker) || sets_rate(metadata::ResourceType::kBrokerFile);
-  if (!any_is_set || !metadata::is_finalized(image, metadata::Level::kReassignments)) {
-    return had_rates_at_ == image.index();
-  }
+  if (!any_is_set) return had_rates_at_ == image.index();
   for (const auto& [id, broker] : image.brokers()) {
     const metadata::ConfigMap settings =
         metadata::broker_defaults(configs, id,

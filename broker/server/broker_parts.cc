@@ -26,7 +26,6 @@
 #include "common/version.h"
 #include "metadata/default_layers.h"
 #include "metadata/delegation_tokens.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator.h"
 #include "security/sasl/node_login.h"
@@ -136,11 +135,7 @@ Transport& controller_transport(BrokerParts& broker) {
   const BrokerConfig& config = broker.config;
   if (!config.controller_login.has_value()) return broker.seams.transport;
   return broker.list.make<sasl::NodeLoginTransport>(
-      broker.seams.transport,
-      sasl::NodeLoginOptions{.own = *config.controller_login,
-                             .conditions = broker.seams.conditions,
-                             .accepts_controller_without_logins =
-                                 !config.authorizer.strict && !config.controller_tls.has_value()});
+      broker.seams.transport, controller_login_options(config, broker.seams.conditions));
 }
 
 void add_session(BrokerParts& broker) {
@@ -175,12 +170,9 @@ void add_session(BrokerParts& broker) {
   const auto describe = [&, begun = loop.now()](proto::Heartbeat& out) {
     out.set_uptime_ms(
         std::chrono::duration_cast<std::chrono::milliseconds>(loop.clock().now() - begun).count());
-    if (!metadata::is_finalized(session.image(), metadata::Level::kVerifiedData)) return;
     broker.seams.conditions->add_to(*out.mutable_conditions());
     logs.add_to(out, session.image(), dirs);
-    if (metadata::is_finalized(session.image(), metadata::Level::kMachines)) {
-      out.set_machine(broker.config.machine);
-    }
+    out.set_machine(broker.config.machine);
   };
   broker.list.add({
       .image_changed =
@@ -304,7 +296,7 @@ void add_replicas(BrokerParts& broker) {
       .heartbeat =
           [&](proto::Heartbeat& out) {
             dirs.add_to(out);
-            directories::add_disk_health(dirs, session.image(), out);
+            directories::add_disk_health(dirs, out);
           },
       .stop = [&] { dirs.stop(); },
       .destroy = [&] { dirs.drop_replicas(); },
@@ -504,6 +496,14 @@ void add_server(BrokerParts& broker) {
 
 // A part comes after the parts that it uses, because the list is destroyed in reverse. The comments
 // give the reasons that the arguments of its constructor do not show.
+sasl::NodeLoginOptions controller_login_options(const BrokerConfig& config,
+                                                std::shared_ptr<Conditions> conditions) {
+  return {.own = *config.controller_login,
+          .conditions = std::move(conditions),
+          .accepts_controller_without_logins =
+              !config.authorizer.strict && !config.controller_tls.has_value()};
+}
+
 absl::Status make_parts(BrokerParts& broker) {
   broker.options = api_options(broker.config);
   broker.dialer.conditions = broker.seams.conditions;

@@ -13,6 +13,7 @@
 #include "broker/server/defaults_publisher.h"
 #include "broker/server/part_list.h"
 #include "broker/session/session.h"
+#include "security/sasl/node_login.h"
 
 namespace barnabas::broker {
 
@@ -67,5 +68,9 @@ struct BrokerParts {
 
 // Opens the log directories, and fills the list.
 absl::Status make_parts(BrokerParts& broker);
+
+// Requires config.controller_login.
+sasl::NodeLoginOptions controller_login_options(const BrokerConfig& config,
+                                                std::shared_ptr<Conditions> conditions);
 
 }  // namespace barnabas::broker

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/config/topic_defaults.h"
 #include "broker/server/observation.h"
 #include "broker/testing/batches.h"
 #include "broker/testing/hand_controller.h"
@@ -90,6 +91,15 @@ class BrokerTest : public testing::Test {
     listener.set_name("PLAINTEXT");
     listener.set_host("127.0.0.1");
     listener.set_port(9092);
+    // As an earlier start has published them.
+    const proto::AdminRequest file = publish_topic_defaults({}, BrokerConfig()).value();
+    for (const proto::ConfigChange& line : file.alter_configs().resources(0).changes()) {
+      proto::Config& config = *decision.add_records()->mutable_config();
+      config.set_type(proto::RESOURCE_BROKER_FILE);
+      config.set_name("1");
+      config.set_key(line.key());
+      config.set_value(line.value());
+    }
     quorum_.commit(std::move(decision));
     quorum_.epoch = static_cast<int64_t>(quorum_.log.size());
     proto::Decision unfenced;
@@ -416,7 +426,7 @@ TEST_F(BrokerTest, APortInUseIsToldBeforeTheClusterHearsOfThisBroker) {
   EXPECT_NE(status.message().find("PLAINTEXT"), absl::string_view::npos) << status;
 }
 
-TEST_F(BrokerTest, DefaultsForTopicsAreOfferedToTheClusterBeforeServing) {
+TEST_F(BrokerTest, DefaultsForTopicsArePublishedBeforeServing) {
   commit_registration(1);
   topic_defaults_ = {{"min.insync.replicas", "2"}};
   ASSERT_TRUE(start().ok());
@@ -424,8 +434,8 @@ TEST_F(BrokerTest, DefaultsForTopicsAreOfferedToTheClusterBeforeServing) {
   EXPECT_FALSE(serving_);
   const proto::ForwardedAdmin& asked = controller_.last(proto::BrokerMessage::kAdmin)->admin();
   const proto::ConfigResource& resource = asked.request().alter_configs().resources(0);
-  EXPECT_EQ(resource.type(), 4);
-  EXPECT_EQ(resource.name(), "");
+  EXPECT_EQ(resource.type(), proto::RESOURCE_BROKER_FILE);
+  EXPECT_EQ(resource.name(), "1");
   EXPECT_EQ(resource.changes(0).key(), "min.insync.replicas");
   EXPECT_EQ(resource.changes(0).value(), "2");
   proto::ControllerMessage answer;
@@ -433,29 +443,6 @@ TEST_F(BrokerTest, DefaultsForTopicsAreOfferedToTheClusterBeforeServing) {
   answer.mutable_admin()->mutable_answer()->mutable_alter_configs();
   controller_.say(answer);
   EXPECT_TRUE(until([&] { return serving_; }));
-}
-
-TEST_F(BrokerTest, BeforeFinalizationASharedDefaultThatIsUnsetIsOfferedAgain) {
-  const auto commit_default = [&](const char* value) {
-    proto::Decision decision;
-    proto::Config& record = *decision.add_records()->mutable_config();
-    record.set_type(proto::RESOURCE_BROKER);
-    record.set_key("num.partitions");
-    if (value != nullptr) record.set_value(value);
-    quorum_.commit(std::move(decision));
-  };
-  commit_default("1000");
-  commit_registration(2);
-  topic_defaults_ = {{"log.retention.ms", "5"}, {"num.partitions", "9000"}};
-  ASSERT_TRUE(start().ok());
-  ASSERT_TRUE(until([&] { return serving_; }));
-  simulation_.run_for(milliseconds(50));
-  EXPECT_EQ(controller_.last(proto::BrokerMessage::kAdmin), nullptr) << "the cluster has one";
-  commit_default(nullptr);
-  controller_.say_committed(quorum_.log.back());
-  ASSERT_TRUE(until([&] { return controller_.last(proto::BrokerMessage::kAdmin) != nullptr; }));
-  const proto::ForwardedAdmin& asked = controller_.last(proto::BrokerMessage::kAdmin)->admin();
-  EXPECT_EQ(asked.request().alter_configs().resources(0).changes(0).value(), "9000");
 }
 
 TEST_F(BrokerTest, ItsCountersAreShown) {

@@ -156,7 +156,7 @@ BrokerProcess::BrokerProcess(BrokerConfig config, Events events)
   config.host = read_host_facts();
   std::string host = reachable_host(config.controllers);
   metadata_.loop().post([this, config = std::move(config), host = std::move(host)]() mutable {
-    start(std::move(config), host);
+    start_once_migrated(std::move(config), std::move(host));
   });
 }
 
@@ -180,6 +180,7 @@ BrokerProcess::~BrokerProcess() {
     for (LoopThread* thread : {&one.files, &one.upkeep, &one.syncs, &one.background})
       thread->stop();
   }
+  level_query_.reset();
   broker_.reset();
 }
 
@@ -258,6 +259,26 @@ absl::Status BrokerProcess::open_registry_port(RegistrySettings& settings) {
   return absl::OkStatus();
 }
 
+void BrokerProcess::start_once_migrated(BrokerConfig config, std::string host) {
+  std::optional<OldDirectory> old;
+  for (size_t i = 0; i < disks_.size() && !old.has_value(); ++i) {
+    old = find_old_directory(disks_[i].disk, config.directories[i]);
+  }
+  if (!old.has_value()) return start(std::move(config), host);
+  Transport* transport = &transport_;
+  if (config.controller_login.has_value()) {
+    query_transport_ = std::make_unique<sasl::NodeLoginTransport>(
+        transport_, controller_login_options(config, conditions_));
+    transport = query_transport_.get();
+  }
+  level_query_ = std::make_unique<LevelQuery>(
+      config.node, *old, config.controllers, *transport, metadata_.loop(), *random_,
+      [this, config, host = std::move(host)](const absl::Status& status) mutable {
+        level_query_.reset();
+        status.ok() ? start(std::move(config), host) : events_.ended(status);
+      });
+}
+
 void BrokerProcess::start(BrokerConfig config, const std::string& host) {
   std::vector<Executor*> io_loops;
   for (auto& thread : io_) io_loops.push_back(&thread->loop());
@@ -321,6 +342,7 @@ void BrokerProcess::start(BrokerConfig config, const std::string& host) {
 
 void BrokerProcess::stop() {
   metadata_.loop().post([this] {
+    level_query_.reset();
     if (broker_ == nullptr) return events_.ended(absl::OkStatus());
     if (registry_port_ != nullptr) registry_port_->close();
     broker_->stop();

@@ -19,6 +19,7 @@
 
 #include "broker/config/config.h"
 #include "broker/guard/guarded_disk.h"
+#include "broker/migration/level_query.h"
 #include "broker/server/broker.h"
 #include "broker/server/broker_tls.h"
 #include "broker/server/machine_sizes.h"
@@ -32,6 +33,7 @@
 #include "monitoring/operations_port.h"
 #include "security/acl/authorizer.h"
 #include "security/sasl/authenticator_threads.h"
+#include "security/sasl/node_login.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/disk/write_ring.h"
 
@@ -90,6 +92,7 @@ class BrokerProcess {
     std::deque<LoopThread> cleaners;  // beside `background`; the metadata loop starts them
   };
 
+  void start_once_migrated(BrokerConfig config, std::string host);
   void start(BrokerConfig config, const std::string& host);
   absl::Status open_port(const BrokerConfig& config);
   absl::Status open_registry_port(RegistrySettings& settings);
@@ -110,6 +113,9 @@ class BrokerProcess {
   std::vector<std::unique_ptr<storage::WriteRing>> rings_;  // one per io_ thread, if supported
   std::unique_ptr<tier::OpenedStore> store_;                // null without tiered storage
   tier::TierSeams tier_;
+  // Both on the metadata loop, before broker_ starts on older data.
+  std::unique_ptr<sasl::NodeLoginTransport> query_transport_;
+  std::unique_ptr<LevelQuery> level_query_;
   std::unique_ptr<Broker> broker_;  // on the metadata loop, until all loops have stopped
   std::deque<LoopThread> workers_;
   std::vector<std::unique_ptr<LoopThread>> readers_;

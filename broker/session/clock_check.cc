@@ -5,17 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "metadata/feature_levels.h"
-
 namespace barnabas::broker {
 
-void ClockCheck::image_changed(const metadata::Image& image) {
-  is_compared_ = metadata::is_finalized(image, metadata::Level::kCheckedClocks);
-  clock_.set_compared(is_compared_);
-}
-
 void ClockCheck::add_to(proto::Heartbeat& heartbeat) const {
-  if (is_compared_) heartbeat.set_clock_ms(own_.wall().time_since_epoch().count());
+  heartbeat.set_clock_ms(own_.wall().time_since_epoch().count());
 }
 
 void ClockCheck::answered(const proto::HeartbeatAnswer& response) {
@@ -31,7 +24,7 @@ void ClockCheck::update_conditions() {
     LOG(WARNING) << (skew.has_value() ? "this broker expires nothing by time: " + wrong
                                       : "this broker's clock is no longer known to be wrong");
   }
-  if (!is_compared_ || skew.has_value() || clock_.expiry_time().has_value()) {
+  if (skew.has_value() || clock_.expiry_time().has_value()) {
     unconfirmed_since_.reset();
   } else if (!unconfirmed_since_.has_value()) {
     unconfirmed_since_ = own_.now();

@@ -8,7 +8,6 @@
 
 #include "common/checked_clock.h"
 #include "common/metrics/conditions.h"
-#include "metadata/image.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::broker {
@@ -24,7 +23,6 @@ class ClockCheck {
 
   const Clock& clock() const { return clock_; }  // for any thread
 
-  void image_changed(const metadata::Image& image);
   void add_to(proto::Heartbeat& heartbeat) const;
   // For the prompt response to the newest heartbeat.
   void answered(const proto::HeartbeatAnswer& response);
@@ -35,7 +33,6 @@ class ClockCheck {
   const Clock& own_;
   CheckedClock clock_;
   const std::shared_ptr<Conditions> conditions_;
-  bool is_compared_ = false;
   std::optional<Instant> unconfirmed_since_;
   bool was_wrong_ = false;
 };

@@ -5,7 +5,6 @@
 
 #include "broker/partition/partitions.h"
 #include "common/probe.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::broker {
 
@@ -48,10 +47,7 @@ void LeaderChecks::stop() {
   links_.close_all();
 }
 
-bool LeaderChecks::is_needed() const {
-  return finder_.is_searching() && registration_.is_ready() &&
-         metadata::is_finalized(follower_.image(), metadata::Level::kReachChecks);
-}
+bool LeaderChecks::is_needed() const { return finder_.is_searching() && registration_.is_ready(); }
 
 // A window that moves through the other brokers, because the nearest may be cut off too.
 void LeaderChecks::add_brokers_to_ask(std::set<CheckLinks::Target>& targets) const {

@@ -5,6 +5,7 @@
 
 #include "broker/session/session_errors.h"
 #include "common/status.h"
+#include "metadata/baseline.h"
 #include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "metadata/tiered_store.h"
@@ -44,10 +45,7 @@ proto::BrokerMessage Registration::introduction(const metadata::Image& image) co
     options_.inventory(*registration.mutable_inventory());
   }
   proto::FeatureRange range;
-  // An older controller would ignore all but the ids of several directories.
-  range.set_min(registration.last_stops().empty()
-                    ? metadata::kOldestMetadataVersion
-                    : static_cast<int32_t>(metadata::Level::kLogDirectories));
+  range.set_min(metadata::kOldestMetadataVersion);
   range.set_max(metadata::kNewestMetadataVersion);
   (*registration.mutable_features())[metadata::kMetadataVersion] = range;
   if (options_.has_tiered_store) {
@@ -92,9 +90,9 @@ absl::Status Registration::accept(const proto::Registered& registered, const End
 absl::Status Registration::refused(const proto::Refused& refused) {
   const ErrorCode error = error_of(refused.error());
   if (refused.final() || is_final(error, has_epoch())) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the controller refuses this broker: ", std::string(kafka::error_name(error)),
-                     " ", refused.error().code(), ": ", refused.error().message()));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the controller refuses this broker: ", std::string(kafka::error_name(error)), " ",
+        refused.error().code(), ": ", metadata::explain_refusal(refused.error().message())));
   }
   set_rolled_back(error == ErrorCode::kOffsetOutOfRange ? refused.error().message() : "");
   if (!rollback_advice_.empty()) return absl::OkStatus();

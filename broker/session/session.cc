@@ -270,7 +270,6 @@ void Session::on_metadata_applied(absl::StatusOr<std::optional<metadata::Delta>>
   const LogIndex applied = follower_.applied();
   const bool own = registration_.is_within(applied);
   offline_.image_changed(image(), **changed, own);
-  if (own) clock_check_.image_changed(follower_.image());
   events_.image_changed(acting_image(), **changed, own);
   // A client that has created a topic through this broker can write to it at once.
   events_.when_replicas_open([this, applied, own] {

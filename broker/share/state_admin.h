@@ -2,7 +2,7 @@
 // partition as one share group sees it. Each call finds the share coordinators, creates
 // __share_group_state if necessary, and retries until kTimeout.
 //
-// Call on an I/O loop, and only once Level::kShareGroups is finalized. `done` runs on that loop,
+// Call on an I/O loop. `done` runs on that loop,
 // once, never synchronously, with one result per partition in argument order. It does not
 // run if the broker stops first. Every call is safe to repeat. The errors are:
 //

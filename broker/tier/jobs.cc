@@ -87,18 +87,12 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
 }
 
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
-                               Offset local_start, bool may_cut) {
+                               Offset local_start) {
   ASSIGN_OR_RETURN(const Found found, find_import(store, from, next.head.topic_id(), local_start));
   const std::unique_ptr<Random> random = seeded_random(next.seed);
   Manifest manifest = next.head;
   if (found.has_value()) {
     take_objects(found->manifest, manifest);
-    if (!may_cut && has_cut_objects(manifest)) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "the import needs metadata.version 10, so run barnabas upgrade finalize: the previous "
-          "release cannot read the repaired objects of ",
-          found->manifest.key()));
-    }
     if (is_derived(*found)) {
       LOG(WARNING) << "importing " << store.url() << found->manifest.folders(0)
                    << " from the footers of its objects, because it has no manifest";

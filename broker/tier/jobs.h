@@ -18,9 +18,9 @@ absl::StatusOr<Written> upload(Store& store, const broker::TierSettings& setting
                                const NextManifest& next, Offset end);
 
 // Writes a manifest with the objects of the newest one in the folder `from`, or an empty one.
-// `local_start` is that of the leader's log. `may_cut`: Level::kTierRepairs.
+// `local_start` is that of the leader's log.
 absl::StatusOr<Written> import(Store& store, const std::string& from, const NextManifest& next,
-                               Offset local_start = Offset{0}, bool may_cut = false);
+                               Offset local_start = Offset{0});
 
 // Gives the replica the producer state that it lacks below `below`. If damaged objects leave that
 // state incomplete, the call succeeds and sets `damage` to the error of the newest one.

@@ -10,7 +10,6 @@
 #include "broker/tier/follower_jobs.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/tiered_store.h"
 
@@ -49,10 +48,6 @@ bool describes(const Manifest& manifest, const metadata::Image& image,
                             });
 }
 
-bool has_repair_formats(const metadata::Image& image) {
-  return metadata::is_finalized(image, metadata::Level::kTierRepairs);
-}
-
 struct Replaceable {
   std::set<std::string> keys;
   uint64_t bytes = 0;
@@ -60,11 +55,10 @@ struct Replaceable {
 
 // The lost objects that the next commit can replace with local records.
 Replaceable replaceable_objects(const StoreView& view, const Manifest& manifest, Offset start,
-                                const TierWork& work, bool may_cut) {
+                                const TierWork& work) {
   Replaceable out;
   for (const Loss& loss : view.losses_after(std::max(work.local_start, start))) {
     if (loss.end > work.stable_end || std::ssize(out.keys) == kMaxObjectsPerCommit) break;
-    if (!may_cut && std::max(loss.first, start) < work.local_start) continue;
     out.keys.insert(loss.key);
     out.bytes += manifest.objects(object_at(manifest, loss.first)).record_bytes();
   }
@@ -275,7 +269,7 @@ PartitionTier::Start PartitionTier::next_job_of_follower(const Now& now) {
 }
 
 PartitionTier::Start PartitionTier::next_rebuild_of_follower(const Now& now) {
-  if (has_tried_rebuild_ || !has_repair_formats(now.image)) return nullptr;
+  if (has_tried_rebuild_) return nullptr;
   if (!missed_.lost_manifest.empty()) {
     // The epoch of the last tiered record shows that the local ones are the tier's.
     if (attempts_[kConfirm].failures < kFailuresBeforeFollowerRebuilds ||
@@ -309,10 +303,8 @@ std::string PartitionTier::damage_of_follower(const Now& now) const {
   // The error comes last, because a long detail is cut.
   return absl::StrCat(
       "this follower keeps offsets ", now.work.unconfirmed_from.value(), " to ", end.value() - 1,
-      ", which the leader lacks, until the store has them. ",
-      has_repair_formats(now.image) ? "If it cannot upload them"
-                                    : "It uploads them after barnabas upgrade finalize. Otherwise",
-      ", put back what is lost, or give up all earlier records with barnabas topic trim ",
+      ", which the leader lacks, until the store has them. If it cannot upload them, "
+      "put back what is lost, or give up all earlier records with barnabas topic trim ",
       now.image.topic(id_.topic)->name, ":", id_.index.value(), " --before ",
       (lacks_manifest ? end : std::min(end, missed_.losses.front().end)).value(), "; ",
       lacks_manifest ? missed_.lost_manifest + " cannot be read" : missed_.losses.front().error);
@@ -339,10 +331,9 @@ PartitionTier::Start PartitionTier::next_import(const Now& now) {
     // A recovery jumps past the epochs that have records. An empty log may have begun others.
     if (now.work.last_epoch >= epoch_) least_epoch_ = now.work.last_epoch.value() + kImportEpochGap;
     const Offset local_start = now.work.local_start;
-    const bool may_cut = has_repair_formats(now.image);
     write(kUpload, next_manifest(now), /*bytes=*/0,
           [=, from = now.tier.import_from](const auto& next) {
-            return import(*store, from, next, local_start, may_cut);
+            return import(*store, from, next, local_start);
           });
   };
 }
@@ -442,7 +433,7 @@ PartitionTier::Start PartitionTier::next_manifest_rebuild(const Now& now) {
 
 void PartitionTier::start_manifest_rebuild(const Now& now) {
   if (footers_ == nullptr) footers_ = std::make_shared<KnownFooters>();
-  const LostManifest lost{now.tier, now.work.local_start, has_repair_formats(now.image)};
+  const LostManifest lost{now.tier, now.work.local_start};
   write(kRebuild, next_manifest(now), /*bytes=*/0,
         [store = context_.store, replica = now.replica, lost, footers = footers_](
             const auto& next) { return rebuild_manifest(*store, replica, lost, next, *footers); });
@@ -453,10 +444,8 @@ PartitionTier::Start PartitionTier::next_write(const Now& now, const ManifestPtr
   if (sweep_.has_value() && context_.clock.now() >= sweep_->due && view_.is_current()) {
     return [this] { start_sweep(); };
   }
-  const bool has_formats = has_repair_formats(now.image);
-  const ManifestPtr previous = has_formats ? view_.with_marks() : manifest;
-  const Replaceable lost =
-      replaceable_objects(view_, *manifest, now.tier.start, now.work, has_formats);
+  const ManifestPtr previous = view_.with_marks();
+  const Replaceable lost = replaceable_objects(view_, *manifest, now.tier.start, now.work);
   if (is_due(kRebuild, !lost.keys.empty()) && !must_wait_for_rate()) {
     return [=, this, &now] {
       write(kRebuild, next_manifest(now), lost.bytes,

@@ -14,7 +14,7 @@
 namespace barnabas::tier {
 
 // Uploads the local records of the `lost` objects again. One that also has records outside
-// [local_start, local_end) stays in the manifest for those, which needs Level::kTierRepairs.
+// [local_start, local_end) stays in the manifest for those.
 absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings& settings,
                                         const TierSource& replica, const Manifest& previous,
                                         const NextManifest& next, const std::set<std::string>& lost,
@@ -23,7 +23,6 @@ absl::StatusOr<Written> rebuild_objects(Store& store, const broker::TierSettings
 struct LostManifest {
   metadata::TierState tier;  // not empty
   Offset local_start;
-  bool may_cut = false;  // Level::kTierRepairs
 };
 // By key. It outlives an attempt, so that a passing error does not undo the reads before it.
 using KnownFooters = std::map<std::string, DescribedObject>;

@@ -135,9 +135,7 @@ std::vector<TierPiece> choose_pieces(std::vector<KnownObject> objects, const Los
     for (; !objects.empty() && last_of(objects.back()) >= end; objects.pop_back()) {
       holders.push_back(objects.back());
     }
-    std::erase_if(holders, [&](KnownObject object) {
-      return first_of(object) >= end || (!lost.may_cut && last_of(object) != end);
-    });
+    std::erase_if(holders, [&](KnownObject object) { return first_of(object) >= end; });
     const Offset next_end = objects.empty() ? Offset{0} : last_of(objects.back());
     if (holders.empty()) {
       pieces.push_back({std::max(lost.tier.start, next_end), end});

@@ -28,9 +28,8 @@ class TierRepairs : public TieredNodes {
   absl::StatusOr<Written> write_lost_manifest() {
     bucket.objects.erase(manifest->key());
     KnownFooters footers;
-    return rebuild_manifest(store, TierSource(a.partition),
-                            {*image.tier, local_start(), /*may_cut=*/true}, next_manifest(),
-                            footers);
+    return rebuild_manifest(store, TierSource(a.partition), {*image.tier, local_start()},
+                            next_manifest(), footers);
   }
   // Continues as a restored or a recovered cluster would.
   void import_folder(bool same_topic) {
@@ -103,7 +102,7 @@ TEST_F(TierRepairs, S75_ADamagedObjectStaysForTheRecordsThatAreNoLongerLocal) {
   EXPECT_EQ(consume_all(a).values(), kAllValues);
 }
 
-TEST_F(TierRepairs, AManifestWithACutObjectIsImportedOnlyAtItsLevel) {
+TEST_F(TierRepairs, AManifestWithACutObjectIsImported) {
   produce_records(25);
   const Written written = write_objects(a).value();
   flip_last_batch(*written.manifest, 0);
@@ -114,10 +113,7 @@ TEST_F(TierRepairs, AManifestWithACutObjectIsImportedOnlyAtItsLevel) {
 
   const std::string from = folder;
   claim();
-  EXPECT_THAT(
-      import(store, from, next_manifest(), Offset{0}, /*may_cut=*/false).status().ToString(),
-      testing::HasSubstr("barnabas upgrade finalize"));
-  EXPECT_TRUE(import(store, from, next_manifest(), Offset{0}, /*may_cut=*/true).ok());
+  EXPECT_TRUE(import(store, from, next_manifest(), Offset{0}).ok());
 }
 
 TEST_F(TierRepairs, S87_AFollowerThatSeesTheStartMoveNeedsNoStore) {

@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::tier {
@@ -62,7 +61,6 @@ void Service::wanted(const TopicPartition& id) {
 
 void Service::image_changed(partition::Partitions& partitions, const metadata::Image& image,
                             const metadata::Delta& delta) {
-  if (!metadata::is_finalized(image, metadata::Level::kTieredStorage)) return;
   const bool all = std::exchange(image_, &image) == nullptr || delta.whole;
   partitions_ = &partitions;
   if (store_ != nullptr) store_->excuse_markers_except(metadata::tier_owner(image));

@@ -46,7 +46,7 @@ struct Producer {
 struct NamedPartition {
   std::string topic;
   int32_t index = 0;
-  // From level 10. The marker goes to this topic, whichever name it has by then.
+  // The marker goes to this topic, whichever name it has by then.
   Uuid topic_id{};
   friend auto operator<=>(const NamedPartition&, const NamedPartition&) = default;
 };

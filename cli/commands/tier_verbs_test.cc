@@ -223,15 +223,10 @@ TEST_F(TierVerbTest, ClaimAndRestoreKnowTheOwnerWithoutALiveTopic) {
   EXPECT_TRUE(store->check(Uuid::parse(own).value()).ok());
 }
 
-TEST_F(TierVerbTest, RestoreRefusesACutObjectBelowLevel10) {
+TEST_F(TierVerbTest, RestoreTakesACutObject) {
   tier::Manifest repaired = upload(new_owner(), "t", 1);
   repaired.mutable_objects(0)->set_cut(true);
   put_next(repaired, tier::folder_of(repaired.key()));
-  given(Kind::kDescribeCluster, R"(describe_cluster {
-      features { key: "metadata.version" value: 9 } })");
-  EXPECT_EQ(run_on_store({"restore", "--dry-run"}), code(ExitCode::kPrecondition));
-  EXPECT_THAT(err.str(), HasSubstr("barnabas upgrade finalize"));
-  EXPECT_EQ(asked[Kind::kRestoreTopics], 0);
   given(Kind::kDescribeCluster, R"(describe_cluster {
       features { key: "metadata.version" value: 10 } })");
   EXPECT_EQ(run_on_store({"restore", "--dry-run"}), 0) << err.str();

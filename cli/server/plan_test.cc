@@ -99,9 +99,9 @@ TEST_F(ServerPlans, AJaasFileGivesBothRolesTheirLogins) {
 
 TEST_F(ServerPlans, OnlyBitnamisGeneratedJaasFileMayBeMissing) {
   const auto plan_with = [&](const std::string& path) {
-    return of_variables(
-        with_logins({"KAFKA_CFG_LOG_DIRS=" + data(),
-                     "KAFKA_OPTS=-Djava.security.auth.login.config=" + root_ + path}));
+    return of_variables(with_logins(
+        {"KAFKA_CFG_LOG_DIRS=" + data(), "KAFKA_CONTROLLER_USER=ctl", "KAFKA_CONTROLLER_PASSWORD=b",
+         "KAFKA_OPTS=-Djava.security.auth.login.config=" + root_ + path}));
   };
   const std::string generated = "/opt/bitnami/kafka/config/kafka_jaas.conf";
   EXPECT_EQ(errors(plan_with(generated)), "");

@@ -10,6 +10,7 @@ namespace {
 
 struct Probes {
   std::string mistake;
+  std::string safeguard;
   uint64_t moments = 0;
   std::map<std::string, uint64_t, std::less<>> branches;
 };
@@ -30,10 +31,15 @@ Planted::~Planted() { probes().mistake.clear(); }
 
 uint64_t Planted::moments() { return probes().moments; }
 
+Unmasked::Unmasked(std::string safeguard) { probes().safeguard = std::move(safeguard); }
+
+Unmasked::~Unmasked() { probes().safeguard.clear(); }
+
 std::map<std::string, uint64_t, std::less<>> reached_branches() { return probes().branches; }
 
 // In the place of what common/probe.cc does.
 bool planted(std::string_view mistake) {
+  if (!mistake.empty() && probes().safeguard == mistake) return true;
   if (probes().mistake.empty() || probes().mistake != mistake) return false;
   ++probes().moments;
   return true;

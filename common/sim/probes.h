@@ -24,6 +24,16 @@ class Planted {
   static uint64_t moments();
 };
 
+// Switches a safeguard off for its own lifetime, because it would hide the bug that a test plants.
+// The name is that of the injected bug which removes the safeguard.
+class Unmasked {
+ public:
+  explicit Unmasked(std::string safeguard);
+  ~Unmasked();
+  Unmasked(const Unmasked&) = delete;
+  Unmasked& operator=(const Unmasked&) = delete;
+};
+
 // How often each branch was reached since the process began.
 std::map<std::string, uint64_t, std::less<>> reached_branches();
 

@@ -359,10 +359,5 @@ TEST_F(GuardedController, LimitsRefuseAWholeRequestAndListsComeInPages) {
   EXPECT_EQ(image().acls()->size(), acl::kMaxAclsPerRequest + 1);
 }
 
-TEST(AclDecisions, NeedTheirLevelFinalized) {
-  const auto decided = decide_create_acls({}, parsed("create_acls {acls {}}").create_acls());
-  EXPECT_THAT(decided.failure.message, HasSubstr("barnabas upgrade finalize"));
-}
-
 }  // namespace
 }  // namespace barnabas::controller

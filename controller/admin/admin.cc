@@ -14,7 +14,6 @@
 #include "controller/admin/describe.h"
 #include "controller/admin/operations.h"
 #include "controller/admin/upgrade.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -27,9 +26,8 @@ namespace {
 constexpr size_t kMaxAuthorBytes = 512;  // of the principal, and of the host
 
 // A principal may hold any bytes, and an entry with a string that is not UTF-8 would not parse.
-void set_author(const metadata::Image& image, const AdminRequest& request,
-                proto::Decision& decision) {
-  if (decision.records().empty() || !is_finalized(image, metadata::Level::kEventAuthors)) return;
+void set_author(const AdminRequest& request, proto::Decision& decision) {
+  if (decision.records().empty()) return;
   proto::Author& author = *decision.mutable_author();
   author.set_principal(readable_utf8(cut_utf8(request.principal(), kMaxAuthorBytes)));
   author.set_host(readable_utf8(cut_utf8(request.client_host(), kMaxAuthorBytes)));
@@ -43,7 +41,7 @@ proto::Decision decide(const metadata::Image& image, const AdminRequest& request
   CHECK(operation != nullptr && operation->change != nullptr);
   proto::Decision decision =
       operation->change({image, random, limits, next, quorum, state, brokers}, request, answer);
-  set_author(image, request, decision);
+  set_author(request, decision);
   return decision;
 }
 
@@ -222,10 +220,9 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
   quorum_.call(request, std::move(respond), [&](const QuorumChange& change) {
     // A transfer is the remedy for a sick leader, so it must not wait for a further entry.
     if (change.kind == QuorumChange::Kind::kTransfer) return;
-    if (!is_finalized(ledger_.working(), metadata::Level::kEventAuthors)) return;
     proto::Decision decision;
     decision.add_records()->mutable_quorum_request()->set_description(to_string(change));
-    set_author(ledger_.working(), request, decision);
+    set_author(request, decision);
     ledger_.commit(decision, [](CommitResult) {});
   });
 }

@@ -9,7 +9,6 @@
 #include "metadata/advertised.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
 #include "metadata/runtime_keys.h"
@@ -195,8 +194,7 @@ proto::DescribeConfigsAnswer describe_configs(const Image& image,
     resource->set_type(asked.type());
     resource->set_name(asked.name());
     const bool topic = asked.type() == static_cast<int32_t>(ResourceType::kTopic);
-    if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) &&
-        metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
+    if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile)) {
       // Without a name: the files as they apply to the broker with the lowest id.
       const std::string broker = asked.name().empty() && !image.brokers().empty()
                                      ? std::to_string(image.brokers().begin()->first.value())

@@ -9,7 +9,6 @@
 #include "controller/admin/operations.h"
 #include "metadata/client_quotas.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -83,10 +82,7 @@ proto::Decision handle_alter_quotas(const ChangeContext& context,
                                     proto::AdminAnswer& answer) {
   const proto::AlterQuotasRequest& wanted = request.alter_quotas();
   DecidedOrRefused<proto::AlterQuotasAnswer> decided;
-  if (!metadata::is_finalized(context.image, metadata::Level::kSecurity)) {
-    decided.failure = {ErrorCode::kUnsupportedVersion,
-                       "client quotas need metadata.version 5: run barnabas upgrade finalize"};
-  } else if (wanted.entities_size() > kMaxQuotaChanges) {
+  if (wanted.entities_size() > kMaxQuotaChanges) {
     decided.failure = {ErrorCode::kPolicyViolation, absl::StrCat("a request can change at most ",
                                                                  kMaxQuotaChanges, " entities")};
   } else {

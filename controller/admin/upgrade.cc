@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "controller/admin/admin_state.h"
 #include "controller/admin/operations.h"
 #include "metadata/feature_levels.h"
 
@@ -62,16 +61,6 @@ proto::UpgradeAnswer survey(const metadata::Image& image, const Members& members
   return answer;
 }
 
-// From level 8, the controllers refuse a node whose login fails.
-void add_login_obstacle(const AdminState& state, int32_t level, proto::UpgradeAnswer& answer) {
-  constexpr auto kLoginLevel = static_cast<int32_t>(metadata::Level::kVerifiedData);
-  if (state.conditions == nullptr || level < kLoginLevel || answer.finalized() >= kLoginLevel)
-    return;
-  const std::map<Condition, std::string> raised = state.conditions->list();
-  const auto found = raised.find(Condition::kNodeWithoutLogin);
-  if (found != raised.end()) answer.add_obstacles(found->second);
-}
-
 Failure check_level(const proto::UpgradeAnswer& state, int32_t level) {
   if (level < state.finalized()) {
     return {ErrorCode::kInvalidUpdateVersion,
@@ -98,7 +87,7 @@ int32_t initial_level(const Members& members) {
       level = std::min(level, member.max_level);
     }
   }
-  return level;
+  return std::max(level, metadata::kOldestMetadataVersion);
 }
 
 Failure check_new_voter(const metadata::Image& image, const Members& members, ControllerId id) {
@@ -117,8 +106,6 @@ void handle_describe_upgrade(const QueryContext& context, const proto::AdminRequ
                              proto::AdminAnswer& answer) {
   *answer.mutable_describe_upgrade() = survey(context.image, context.quorum.status().members,
                                               context.self, metadata::kNewestMetadataVersion);
-  add_login_obstacle(context.state, metadata::kNewestMetadataVersion,
-                     *answer.mutable_describe_upgrade());
 }
 
 proto::Decision handle_finalize_upgrade(const ChangeContext& context,
@@ -130,7 +117,6 @@ proto::Decision handle_finalize_upgrade(const ChangeContext& context,
   DecidedOrRefused<proto::UpgradeAnswer> decided;
   decided.answer =
       survey(context.image, quorum.members, quorum.leader.value_or(kNoController), level);
-  add_login_obstacle(context.state, level, decided.answer);
   decided.failure = check_level(decided.answer, level);
   if (!decided.failure.failed() && level > decided.answer.finalized() && !wanted.validate_only()) {
     proto::FeatureLevel* record = decided.decision.add_records()->mutable_feature_level();

@@ -7,7 +7,6 @@
 
 #include "controller/admin/operations.h"
 #include "controller/decide/tokens.h"
-#include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
@@ -100,9 +99,7 @@ void add_user_records(const std::string& name, const ScramUser& before, ScramUse
 DecidedOrRefused<proto::AlterUsersAnswer> decide_alter_users(
     const metadata::Image& image, const proto::AlterUsersRequest& request) {
   DecidedOrRefused<proto::AlterUsersAnswer> out;
-  if (!metadata::is_finalized(image, metadata::Level::kSecurity)) {
-    out.failure = {ErrorCode::kUnsupportedVersion, metadata::kUsersNeedUpgrade};
-  } else if (static_cast<size_t>(request.users_size()) > metadata::kMaxCredentialChanges) {
+  if (static_cast<size_t>(request.users_size()) > metadata::kMaxCredentialChanges) {
     out.failure = {
         ErrorCode::kInvalidRequest,
         absl::StrCat("A request changes at most ", metadata::kMaxCredentialChanges, " users.")};

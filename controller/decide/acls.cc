@@ -6,20 +6,13 @@
 #include <algorithm>
 #include <set>
 
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
 namespace {
 
-Failure check_acl_request(const metadata::Image& image, int entries) {
-  if (!metadata::is_finalized(image, metadata::Level::kSecurity)) {
-    return {ErrorCode::kUnsupportedVersion,
-            absl::StrCat("ACLs need metadata.version ",
-                         static_cast<int32_t>(metadata::Level::kSecurity),
-                         ". Upgrade every node, then run: barnabas upgrade finalize")};
-  }
+Failure check_acl_request(int entries) {
   if (static_cast<size_t>(entries) <= acl::kMaxAclsPerRequest) return {};
   return {ErrorCode::kInvalidRequest,
           absl::StrCat("A request has at most ", acl::kMaxAclsPerRequest, " entries.")};
@@ -30,7 +23,7 @@ Failure check_acl_request(const metadata::Image& image, int entries) {
 DecidedOrRefused<proto::CreateAclsAnswer> decide_create_acls(
     const metadata::Image& image, const proto::CreateAclsRequest& request) {
   DecidedOrRefused<proto::CreateAclsAnswer> out;
-  out.failure = check_acl_request(image, request.acls_size());
+  out.failure = check_acl_request(request.acls_size());
   if (out.failure.failed()) return out;
   const std::shared_ptr<const acl::AclSet> existing = image.acls();
   std::set<acl::Acl> added;
@@ -57,7 +50,7 @@ DecidedOrRefused<proto::CreateAclsAnswer> decide_create_acls(
 DecidedOrRefused<proto::DeleteAclsAnswer> decide_delete_acls(
     const metadata::Image& image, const proto::DeleteAclsRequest& request) {
   DecidedOrRefused<proto::DeleteAclsAnswer> out;
-  out.failure = check_acl_request(image, request.filters_size());
+  out.failure = check_acl_request(request.filters_size());
   if (out.failure.failed()) return out;
   const auto unnamed = std::ranges::count_if(
       request.filters(), [](const auto& filter) { return !filter.has_resource_name(); });

@@ -13,7 +13,6 @@
 #include "controller/decide/preferred_election.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -29,13 +28,7 @@ struct ReplicaReport {
 class ElectingCluster : public Cluster {
  public:
   explicit ElectingCluster(std::map<std::string, std::string> configs = {},
-                           int32_t level = metadata::kNewestMetadataVersion,
                            std::vector<std::vector<int32_t>> assignment = {{1, 2, 3}}) {
-    proto::Decision finalize;
-    proto::FeatureLevel& feature = *finalize.add_records()->mutable_feature_level();
-    feature.set_name(metadata::kMetadataVersion);
-    feature.set_level(level);
-    commit(finalize);
     for (const int broker : {1, 2, 3}) start(broker);
     configs.try_emplace("min.insync.replicas", "2");
     create("t", std::move(assignment), std::move(configs));
@@ -109,19 +102,17 @@ TEST(BestCopy, S30_TheFirstReplicaWaitsWithoutALimitAndTheLongerLogWins) {
 }
 
 TEST(BestCopy, APartitionThatIsCreatedBelowMinIsrSurvivesTheLossOfItsOnlyMember) {
-  for (const int32_t level : {7, 8}) {
-    ElectingCluster cluster({}, level);
-    cluster.fence(3);
-    cluster.create("enough", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
-    EXPECT_EQ(cluster.partition("enough").eligible, brokers({}));
-    cluster.fence(2);
-    cluster.create("few", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
-    EXPECT_EQ(cluster.partition("few").eligible, level == 8 ? brokers({2, 3}) : brokers({}));
-    cluster.fence(1);
-    cluster.start(2, {.clean = true});
-    EXPECT_EQ(cluster.partition("few").leader.value(), level == 8 ? 2 : -1);
-    EXPECT_EQ(cluster.broken(), "");
-  }
+  ElectingCluster cluster;
+  cluster.fence(3);
+  cluster.create("enough", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+  EXPECT_EQ(cluster.partition("enough").eligible, brokers({}));
+  cluster.fence(2);
+  cluster.create("few", {{1, 2, 3}}, {{"min.insync.replicas", "2"}});
+  EXPECT_EQ(cluster.partition("few").eligible, brokers({2, 3}));
+  cluster.fence(1);
+  cluster.start(2, {.clean = true});
+  EXPECT_EQ(cluster.partition("few").leader.value(), 2);
+  EXPECT_EQ(cluster.broken(), "");
 }
 
 TEST(BestCopy, S30_LogsAreRanked) {
@@ -245,22 +236,18 @@ TEST(BestCopy, S31_AForcedElectionIsUncleanAndTakesAMember) {
   EXPECT_EQ(cluster.broken(), "");
 }
 
-TEST(BestCopy, NothingWaitsAtReplicationFactorOneOrBeforeTheLevel) {
-  ElectingCluster single({}, metadata::kNewestMetadataVersion, {{1}});
-  ElectingCluster old({}, static_cast<int32_t>(metadata::Level::kShareGroups));
-  for (ElectingCluster* cluster : {&single, &old}) {
-    cluster->fence_all();
-    cluster->register_broker(1, {});
-    EXPECT_TRUE(cluster->state().unconfirmed.empty());
-    cluster->unfence(1);
-    EXPECT_EQ(cluster->leader(), 1);
-    EXPECT_EQ(cluster->state().uncompared_epoch, LeaderEpoch{0});
-  }
+TEST(BestCopy, NothingWaitsAtReplicationFactorOne) {
+  ElectingCluster cluster({}, {{1}});
+  cluster.fence_all();
+  cluster.register_broker(1, {});
+  EXPECT_TRUE(cluster.state().unconfirmed.empty());
+  cluster.unfence(1);
+  EXPECT_EQ(cluster.leader(), 1);
+  EXPECT_EQ(cluster.state().uncompared_epoch, LeaderEpoch{0});
 }
 
 TEST(BestCopy, ManyElectionsTakeSeveralDecisions) {
-  ElectingCluster cluster({}, metadata::kNewestMetadataVersion,
-                          std::vector(5, std::vector{1, 2, 3}));
+  ElectingCluster cluster({}, std::vector(5, std::vector{1, 2, 3}));
   cluster.fence_all();
   cluster.limits.max_changes = 2;
   for (const int broker : {1, 2}) {

@@ -6,7 +6,6 @@
 
 #include "common/probe.h"
 #include "controller/decide/topics/trash.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/tiered_store.h"
 
@@ -68,11 +67,10 @@ bool is_from_current_leader(const metadata::PartitionImage& state, BrokerId brok
 }
 
 // S87: a follower may replace lost objects or a lost manifest, but not change the tier's offsets.
-bool is_repair_of_follower(const metadata::Image& image, const metadata::PartitionImage& state,
-                           BrokerId broker, const proto::ChangeTiers::Partition& asked) {
+bool is_repair_of_follower(const metadata::PartitionImage& state, BrokerId broker,
+                           const proto::ChangeTiers::Partition& asked) {
   const metadata::TierState& now = *state.tier;
-  return metadata::is_finalized(image, metadata::Level::kTierRepairs) &&
-         state.has_replica(broker) && state.leader_epoch.value() == asked.leader_epoch() &&
+  return state.has_replica(broker) && state.leader_epoch.value() == asked.leader_epoch() &&
          asked.has_next() && !now.awaits_import() &&
          std::max(asked.start(), asked.next().start()) <= now.start.value() &&
          asked.next().end() == now.end.value() &&
@@ -86,7 +84,7 @@ std::optional<proto::PartitionChange> decide_tier(const metadata::Image& image, 
   const metadata::PartitionImage* state = image.partition(id);
   if (state == nullptr || !state->tier) return std::nullopt;
   if (!is_from_current_leader(*state, broker, asked) &&
-      !is_repair_of_follower(image, *state, broker, asked)) {
+      !is_repair_of_follower(*state, broker, asked)) {
     reached("tier: a change of an earlier leader");
     return std::nullopt;
   }
@@ -99,10 +97,7 @@ std::optional<proto::PartitionChange> decide_tier(const metadata::Image& image, 
   } else {
     next.generation = now.generation;
     next.import_from.clear();
-    if (!metadata::is_finalized(image, metadata::Level::kTierRepairs) ||
-        next.foreign_folder.size() > kMaxManifestKeyBytes) {
-      next.foreign_folder.clear();
-    }
+    if (next.foreign_folder.size() > kMaxManifestKeyBytes) next.foreign_folder.clear();
   }
   next.start = std::max({next.start, now.start, Offset{asked.start()}});
   if (next.start > next.end) {
@@ -131,10 +126,7 @@ proto::Decision decide_change_tiers(const metadata::Image& image, BrokerId broke
                                     HasOtherStore has_other_store, const Limits& limits) {
   proto::Decision decision;
   const metadata::BrokerImage* sender = image.broker(broker);
-  if (sender == nullptr || sender->epoch.value() != command.epoch() ||
-      !metadata::is_finalized(image, metadata::Level::kTieredStorage)) {
-    return decision;
-  }
+  if (sender == nullptr || sender->epoch.value() != command.epoch()) return decision;
   // A new owner is decided alone, because the other parts are checked against the old one.
   if (!command.owner().empty()) decide_owner(image, command, decision);
   if (!decision.records().empty()) return decision;

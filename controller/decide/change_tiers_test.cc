@@ -9,7 +9,6 @@
 #include "controller/decide/topics/create_partitions.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
@@ -20,20 +19,12 @@ class TiersTest : public testing::Test {
   using Settings = std::map<std::string, std::string>;
 
   TiersTest() {
-    finalize(metadata::Level::kTieredStorage);
     for (const int32_t id : {1, 2}) start(id, /*has_store=*/true);
     claim("");
     cluster.create("t", {{1, 2}, {1, 2}}, {{"remote.storage.enable", "true"}});
   }
   void TearDown() override { EXPECT_EQ(cluster.broken(), ""); }
 
-  void finalize(metadata::Level level) {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(level));
-    cluster.commit(decision);
-  }
   void start(int32_t id, bool has_store) {
     proto::Register command = cluster.command(id, {});
     if (has_store) (*command.mutable_features())[metadata::kTieredStorageFeature].set_max(1);
@@ -111,8 +102,6 @@ TEST_F(TiersTest, S40_OnlyTheNextManifestOfTheCurrentLeaderCommits) {
 
 TEST_F(TiersTest, S87_AFollowerCommitsOnlyARepair) {
   ASSERT_TRUE(send(upload(10)));
-  EXPECT_FALSE(send(upload(10), /*from=*/2)) << "the level is not finalized";
-  finalize(metadata::Level::kTierRepairs);
   start(3, /*has_store=*/true);
   EXPECT_FALSE(send(upload(10), /*from=*/3));
   EXPECT_FALSE(send(upload(11), /*from=*/2));
@@ -126,20 +115,17 @@ TEST_F(TiersTest, S87_AFollowerCommitsOnlyARepair) {
   EXPECT_EQ(tier().version, 2);
 }
 
-TEST_F(TiersTest, TheFolderOfImportedObjectsIsStoredFromLevel10) {
+TEST_F(TiersTest, TheFolderOfImportedObjectsIsStored) {
   const auto stored_folder = [&] {
     proto::ChangeTiers command = upload(10);
     command.mutable_partitions(0)->mutable_next()->set_foreign_folder("source/");
     EXPECT_TRUE(send(command));
     return tier().foreign_folder;
   };
-  EXPECT_EQ(stored_folder(), "");
-  finalize(metadata::Level::kTierRepairs);
   EXPECT_EQ(stored_folder(), "source/");
 }
 
 TEST_F(TiersTest, S73_AFullStorePurgesOnlyTieredTopicsInTheTrash) {
-  finalize(metadata::Level::kUndelete);
   cluster.create("plain", {{1}});
   proto::ChangeTiers full;
   for (const char* name : {"t", "t", "plain"}) full.add_purge(cluster.id(name).topic.bytes());
@@ -199,8 +185,6 @@ TEST_F(TiersTest, SettingsAreRefusedAsInKafka) {
   cluster.create("plain", {{1}});
   start(3, /*has_store=*/false);
   EXPECT_THAT(alter({{"remote.storage.enable", "true"}}, "plain"), HasSubstr("on broker 3"));
-  finalize(metadata::Level::kVerifiedData);
-  EXPECT_THAT(alter({{"remote.storage.enable", "true"}}, "plain"), HasSubstr("upgrade finalize"));
 }
 
 TEST_F(TiersTest, S43_EachEnablingHasItsOwnFolderAndEpoch) {

@@ -5,7 +5,6 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::controller {
@@ -66,19 +65,11 @@ TEST_F(ConfigsTest, KeysAreSetAndDeletedOneByOne) {
   EXPECT_EQ(of_topic().count("retention.ms"), 0u);
 }
 
-TEST_F(ConfigsTest, GroupSettingsNeedTheirLevelAndRespectBoundsAndALimit) {
+TEST_F(ConfigsTest, GroupSettingsRespectBoundsAndALimit) {
   const auto set = [&](int type, const std::string& name, const char* key, const char* value) {
     change(resource(type, name), key, value);
     return code();
   };
-  EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "3"), 42);
-  EXPECT_EQ(set(4, "", "group.share.max.size", "3"), 40);
-  EXPECT_EQ(set(2, "board", metadata::kDeadLetterEnableKey, "true"), 40);
-  proto::Decision finalize;
-  proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
-  level.set_name(metadata::kMetadataVersion);
-  level.set_level(static_cast<int32_t>(metadata::Level::kConsumerGroups));
-  cluster_.commit(finalize);
   EXPECT_EQ(set(32, "", "share.delivery.count.limit", "3"), 42);
   EXPECT_EQ(set(32, "g", "retention.ms", "3"), 40);
   EXPECT_EQ(set(32, "g", "share.delivery.count.limit", "20"), 40);
@@ -107,11 +98,6 @@ TEST_F(ConfigsTest, SettingsUnderWhichNoDeadLetterFitsAreRefusedInAnyOrder) {
         .error()
         .code();
   };
-  proto::Decision finalize;
-  proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
-  level.set_name(metadata::kMetadataVersion);
-  level.set_level(metadata::kNewestMetadataVersion);
-  cluster_.commit(finalize);
   const std::string group(200, 'g');
   EXPECT_EQ(create("dlq.a", "max.message.bytes", "200"), 40);
   EXPECT_EQ(create("dlq.a", "segment.bytes", "200"), 40);
@@ -195,15 +181,6 @@ TEST_F(ConfigsTest, SpaceAroundAValueIsNotKept) {
             "compact");
 }
 
-TEST_F(ConfigsTest, WhatIsOfferedHoldsOnlyWhereNothingElseDoes) {
-  for (const char* value : {"7", "8"}) {
-    change(resource(4, ""), "log.retention.ms", value, proto::ConfigChange::OFFER);
-    EXPECT_EQ(code(), 0);
-    EXPECT_EQ(cluster_.image().configs(metadata::ResourceType::kBroker, "")->at("log.retention.ms"),
-              "7");
-  }
-}
-
 TEST_F(ConfigsTest, TwoLagsThatCannotBothHoldAreRefused) {
   constexpr int kInvalidConfig = 40;
   change(resource(2, "board"), "min.compaction.lag.ms", "1000");
@@ -285,9 +262,6 @@ TEST_F(ConfigsTest, AnInheritedValueIsAcceptedWhereItCannotBeStored) {
     change(resource(2, "board"), std::string(key.name), std::string(key.default_value));
     EXPECT_EQ(code(), 0) << key.name;
   }
-  EXPECT_FALSE(of_topic().contains("remote.copy.lag.ms")) << "its level is not finalized";
-  change(resource(2, "board"), "remote.copy.lag.ms", "5");
-  EXPECT_EQ(code(), 40);
   change(resource(4, "1"), "min.insync.replicas", "1");
   EXPECT_EQ(code(), 0);
   EXPECT_EQ(records_, 0);

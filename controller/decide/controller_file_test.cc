@@ -6,6 +6,7 @@
 #include "controller/decide/retire_broker.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/configs.h"
+#include "metadata/baseline.h"
 #include "metadata/config_keys.h"
 
 namespace barnabas::controller {
@@ -15,8 +16,8 @@ class PublishedFiles : public ::testing::Test {
  protected:
   ~PublishedFiles() override { EXPECT_EQ(cluster_.broken(), ""); }
 
-  void create(const metadata::ConfigMap& file, int32_t level) {
-    cluster_.commit(decide_bootstrap(cluster_.image(), file, level));
+  void create(const metadata::ConfigMap& file) {
+    cluster_.commit(decide_bootstrap(cluster_.image(), file));
     for (const int broker : {1, 2, 3}) cluster_.start(broker);
     cluster_.create("board", {{1, 2, 3}});
   }
@@ -53,7 +54,7 @@ class PublishedFiles : public ::testing::Test {
 };
 
 TEST_F(PublishedFiles, ANewClusterFollowsTheControllersFile) {
-  create({{"log.retention.ms", "5"}}, 2);
+  create({{"log.retention.ms", "5"}});
   EXPECT_EQ(cluster_.image().configs(metadata::ResourceType::kBroker, ""), nullptr);
   EXPECT_EQ(settings().retention_ms, 5);
   EXPECT_TRUE(activate({{"min.insync.replicas", "2"}}).empty());
@@ -62,19 +63,14 @@ TEST_F(PublishedFiles, ANewClusterFollowsTheControllersFile) {
 }
 
 TEST_F(PublishedFiles, AnUpgradeChangesNoEffectiveValue) {
-  create({{"log.retention.ms", "5"}}, 1);
+  // The first release copied its file into the cluster's defaults.
+  proto::Decision founding;
+  *founding.add_records() = metadata::migration_record();
+  add_config(founding, proto::RESOURCE_BROKER, "", "log.retention.ms").set_value("5");
+  cluster_.commit(founding);
+  create({});
   const metadata::ConfigMap edited = {{"log.retention.ms", "-1"}, {"log.retention.bytes", "7"}};
   const metadata::TopicSettings before = settings();
-  const ControllerFileChange early = decide_controller_file(cluster_.image(), edited, {}, {});
-  EXPECT_TRUE(early.decision.records().empty());
-  EXPECT_NE(early.warnings.at(1).find("first run `barnabas upgrade finalize`"), std::string::npos);
-  EXPECT_NE(publish("1", edited), 0) << "nothing new is stored before finalization";
-
-  proto::Decision finalize;
-  proto::FeatureLevel& level = *finalize.add_records()->mutable_feature_level();
-  level.set_name(kMetadataVersion);
-  level.set_level(2);
-  cluster_.commit(finalize);
   const std::vector<std::string> warnings = activate(edited);
   EXPECT_EQ(settings(), before);
   ASSERT_EQ(warnings.size(), 2U);
@@ -88,7 +84,7 @@ TEST_F(PublishedFiles, AnUpgradeChangesNoEffectiveValue) {
 }
 
 TEST_F(PublishedFiles, PublishingChangesPartitionsInTheSameDecision) {
-  create({}, 2);
+  create({});
   EXPECT_EQ(publish("3", {{"min.insync.replicas", "3"}, {"acks.durability", "replicated"}}), 0);
   EXPECT_EQ(partition().durability, metadata::Durability::kReplicated);  // S11
   cluster_.fence(2);
@@ -99,7 +95,7 @@ TEST_F(PublishedFiles, PublishingChangesPartitionsInTheSameDecision) {
 }
 
 TEST_F(PublishedFiles, AnUnregisteredBrokersFileNoLongerCounts) {
-  create({}, 2);
+  create({});
   cluster_.start(4);
   EXPECT_EQ(publish("4", {{"min.insync.replicas", "3"}}), 0);
   cluster_.fence(4);

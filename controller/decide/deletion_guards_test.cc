@@ -6,7 +6,6 @@
 #include "controller/decide/retire_broker.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/delete_topics.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -15,8 +14,8 @@ class DeletionGuards : public ::testing::Test {
  protected:
   static constexpr char kProtection[] = "deletion.protection.enable";
 
-  void begin(int32_t level = metadata::kNewestMetadataVersion) {
-    cluster_.commit(decide_bootstrap(cluster_.image(), {}, level));
+  void begin() {
+    cluster_.finalize();
     for (const int32_t broker : {1, 2}) cluster_.start(broker);
     cluster_.create("t", {{1}});
   }
@@ -63,13 +62,6 @@ TEST_F(DeletionGuards, AProtectedTopicStaysUntilItsSettingIsCleared) {
   EXPECT_EQ(code_of(delete_topic("t")), ErrorCode::kNone);
   cluster_.set_config(proto::RESOURCE_TOPIC, "kept", kProtection, "false");
   EXPECT_EQ(code_of(delete_topic("kept")), ErrorCode::kNone);
-}
-
-// An older controller would ignore the setting.
-TEST_F(DeletionGuards, ProtectionWaitsForItsLevel) {
-  begin(static_cast<int32_t>(metadata::Level::kDeletionGuards) - 1);
-  EXPECT_EQ(code_of(cluster_.create("kept", {{1}}, {{kProtection, "true"}}).error()),
-            ErrorCode::kInvalidConfig);
 }
 
 }  // namespace

@@ -7,7 +7,6 @@
 
 #include "common/probe.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -47,7 +46,6 @@ std::map<metadata::TopicPartition, Uuid> directories_with_newer_logs(
     const metadata::Image& image, const proto::Register& command) {
   std::map<metadata::TopicPartition, Uuid> out;
   INJECTED_BUG("controller: prefers a rebuild to a longer old copy", return out);
-  if (!metadata::is_finalized(image, metadata::Level::kDeletionGuards)) return out;
   const BrokerId broker{command.broker()};
   for (const proto::DuplicateLogs& duplicates : command.duplicates()) {
     if (duplicates.logs().empty()) continue;

@@ -29,7 +29,7 @@ class ElectLeadersTest : public ::testing::Test {
   }
   // Broker 1 was away and is in sync again, but does not lead.
   void move_away_from_1() {
-    cluster_.register_broker(1, {});
+    cluster_.register_broker(1, {.clean = true});
     cluster_.unfence(1);
     ASSERT_TRUE(cluster_.partition("board").is_in_sync(BrokerId{1}));
     ASSERT_EQ(cluster_.partition("board").leader, BrokerId{2});

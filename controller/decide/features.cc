@@ -1,7 +1,6 @@
 #include "controller/decide/features.h"
 
-#include <absl/strings/str_cat.h>
-
+#include "metadata/baseline.h"
 #include "metadata/default_layers.h"
 
 namespace barnabas::controller {
@@ -15,11 +14,25 @@ Failure check_features(const metadata::Image& image, const proto::Register& comm
     }
     if (level < range.min() || level > range.max()) {
       return {ErrorCode::kUnsupportedVersion,
-              absl::StrCat("The cluster uses ", name, " ", level, "; this broker understands ",
-                           range.min(), " to ", range.max(), ".")};
+              metadata::describe_unsupported(name, level, range.min(), range.max())};
     }
   }
   return {};
+}
+
+Failure check_features(const metadata::Image& image, const metadata::BrokerImage& broker) {
+  proto::Register registration;
+  for (const auto& [name, levels] : broker.features) {
+    proto::FeatureRange& range = (*registration.mutable_features())[name];
+    range.set_min(levels.first);
+    range.set_max(levels.second);
+  }
+  return check_features(image, registration);
+}
+
+bool is_level_query(const proto::Register& command) {
+  const auto range = command.features().find(kMetadataVersion);
+  return range != command.features().end() && range->second.min() > range->second.max();
 }
 
 proto::Decision decide_bootstrap(const metadata::Image& image,
@@ -30,15 +43,11 @@ proto::Decision decide_bootstrap(const metadata::Image& image,
   proto::FeatureLevel* level = decision.add_records()->mutable_feature_level();
   level->set_name(kMetadataVersion);
   level->set_level(initial);
-  // The first level has no published files, only cluster-wide defaults.
-  const bool has_files = initial >= static_cast<int32_t>(metadata::Level::kBrokerReports);
-  const auto type = has_files ? proto::RESOURCE_BROKER_FILE : proto::RESOURCE_BROKER;
-  if (has_files) {
-    add_config(decision, type, metadata::kCreatedWithFiles, kMetadataVersion)
-        .set_value(std::to_string(initial));
-  }
+  constexpr auto kType = proto::RESOURCE_BROKER_FILE;
+  add_config(decision, kType, metadata::kCreatedWithFiles, kMetadataVersion)
+      .set_value(std::to_string(initial));
   for (const auto& [key, value] : broker_defaults) {
-    add_config(decision, type, has_files ? metadata::kControllerFile : "", key).set_value(value);
+    add_config(decision, kType, metadata::kControllerFile, key).set_value(value);
   }
   return decision;
 }

@@ -20,6 +20,11 @@ using metadata::kOldestMetadataVersion;
 // A broker must support every finalized level. If it does not list a feature, it is assumed to
 // support that feature up to level 1.
 Failure check_features(const metadata::Image& image, const proto::Register& command);
+Failure check_features(const metadata::Image& image, const metadata::BrokerImage& broker);
+
+// Whether the registration supports no level at all. A broker sends it to learn the cluster's level
+// from the refusal, before it migrates its directories.
+bool is_level_query(const proto::Register& command);
 
 // The first decision of a new cluster: the feature level, and the topic defaults in this
 // controller's file. Empty if the cluster already has a `metadata.version`.

@@ -6,7 +6,6 @@
 
 #include "common/probe.h"
 #include "controller/decide/rules/partition_sweep.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -119,9 +118,7 @@ proto::Decision decide_directory_states(const Image& image, Incarnation who,
                                         const proto::Heartbeat& heartbeat, const Limits& limits) {
   proto::Decision decision;
   const BrokerImage* broker = find(image, who);
-  if (broker == nullptr || !metadata::is_finalized(image, metadata::Level::kLogDirectories)) {
-    return decision;
-  }
+  if (broker == nullptr) return decision;
   // A broker that is not ready may not have read its settings yet.
   if (heartbeat.ready() && heartbeat.cordoned() != broker->cordoned) {
     change_of(*broker, decision)->set_cordoned(heartbeat.cordoned());
@@ -145,9 +142,7 @@ proto::Decision decide_sickness(const Image& image, const proto::BrokerChange& c
                                 const Limits& limits) {
   proto::Decision decision;
   const BrokerImage* broker = find(image, {BrokerId{change.id()}, BrokerEpoch{change.epoch()}});
-  if (broker == nullptr || !metadata::is_finalized(image, metadata::Level::kDemotions)) {
-    return decision;
-  }
+  if (broker == nullptr) return decision;
   *decision.add_records()->mutable_broker_change() = change;
   if (!change.has_sickness()) return decision;
   BrokerImage after = *broker;

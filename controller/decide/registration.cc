@@ -11,7 +11,6 @@
 #include "controller/decide/duplicate_logs.h"
 #include "controller/decide/features.h"
 #include "controller/decide/rules/partition_sweep.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/retired_brokers.h"
 #include "metadata/trash.h"
@@ -32,12 +31,6 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   }
   if (!command.last_stops().empty() && command.last_stops_size() != command.directories_size()) {
     return {ErrorCode::kInvalidRegistration, "Each directory needs a report of its last stop."};
-  }
-  if (!command.last_stops().empty() &&
-      !metadata::is_finalized(image, metadata::Level::kLogDirectories)) {
-    return {ErrorCode::kUnsupportedVersion,
-            "Several log directories need a newer metadata.version. Start this broker with its one "
-            "directory, and run barnabas upgrade finalize first."};
   }
   std::set<std::string> seen;
   for (const std::string& bytes : command.directories()) {
@@ -67,9 +60,9 @@ Failure check_directories(const Image& image, const proto::Register& command) {
   return {};
 }
 
-bool compares_restarted_replicas(const Image& image) {
+bool compares_restarted_replicas() {
   INJECTED_BUG("controller: elects a restarted replica without a comparison", return false);
-  return metadata::is_finalized(image, metadata::Level::kVerifiedData);
+  return true;
 }
 
 // The copies in the trash are judged like the others, because they may lead after an undelete.
@@ -83,12 +76,8 @@ std::vector<TopicPartition> partitions_to_judge(const Image& image, BrokerId bro
 // Decides whether the new incarnation still has the records that the previous one acknowledged.
 class Trust {
  public:
-  Trust(const Image& image, const BrokerImage* before, const proto::Register& command)
-      : command_(command),
-        before_(before),
-        remembers_(before != nullptr &&
-                   metadata::is_finalized(image, metadata::Level::kBrokerReports)),
-        compares_(compares_restarted_replicas(image)) {
+  Trust(const BrokerImage* before, const proto::Register& command)
+      : command_(command), before_(before) {
     for (const std::string& bytes : command.directories()) {
       directories_.push_back(*Uuid::from_bytes(bytes));
     }
@@ -107,13 +96,13 @@ class Trust {
     if (has_several) return intent_among_several(partition, broker);
     // An entry can be an outdated marker. The replica is then where the broker last registered.
     const bool there = is_registered(entry) ||
-                       (remembers_ && !had_several && before_->directories == directories_);
+                       (before_ != nullptr && !had_several && before_->directories == directories_);
     if (there) return judge(partition, broker, directories_.front());
     intent = distrust(broker);
-    if (remembers_ && is_counted(partition, broker)) {
+    if (before_ != nullptr && is_counted(partition, broker)) {
       const Uuid held = held_in(partition);
       intent.absent = AbsentReplica{held, before_->served_by(held)};
-    } else if (remembers_ && !had_several && may_be_marker(partition, broker)) {
+    } else if (before_ != nullptr && !had_several && may_be_marker(partition, broker)) {
       return intent;
     }
     intent.new_directory = directories_.front();
@@ -122,14 +111,14 @@ class Trust {
 
   // S30. The only replica of a partition has no log to be compared with.
   std::optional<BrokerId> unconfirmed(const PartitionImage& partition, BrokerId broker) const {
-    if (!compares_ || partition.replicas.size() == 1) return std::nullopt;
+    if (!compares_restarted_replicas() || partition.replicas.size() == 1) return std::nullopt;
     return broker;
   }
 
   // Set if the partition remembers one of this broker's directories.
   std::optional<PartitionIntent::Returned> returned(const PartitionImage& partition,
                                                     BrokerId broker) const {
-    if (!remembers_ || partition.leader != kNoBroker) return std::nullopt;
+    if (before_ == nullptr || partition.leader != kNoBroker) return std::nullopt;
     for (const Uuid& directory : directories_) {
       const std::optional<BrokerEpoch> served =
           read_absence_marker(partition.directory_of(broker), directory, partition.leader_epoch);
@@ -235,8 +224,6 @@ class Trust {
 
   const proto::Register& command_;
   const BrokerImage* const before_;
-  const bool remembers_;
-  const bool compares_;
   std::vector<Uuid> directories_;
 };
 
@@ -345,7 +332,7 @@ Registration decide_registration(const Image& image, const proto::Register& comm
   if (out.failure.failed()) return out;
   const BrokerId id{command.broker()};
   const BrokerImage* before = image.broker(id);
-  const Trust trust(image, before, command);
+  const Trust trust(before, command);
   if (before != nullptr && before->incarnation.view() == command.incarnation()) {
     reached("controller: a registration was asked for twice");
     out.decision = take_back_replicas(image, trust, id, limits);

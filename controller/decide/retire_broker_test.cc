@@ -61,7 +61,7 @@ TEST_F(RetireBrokerTest, DrainingAgainIsNoMistakeAndMovesWhatCanMoveMeanwhile) {
 
 TEST_F(RetireBrokerTest, ADrainOutlivesARestartAndIsUndone) {
   drain(1);
-  cluster_.start(1);
+  cluster_.start(1, {.clean = true});
   EXPECT_TRUE(draining(1));
   EXPECT_FALSE(prefers_another_leader(cluster_.image(), cluster_.id("board")));
   drain(1, /*undo=*/true);

@@ -5,7 +5,6 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/configs.h"
 #include "metadata/client_metrics.h"
-#include "metadata/feature_levels.h"
 #include "metadata/runtime_keys.h"
 
 namespace barnabas::controller {
@@ -17,13 +16,6 @@ class RuntimeConfigsTest : public ::testing::Test {
     for (const int broker : {1, 2}) cluster_.start(broker);
   }
 
-  void finalize() {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(metadata::kNewestMetadataVersion);
-    cluster_.commit(decision);
-  }
   ErrorCode set(int type, const std::string& name, const std::string& key,
                 const std::string& value) {
     proto::AlterConfigsRequest request;
@@ -48,13 +40,7 @@ class RuntimeConfigsTest : public ::testing::Test {
   Cluster cluster_;
 };
 
-TEST_F(RuntimeConfigsTest, BothNeedTheFinalizedLevel) {
-  EXPECT_EQ(set(proto::RESOURCE_BROKER, "", "max.connections", "9"), ErrorCode::kInvalidConfig);
-  EXPECT_EQ(subscribe("all", "metrics", "*"), ErrorCode::kInvalidRequest);
-}
-
 TEST_F(RuntimeConfigsTest, AValueForOneBrokerOverridesTheOneForAll) {
-  finalize();
   EXPECT_EQ(set(proto::RESOURCE_BROKER, "", "max.connections", "9"), ErrorCode::kNone);
   EXPECT_EQ(set(proto::RESOURCE_BROKER, "1", "max.connections", "5"), ErrorCode::kNone);
   EXPECT_EQ(of(1).at("max.connections"), "5");
@@ -62,7 +48,6 @@ TEST_F(RuntimeConfigsTest, AValueForOneBrokerOverridesTheOneForAll) {
 }
 
 TEST_F(RuntimeConfigsTest, WhatWouldFailOpenOrLockOutIsRefused) {
-  finalize();
   for (const auto& [key, value] :
        metadata::ConfigMap{{"listener.name.in.ssl.client.auth", "required"},
                            {"listener.name.in.max.connections", "5"},
@@ -78,7 +63,6 @@ TEST_F(RuntimeConfigsTest, WhatWouldFailOpenOrLockOutIsRefused) {
 }
 
 TEST_F(RuntimeConfigsTest, SubscriptionsAreCheckedAndLimited) {
-  finalize();
   EXPECT_EQ(subscribe("s", "interval.ms", "99"), ErrorCode::kInvalidRequest);
   EXPECT_EQ(subscribe("s", "match", "user=a"), ErrorCode::kInvalidConfig);
   EXPECT_EQ(subscribe("s", "match", "client_id=("), ErrorCode::kInvalidConfig);

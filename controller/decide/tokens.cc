@@ -8,7 +8,6 @@
 #include "common/refusals.h"
 #include "metadata/default_layers.h"
 #include "metadata/delegation_tokens.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -134,13 +133,7 @@ TokenSweep plan_token_sweep(const metadata::Image& image, const TokenRequest& re
 DecidedOrRefused<proto::AlterTokenAnswer> decide_alter_token(const metadata::Image& image,
                                                              const TokenRequest& request) {
   DecidedOrRefused<proto::AlterTokenAnswer> out;
-  constexpr auto kLevel = metadata::Level::kDelegationTokens;
-  if (!metadata::is_finalized(image, kLevel)) {
-    out.failure = {
-        ErrorCode::kUnsupportedVersion,
-        absl::StrCat("Delegation tokens need metadata.version ", static_cast<int32_t>(kLevel),
-                     "; run 'barnabas upgrade finalize' first.")};
-  } else if (request.now_ms() < 0 || !TokenRequest::Action_IsValid(request.action())) {
+  if (request.now_ms() < 0 || !TokenRequest::Action_IsValid(request.action())) {
     out.failure = {ErrorCode::kInvalidRequest, "The action is unknown, or now_ms is negative."};
   } else {
     out.failure = request.action() == TokenRequest::CREATE ? create_token(image, request, out)

@@ -4,7 +4,6 @@
 
 #include "controller/decide/testing/cluster.h"
 #include "metadata/delegation_tokens.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -13,15 +12,6 @@ class TokensTest : public ::testing::Test {
  protected:
   using Request = proto::AlterTokenRequest;
 
-  TokensTest() { finalize(metadata::kNewestMetadataVersion); }
-
-  void finalize(int32_t version) {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(version);
-    cluster_.commit(decision);
-  }
   Request request(Request::Action action, const std::string& id, const std::string& caller) const {
     Request out;
     out.set_action(action);
@@ -67,7 +57,7 @@ TEST_F(TokensTest, ARenewalNeedsAPrincipalOfTheTokenAndStopsAtItsMaximum) {
   EXPECT_EQ(renew("User:owner"), ErrorCode::kDelegationTokenNotFound);
 }
 
-TEST_F(TokensTest, BadPrincipalsAndAnOldLevelAreRefused) {
+TEST_F(TokensTest, BadPrincipalsAreRefused) {
   for (const auto& [renewer, error] : std::map<std::string, ErrorCode>{
            {"Group:a", ErrorCode::kInvalidPrincipalType},
            {"User:", ErrorCode::kInvalidRequest},
@@ -77,9 +67,6 @@ TEST_F(TokensTest, BadPrincipalsAndAnOldLevelAreRefused) {
     asked.add_renewers(renewer);
     EXPECT_EQ(send(asked), error) << renewer;
   }
-  EXPECT_EQ(
-      decide_alter_token(Cluster().image(), request(Request::CREATE, "a", "User:bob")).failure.code,
-      ErrorCode::kUnsupportedVersion);
   EXPECT_TRUE(tokens().empty());
 }
 

@@ -15,7 +15,6 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/trash.h"
 
@@ -30,8 +29,8 @@ class Trash : public ::testing::Test {
     WallTime wall() const override { return WallTime(std::chrono::milliseconds(1000)); }
   };
 
-  void begin(int32_t level = metadata::kNewestMetadataVersion) {
-    cluster_.commit(decide_bootstrap(cluster_.image(), {}, level));
+  void begin() {
+    cluster_.finalize();
     for (const int32_t broker : {1, 2, 3}) cluster_.start(broker);
     cluster_.create("t", {{1, 2}}, {{"retention.ms", "5"}});
     id_ = cluster_.id("t").topic;
@@ -147,12 +146,6 @@ TEST_F(Trash, AnExplicitDelaySetsTheGracePeriod) {
   EXPECT_EQ(delete_topic("off"), 0);
   EXPECT_EQ(delete_topic("purged", /*purge=*/true), 0);
   EXPECT_EQ(cluster_.image().trash().size(), 3U);
-}
-
-TEST_F(Trash, NothingIsKeptBeforeItsLevelIsFinalized) {
-  begin(static_cast<int32_t>(metadata::Level::kUndelete) - 1);
-  EXPECT_EQ(delete_topic("t"), 0);
-  EXPECT_EQ(undelete().failure.code, ErrorCode::kUnsupportedVersion);
 }
 
 TEST_F(Trash, APurgeRemovesEveryTopicOfTheNameUnlessDeletionIsDisabled) {

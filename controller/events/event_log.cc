@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "controller/events/record_events.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -109,11 +108,6 @@ class EventLog::PageWriter {
     const auto& types = request_.types();
     if (!types.empty() && std::count(types.begin(), types.end(), event.type()) == 0) return;
     if (!request_.topic().empty() && request_.topic() != event.topic()) return;
-    // A broker of an older release would relay these fields to callers that may not see them.
-    if (!is_finalized(image_, metadata::Level::kEventAuthors)) {
-      event.clear_change();
-      event.clear_group();
-    }
     event.set_index(index);
     event.set_time_ms(time.time_since_epoch().count());
     bytes_ += event.ByteSizeLong();

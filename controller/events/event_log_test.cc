@@ -9,7 +9,6 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/create_topics.h"
 #include "controller/events/record_events.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -166,7 +165,7 @@ TEST(RecordEvents, AMirrorOrATokenIsCreatedInOneEvent) {
              "token_changed||set expiry.ms=9 for token b", "token_changed||removed token c"}));
 }
 
-TEST_F(EventLogTest, ValuesWaitForTheirLevelAndPagesAreLimitedInBytes) {
+TEST_F(EventLogTest, PagesAreLimitedInBytes) {
   proto::Decision decision;
   for (int i = 0; i < 1000; ++i) {
     add_config(decision, proto::RESOURCE_GROUP, absl::StrCat(i, std::string(2000, 'g')),
@@ -174,22 +173,11 @@ TEST_F(EventLogTest, ValuesWaitForTheirLevelAndPagesAreLimitedInBytes) {
         .set_value("key");
   }
   commit(decision);
-  const auto page_at = [&](int32_t level) {
-    metadata::Image image;
-    image.apply(LogIndex{1},
-                decision_of_text(absl::StrCat(
-                    "records { feature_level { name: 'metadata.version' level: ", level, " } }")));
-    proto::ListEventsAnswer page;
-    EXPECT_FALSE(log_.list(image, {}, page).failed());
-    return page;
-  };
-  const auto level = static_cast<int32_t>(metadata::Level::kEventAuthors);
-  const proto::ListEventsAnswer before = page_at(level - 1);
-  EXPECT_FALSE(before.events(0).has_change() || before.events(0).has_group());
-  const proto::ListEventsAnswer after = page_at(level);
-  EXPECT_EQ(after.events(0).change().size(), kMaxEventTextBytes);
-  EXPECT_LT(after.ByteSizeLong(), 1'100'000u);
-  EXPECT_TRUE(after.more());
+  proto::ListEventsAnswer page;
+  EXPECT_FALSE(log_.list({}, {}, page).failed());
+  EXPECT_EQ(page.events(0).change().size(), kMaxEventTextBytes);
+  EXPECT_LT(page.ByteSizeLong(), 1'100'000u);
+  EXPECT_TRUE(page.more());
 }
 
 TEST_F(EventLogTest, ReportsAGapAndRejectsBadRequests) {

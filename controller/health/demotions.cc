@@ -7,7 +7,6 @@
 #include "controller/decide/fencing.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 
@@ -15,10 +14,7 @@ void Demotions::heartbeat(Incarnation who, const proto::Heartbeat& heartbeat) {
   if (!ledger_.is_active()) return;
   const metadata::Image& image = ledger_.working();
   const metadata::BrokerImage* broker = image.broker(who.broker);
-  if (broker == nullptr || broker->epoch != who.epoch ||
-      !metadata::is_finalized(image, metadata::Level::kDemotions)) {
-    return;
-  }
+  if (broker == nullptr || broker->epoch != who.epoch) return;
   if (heartbeat.has_health()) policy_.report(*broker, heartbeat.health(), loop_.now());
   const bool has_work = heartbeat.has_health() || !broker->sickness.empty();
   if (has_work && !timer_.pending()) timer_.after(kStepAfter, [this] { step(); });

@@ -10,7 +10,6 @@
 #include "controller/decide/topics/configs.h"
 #include "controller/decide/topics/create_partitions.h"
 #include "controller/decide/topics/create_topics.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -116,9 +115,7 @@ class MirrorChanger {
  private:
   metadata::MirrorState changed_by_leader(metadata::MirrorState state,
                                           const proto::Mirror& asked) const {
-    if (metadata::is_finalized(image_, metadata::Level::kGradualMigration)) {
-      state.is_promoted() ? record_promotion(asked, state) : follow_first_copy(asked, state);
-    }
+    state.is_promoted() ? record_promotion(asked, state) : follow_first_copy(asked, state);
     // A failover came before the leader reported a conflict: the log was neither cut nor continued.
     if (state.is_promoted() && state.copied_end == kNoOffset && state.epochs.empty() &&
         state.kept_end != kNoOffset && Offset{asked.copied_end()} > state.kept_end) {

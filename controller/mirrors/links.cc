@@ -7,7 +7,6 @@
 #include "common/probe.h"
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 
 namespace barnabas::controller {
@@ -67,12 +66,6 @@ void adopt_acls(const Image& image, const MirrorLink& link, const std::set<Uuid>
 
 Failure check_new_mirror(const Image& image, const MirrorLink& link, bool is_reversal,
                          const std::string& cluster_id) {
-  if (!metadata::is_finalized(image, metadata::Level::kMirrors)) {
-    return {ErrorCode::kUnsupportedVersion,
-            absl::StrCat("Mirrors need metadata.version ",
-                         static_cast<int32_t>(metadata::Level::kMirrors),
-                         ". Upgrade every node, then run: barnabas upgrade finalize")};
-  }
   if (Failure failure = check_settings(link); failure.failed()) return failure;
   if (link.cluster_id == cluster_id) {
     return {ErrorCode::kInvalidRequest, "The source is this cluster itself."};
@@ -194,8 +187,7 @@ ChangedMirror decide_create_mirror(const Image& image, const proto::CreateMirror
     }
   }
   disown_acls(image, link.name, out.decision);
-  link.awaits_acls = link.acls && !seen.empty() &&
-                     metadata::is_finalized(image, metadata::Level::kGradualMigration);
+  link.awaits_acls = link.acls && !seen.empty();
   if (link.awaits_acls) adopt_acls(image, link, seen, out.decision);
   store_mirror(image, link, out.decision);
   if (request.validate_only()) out.decision.Clear();

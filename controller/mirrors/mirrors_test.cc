@@ -13,7 +13,6 @@
 #include "controller/mirrors/describe.h"
 #include "controller/mirrors/links.h"
 #include "controller/mirrors/promotion.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 
@@ -26,19 +25,11 @@ using testing::HasSubstr;
 class MirrorsTest : public testing::Test {
  protected:
   MirrorsTest() {
-    finalize(metadata::Level::kMirrors);
     cluster.start(1);
     EXPECT_EQ(create(settings("m")), "");
   }
   void TearDown() override { EXPECT_EQ(cluster.broken(), ""); }
 
-  void finalize(metadata::Level level) {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(level));
-    cluster.commit(decision);
-  }
   static proto::CreateMirrorRequest settings(const std::string& name) {
     proto::CreateMirrorRequest request;
     request.set_name(name);
@@ -115,15 +106,6 @@ TEST_F(MirrorsTest, RefusesWrongSettings) {
   request.mutable_settings()->set_source_cluster_id("own");
   EXPECT_THAT(create(request), HasSubstr("this cluster itself"));
   EXPECT_EQ(cluster.image().mirrors().size(), 1U);
-}
-
-TEST_F(MirrorsTest, NeedsItsFinalizedLevel) {
-  Cluster older;
-  const auto decided =
-      decide_create_mirror(older.image(), settings("m"), "own", older.random(), older.limits);
-  EXPECT_EQ(decided.failure.code, ErrorCode::kUnsupportedVersion);
-  EXPECT_THAT(decided.failure.message, HasSubstr("barnabas upgrade finalize"));
-  EXPECT_EQ(decided.decision.records_size(), 0);
 }
 
 TEST_F(MirrorsTest, OnlyTheLatestPromotionGoesOn) {
@@ -250,8 +232,6 @@ TEST_F(MirrorsTest, AFailoverChangesWholeTopicsAndEndsTheirLeaderEpochs) {
 
 class GradualMirrorsTest : public MirrorsTest {
  protected:
-  GradualMirrorsTest() { finalize(metadata::Level::kGradualMigration); }
-
   metadata::MirrorLink link() const { return metadata::find_mirror(cluster.image(), "m").value(); }
   proto::FailoverMirrorAnswer fail_over(const std::vector<std::string>& topics) {
     proto::FailoverMirrorRequest request;
@@ -334,15 +314,6 @@ TEST_F(GradualMirrorsTest, S111_TheOriginMovesOnlyDuringTheFirstCopy) {
   propose("t", {.origin = Offset{9}});
   propose("t", {.origin = Offset{20}, .is_first_copy = true, .skipped = 15});
   EXPECT_EQ(cluster.partition("t").mirror->origin, Offset{9});
-  EXPECT_FALSE(cluster.partition("t").mirror->is_first_copy);
-}
-
-TEST_F(MirrorsTest, AnOlderLevelStoresNoFirstCopy) {
-  discover("t");
-  proto::ChangeMirror command = stop_of("t");
-  command.mutable_partitions(0)->mutable_next()->set_is_first_copy(true);
-  change(command);
-  EXPECT_TRUE(cluster.partition("t").mirror->is_stopped());
   EXPECT_FALSE(cluster.partition("t").mirror->is_first_copy);
 }
 

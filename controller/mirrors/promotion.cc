@@ -9,7 +9,6 @@
 #include "common/probe.h"
 #include "common/topic_names.h"
 #include "controller/mirrors/describe.h"
-#include "metadata/feature_levels.h"
 #include "metadata/schema_settings.h"
 
 namespace barnabas::controller {
@@ -187,7 +186,7 @@ class Readiness {
       problems.try_emplace(id, "a group's offset in the source is beyond the end of the copy");
       wait(absl::StrCat(names_.at(id), ": ", problems.at(id)));
     }
-    if (chosen_.is_whole || !metadata::is_finalized(image_, metadata::Level::kGradualMigration)) {
+    if (chosen_.is_whole) {
       for (const std::string& group : offsets.active_groups()) add_active_group(group);
     }
     for (const auto& note : offsets.active()) {

@@ -147,8 +147,7 @@ DecidedOrRefused<proto::PlanBalanceAnswer> plan_cluster_balance(const Image& ima
                                                                 const StorageUsage& usage) {
   DecidedOrRefused<proto::PlanBalanceAnswer> out;
   const std::set<BrokerId> leaving = decommissioning_brokers(image);
-  out.failure = check_moves_enabled(image);
-  if (!out.failure.failed()) out.failure = check_sizes_known(image, usage, leaving);
+  out.failure = check_sizes_known(image, usage, leaving);
   if (out.failure.failed()) return out;
   const ClusterLayout cluster = cluster_layout(image, usage, leaving, Purpose::kBalance);
   const plan::Plan plan = plan::plan_balance(cluster.layout, kIgnoredBytes);

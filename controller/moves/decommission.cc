@@ -124,8 +124,7 @@ DecidedOrRefused<proto::DecommissionBrokersAnswer> decide_decommission(
     const Limits& limits) {
   DecidedOrRefused<proto::DecommissionBrokersAnswer> out;
   std::set<BrokerId> brokers;
-  out.failure = check_moves_enabled(image);
-  if (!out.failure.failed()) out.failure = check_throttle(request.throttle());
+  out.failure = check_throttle(request.throttle());
   if (!out.failure.failed()) out.failure = find_brokers(image, request, brokers);
   if (!out.failure.failed() && !request.cancel() && !brokers.empty()) {
     out.failure = check_evacuation(image, usage, brokers);

@@ -12,7 +12,6 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/reassign.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/published_keys.h"
 #include "metadata/schema_settings.h"
 
@@ -108,10 +107,9 @@ bool grow_topic(const metadata::Image& image, const metadata::TopicImage& topic,
 }  // namespace
 
 bool is_growth_due(const metadata::Image& image) {
-  return metadata::is_finalized(image, metadata::Level::kDeletionGuards) &&
-         absl::c_any_of(metadata::kReplicationKeys, [&](const metadata::ReplicationKey& of) {
-           return growth_goal(image, of) != remembered_goal(image, of.topic);
-         });
+  return absl::c_any_of(metadata::kReplicationKeys, [&](const metadata::ReplicationKey& of) {
+    return growth_goal(image, of) != remembered_goal(image, of.topic);
+  });
 }
 
 proto::Decision decide_internal_growth(const metadata::Image& image, const Limits& limits) {

@@ -103,9 +103,7 @@ proto::Decision decide_continuous_balance(const Image& image, const StorageUsage
       return decision;
     }
   }
-  if (check_moves_enabled(image).failed() || check_sizes_known(image, usage, {}).failed()) {
-    return decision;
-  }
+  if (check_sizes_known(image, usage, {}).failed()) return decision;
   const ClusterLayout cluster = cluster_layout(image, usage, {}, Purpose::kBalance);
   if (cluster.moves_in_progress > 0) return decision;
   const auto eligibility = eligibility_in(image);

@@ -206,7 +206,6 @@ TEST_F(MovesTest, InvalidRequestsChangeNothing) {
   request.set_throttle(-1);
   EXPECT_EQ(cluster_.move({3, 4}, 0, request), ErrorCode::kInvalidRequest);
   EXPECT_EQ(cluster_.image().index(), before);
-  EXPECT_EQ(decide_alter_reassignments({}, {}, {}).failure.code, ErrorCode::kUnsupportedVersion);
 }
 
 TEST_F(MovesTest, QueuedMovesStartAsSlotsAndDiskSpaceAllow) {

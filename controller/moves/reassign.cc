@@ -5,7 +5,6 @@
 #include <absl/strings/str_cat.h>
 
 #include "controller/decide/rules/partition_sweep.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -98,14 +97,6 @@ class Reassignments {
 
 }  // namespace
 
-Failure check_moves_enabled(const Image& image) {
-  if (metadata::is_finalized(image, metadata::Level::kReassignments)) return {};
-  return {ErrorCode::kUnsupportedVersion,
-          absl::StrCat("Moving partitions needs metadata.version ",
-                       static_cast<int32_t>(metadata::Level::kReassignments),
-                       ". Upgrade every node, then run `barnabas upgrade finalize`.")};
-}
-
 Failure check_throttle(int64_t throttle) {
   if (throttle >= 0) return {};
   return {ErrorCode::kInvalidRequest,
@@ -134,8 +125,7 @@ PartitionIntent cancel_intent(const Image& image, const PartitionImage& partitio
 DecidedOrRefused<proto::AlterReassignmentsAnswer> decide_alter_reassignments(
     const Image& image, const proto::AlterReassignmentsRequest& request, const Limits& limits) {
   DecidedOrRefused<proto::AlterReassignmentsAnswer> out;
-  out.failure = check_moves_enabled(image);
-  if (!out.failure.failed()) out.failure = check_throttle(request.throttle());
+  out.failure = check_throttle(request.throttle());
   if (static_cast<size_t>(request.partitions_size()) > limits.max_changes) {
     out.failure = {ErrorCode::kPolicyViolation,
                    absl::StrCat("One request moves at most ", limits.max_changes,

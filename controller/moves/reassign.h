@@ -12,8 +12,6 @@
 
 namespace barnabas::controller {
 
-// Fails until the metadata version that allows moves is finalized.
-Failure check_moves_enabled(const metadata::Image& image);
 Failure check_throttle(int64_t throttle);
 
 // The brokers of `target` that are not replicas yet must be registered. With `queue`, a change of

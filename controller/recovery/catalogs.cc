@@ -12,7 +12,6 @@
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/deletion_settings.h"
-#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 #include "metadata/tiered_store.h"
 
@@ -35,9 +34,7 @@ Catalogs::Catalogs(const metadata::Image& image, const Inventories& inventories)
                           !metadata::predates_recovery(BrokerEpoch{seen.last_decision.value()},
                                                        BrokerEpoch{source_index_});
     const int64_t index = catalog.index() + (is_ahead ? source_index_ + 1 : 0);
-    // Below this level, an operator's corrections are not noted and would be overwritten.
-    const bool has_settings = catalog.records_deletion_settings() &&
-                              metadata::is_finalized(image, metadata::Level::kDeletionGuards);
+    const bool has_settings = catalog.records_deletion_settings();
     if (index > newest_index) {
       newest_index = index;
       defaults_ = has_settings ? &catalog : nullptr;

@@ -6,7 +6,6 @@
 
 #include "metadata/default_layers.h"
 #include "metadata/deletion_settings.h"
-#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 
 namespace barnabas::controller {
@@ -21,10 +20,7 @@ std::string correction_key(metadata::ResourceType type, const std::string& name,
 
 void note_corrections(const metadata::Image& image, const proto::AlterConfigsRequest& request,
                       Decided<proto::AlterConfigsAnswer>& decided) {
-  if (request.validate_only() || !metadata::is_recovery_pending(image) ||
-      !metadata::is_finalized(image, metadata::Level::kDeletionGuards)) {
-    return;
-  }
+  if (request.validate_only() || !metadata::is_recovery_pending(image)) return;
   for (int i = 0; i < request.resources_size(); ++i) {
     if (decided.answer.resources(i).error().code() != 0) continue;
     const proto::ConfigResource& asked = request.resources(i);

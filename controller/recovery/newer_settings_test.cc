@@ -8,7 +8,6 @@
 #include "controller/decide/topics/configs.h"
 #include "controller/recovery/testing/recovered.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 namespace {
@@ -17,11 +16,8 @@ using metadata::ConfigMap;
 
 // The backup has limits of age and size for "old".
 struct RecoveredWithLimits : Recovered {
-  explicit RecoveredWithLimits(metadata::Level level = metadata::Level::kDeletionGuards) {
+  RecoveredWithLimits() {
     proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(level));
     for (const auto& [key, value] : backed_up) {
       add_config(decision, proto::RESOURCE_TOPIC, "old", key).set_value(value);
     }
@@ -74,14 +70,12 @@ TEST(NewerSettings, S91_TheNewestCatalogSetsTheRetentionAndThePlanSaysSo) {
   }
 }
 
-TEST(NewerSettings, AnOlderOrInvalidCatalogAndALowerLevelChangeNothing) {
+TEST(NewerSettings, AnOlderOrInvalidCatalogChangesNothing) {
   RecoveredWithLimits older;
   older.list_retention(1, 0, older.old_id, "2000");
   RecoveredWithLimits invalid;
   invalid.list_retention(1, 1, invalid.old_id, "soon");
-  RecoveredWithLimits lower(metadata::Level::kVerifiedData);
-  lower.list_retention(1, 1, lower.old_id, "2000");
-  for (RecoveredWithLimits* state : {&older, &invalid, &lower}) {
+  for (RecoveredWithLimits* state : {&older, &invalid}) {
     state->resume();
     EXPECT_EQ(state->of_topic("old"), state->backed_up);
     EXPECT_FALSE(state->of_cluster().contains("log.retention.ms"));

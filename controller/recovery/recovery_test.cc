@@ -61,7 +61,7 @@ TEST(Recover, NoCounterGoesBackEvenIfOneBackupIsRestoredTwice) {
   const Recovered first;
   EXPECT_TRUE(
       metadata::predates_recovery(BrokerEpoch{1'000'000}, first.image.broker(BrokerId{1})->epoch));
-  EXPECT_TRUE(metadata::is_finalized(first.image, metadata::Level::kReassignments));
+  EXPECT_TRUE(metadata::is_finalized(first.image, metadata::Level::kBaseline));
   EXPECT_EQ(first.partition("old", 0).leader, kNoBroker);
   const Backup second = prepare_recovery(first.backup(), kDisasterTime + std::chrono::minutes(1));
   EXPECT_GT(second.image.index().value(), first.image.index().value() + 1'000'000);

@@ -12,8 +12,8 @@
 
 #include "common/status.h"
 #include "controller/state/store_rows.h"
+#include "metadata/baseline.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
@@ -177,12 +177,7 @@ Backup prepare_recovery(const Backup& source, WallTime now, int64_t above) {
   });
   out.add_records()->mutable_producer_ids()->set_next(
       beyond_lost_values(std::max(source.image.next_producer_id().value(), lost), now));
-  // Brokers of earlier releases cannot report their logs.
-  if (!metadata::is_finalized(source.image, metadata::Level::kReassignments)) {
-    proto::FeatureLevel& level = *out.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(static_cast<int32_t>(metadata::Level::kReassignments));
-  }
+  if (!metadata::is_migrated(source.image)) *out.add_records() = metadata::migration_record();
   const auto set = [&](const char* key, const std::string& value) {
     proto::Config& config = *out.add_records()->mutable_config();
     config.set_type(proto::RESOURCE_BROKER_FILE);
@@ -192,8 +187,7 @@ Backup prepare_recovery(const Backup& source, WallTime now, int64_t above) {
   };
   set(metadata::kRecoveryStateKey, metadata::kRecoveryPending);
   // The index of a pending recovery has jumped, and says nothing about the age of its topics.
-  if (metadata::is_finalized(source.image, metadata::Level::kVerifiedData) &&
-      !metadata::is_recovery_pending(source.image)) {
+  if (!metadata::is_recovery_pending(source.image)) {
     std::vector<int32_t> fenced;
     for (const auto& [id, broker] : source.image.brokers()) {
       if (broker.fenced) fenced.push_back(id.value());

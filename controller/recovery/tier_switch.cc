@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "common/probe.h"
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
@@ -43,8 +42,6 @@ TierSwitch find_tier_switch(const metadata::Image& image, const Catalogs& catalo
   if (!folder.has_value()) return {tier ? Kind::kNone : Kind::kUnknown};
   if (known != nullptr && !catalogs.is_newer(id)) return {};
   if (folder->empty()) return {tier ? Kind::kDisabled : Kind::kNone};
-  // Below this level no broker would import, and the partitions would never serve.
-  if (!metadata::is_finalized(image, metadata::Level::kTieredStorage)) return {Kind::kUnknown};
   if (tier && tier->generation == generation_in(*folder, id)) return {};
   return {Kind::kEnabled, *folder};
 }

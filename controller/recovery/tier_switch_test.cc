@@ -6,7 +6,6 @@
 #include "controller/recovery/testing/recovered.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {
@@ -16,12 +15,7 @@ using TierOutcomes = std::set<std::string>;
 
 // Brokers 1 and 2 have logs of "old" that start at 5.
 struct RecoveredWithStore : Recovered {
-  explicit RecoveredWithStore(metadata::Level level = metadata::Level::kTierRepairs) {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(level));
-    cluster.commit(decision);
+  RecoveredWithStore() {
     image = prepare_recovery(backup(), kDisasterTime).image;
     for (const int32_t broker : {1, 2, 3}) {
       report(broker);
@@ -114,12 +108,6 @@ TEST(TierSwitches, S80_ThePlanNamesATopicWhoseTierIsUnknown) {
   RecoveredWithStore untiered;
   untiered.list_folder(untiered.old_id, 2, "", untiered.later());
   EXPECT_EQ(untiered.resume(), TierOutcomes());
-
-  RecoveredWithStore before_tiering(metadata::Level::kVerifiedData);
-  const Uuid id = before_tiering.old_id;
-  before_tiering.list_folder(id, 2, before_tiering.folder_of(id), before_tiering.later());
-  EXPECT_EQ(before_tiering.resume(), TierOutcomes{"old unchecked 2"});
-  EXPECT_FALSE(before_tiering.partition("old", 0).tier);
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/controller_file.h"
 #include "controller/server/hand_over.h"
-#include "metadata/feature_levels.h"
+#include "metadata/baseline.h"
 #include "metadata/records.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/authenticator.h"
@@ -25,6 +25,7 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
       loop_(loop),
       random_(random.fork("tenures")),
       ledger_(store, *this, loop),
+      migration_(options_.self, options_.brokers.liveness.session_timeout, ledger_, loop),
       brokers_(ledger_, loop, transport, options_.limits, options_.brokers),
       clocks_(ledger_, loop, options_.limits, *options_.conditions,
               [this] { hand_over_for_clock(); }),
@@ -43,8 +44,8 @@ Controller::Controller(Options options, Executor& loop, Transport& transport, Ra
               .registering = [this] { return sessions_.registering(); }}),
       machines_({options_.self, options_.machine, options_.is_loopback}, ledger_, brokers_, loop,
                 *options_.conditions),
-      sessions_(ledger_, feed_, brokers_, clocks_, reach_, admin_, loop, random, options_.limits,
-                options_.authorizer, *options_.conditions) {
+      sessions_(ledger_, migration_, feed_, brokers_, clocks_, reach_, admin_, loop, random,
+                options_.limits, options_.authorizer, *options_.conditions) {
   admin_.state().conditions = options_.conditions;
   admin_.state().clock = &clocks_.checked();
 }
@@ -58,6 +59,7 @@ absl::Status Controller::load() {
 void Controller::attach(raft::Node& node) {
   node_ = &node;
   ledger_.attach(node);
+  migration_.attach(node);
   admin_.attach(node);
   reach_.attach(node);
   machines_.attach(node);
@@ -68,6 +70,11 @@ void Controller::attach(raft::Node& node) {
 }
 
 void Controller::call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller) {
+  if (migration_.is_pending() && !request.has_describe_quorum()) {
+    proto::AdminAnswer refusal;
+    set_error(refusal.mutable_error(), ErrorCode::kFeatureUpdateFailed, migration_.describe());
+    return answered(std::move(refusal));
+  }
   request.set_principal(acl::forwarded_name(caller.principal));
   request.set_client_host(caller.peer.host);
   admin_.call(std::move(request), std::move(answered));
@@ -106,24 +113,16 @@ void Controller::committed(LogIndex index, Term term, std::string_view payload,
     reach_.committed(term, metadata::parse_decision(payload, arena)->records(0).hand_over());
   }
   if (delta.features) report_level();
-  file_due_ |= delta.features;
-  if (is_active() && options_.balance_leaders) balance_.committed(delta);
-  if (is_active()) mover_.committed(delta);
+  if (is_serving() && options_.balance_leaders) balance_.committed(delta);
+  if (is_serving()) mover_.committed(delta);
   machines_.committed(delta);
 }
 
 void Controller::batch_committed() {
-  if (!is_active()) return;
+  if (!is_serving()) return;
   brokers_.committed();
   sessions_.committed();
   trash_expiry_.watch();
-  if (std::exchange(file_due_, false)) {
-    tasks_.post([this] {
-      if (!is_active()) return;
-      begin_tenure(ledger_.working().feature_level(kMetadataVersion), {});
-      if (is_active()) publish_file();
-    });
-  }
   schedule_repair();
 }
 
@@ -163,22 +162,26 @@ void Controller::hand_over_for_clock() {
 }
 
 void Controller::active(Term term) {
-  reach_.active(term);
   publish_acls();
+  if (!metadata::needs_migration(ledger_.committed())) return serve(term);
+  migration_.begin([this, term] { serve(term); });
+}
+
+void Controller::serve(Term term) {
+  reach_.active(term);
   compare_voters();
   brokers_.active(node_->status().cluster_id);
   const int32_t level = initial_level(node_->status().members);
   proto::Decision first = decide_bootstrap(ledger_.working(), options_.broker_defaults, level);
-  if (!first.records().empty() && level >= static_cast<int32_t>(metadata::Level::kSecurity)) {
+  if (!first.records().empty()) {
     for (const auto& [name, user] : options_.initial_users) {
       metadata::for_each_scram_record(
           name, user, [&](const proto::Record& record) { *first.add_records() = record; });
     }
   }
-  tenure_ = Uuid::make(*random_);
-  const int32_t finalized = ledger_.working().feature_level(kMetadataVersion);
-  begin_tenure(finalized > 0 ? finalized : level, std::move(first));
-  publish_file();
+  first.add_records()->mutable_tenure()->set_id(Uuid::make(*random_).bytes());  // S63
+  ledger_.commit(first, [](CommitResult) {});
+  if (is_active()) publish_file();
   if (is_active()) sessions_.active();
   // Complete any work that an earlier active controller left unfinished (S1).
   ledger_.mark_unfinished();
@@ -186,15 +189,6 @@ void Controller::active(Term term) {
   if (options_.balance_leaders) balance_.active();
   if (is_active()) trash_expiry_.watch();
   if (is_active()) mover_.active();
-}
-
-// Commits `decision` with the record of this tenure, if that is due at `level` (S63).
-void Controller::begin_tenure(int32_t level, proto::Decision decision) {
-  if (level >= static_cast<int32_t>(metadata::Level::kCheckedHistory) &&
-      ledger_.working().history().newest().id != tenure_) {
-    decision.add_records()->mutable_tenure()->set_id(tenure_.bytes());
-  }
-  if (!decision.records().empty()) ledger_.commit(decision, [](CommitResult) {});
 }
 
 // Warns if the file names voters that the quorum lacks: the file counts only when a cluster is
@@ -219,7 +213,6 @@ void Controller::compare_voters() {
 }
 
 void Controller::publish_file() {
-  file_due_ = false;
   const ControllerFileChange change = decide_controller_file(
       ledger_.working(), options_.broker_defaults, options_.broker_default_lines, options_.limits);
   for (const std::string& warning : change.warnings) LOG(WARNING) << warning;
@@ -268,6 +261,7 @@ void Controller::repair_later() {
 }
 
 void Controller::passive() {
+  migration_.passive();
   options_.conditions->set(Condition::kTopicDefaultOverridden, "", "");
   repair_ = {};
   balance_.passive();

@@ -28,6 +28,7 @@
 #include "controller/brokers/clocks.h"
 #include "controller/brokers/trash_expiry.h"
 #include "controller/decide/rules/partition_sweep.h"
+#include "controller/migration/migration.h"
 #include "controller/moves/mover.h"
 #include "controller/sessions/machines.h"
 #include "controller/sessions/metadata_feed.h"
@@ -82,6 +83,11 @@ class Controller final : private Ledger::Watcher {
   // Replaces the request's own claim of a principal and a host with the caller's.
   void call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller = {});
 
+  // A node has failed to log in at this controller.
+  void login_failed(std::string detail) {
+    if (migration_.is_pending()) migration_.login_failed(std::move(detail));
+  }
+
   bool is_active() const { return ledger_.is_active(); }
   const metadata::Image& committed_image() const { return ledger_.committed(); }
   const metadata::Image& working_image() const { return ledger_.working(); }  // while active only
@@ -102,8 +108,9 @@ class Controller final : private Ledger::Watcher {
   void active(Term term) override;
   void passive() override;
 
+  bool is_serving() const { return is_active() && !migration_.is_pending(); }
+  void serve(Term term);
   void hand_over_for_clock();
-  void begin_tenure(int32_t level, proto::Decision decision);
   void publish_users();
   void report_level() const;
   void load_acls();
@@ -117,9 +124,9 @@ class Controller final : private Ledger::Watcher {
   const Options options_;
   Executor& loop_;
   const std::unique_ptr<Random> random_;
-  Uuid tenure_;  // of this controller, while it is active
   raft::Node* node_ = nullptr;
   Ledger ledger_;
+  Migration migration_;
   MetadataFeed feed_;
   Brokers brokers_;
   Clocks clocks_;
@@ -131,7 +138,6 @@ class Controller final : private Ledger::Watcher {
   Machines machines_;
   Sessions sessions_;
   Repair repair_;
-  bool file_due_ = false;              // the feature level has changed since publish_file()
   bool repairing_ = false;             // a call of repair_next() is posted
   bool repair_retry_pending_ = false;  // a repair was refused, and the retry timer is running
   TaskScope tasks_{loop_};

@@ -165,8 +165,9 @@ absl::Status ControllerProcess::start_logins() {
     conditions_->set_setting_warnings({warning});
   }
   login_transport_ = std::make_unique<sasl::NodeLoginTransport>(
-      transport_, sasl::NodeLoginOptions{*config_.login, conditions_, logins_.authenticator(),
-                                         config_.node_users});
+      transport_, sasl::NodeLoginOptions{
+                      *config_.login, conditions_, logins_.authenticator(), config_.node_users,
+                      [this](const std::string& detail) { controller_->login_failed(detail); }});
   return absl::OkStatus();
 }
 

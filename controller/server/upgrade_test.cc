@@ -1,4 +1,4 @@
-// Rolling upgrades of a simulated quorum, and controllers that meet newer metadata.
+// Levels in a simulated quorum, and controllers that meet newer metadata.
 
 #include <gtest/gtest.h>
 
@@ -11,12 +11,9 @@
 namespace barnabas::controller {
 namespace {
 
-constexpr int32_t kCannotFinalize = 96;
-
-proto::AdminRequest finalize_request(int32_t level, bool validate_only = false) {
+proto::AdminRequest finalize_request(int32_t level) {
   proto::AdminRequest request;
   request.mutable_finalize_upgrade()->set_level(level);
-  request.mutable_finalize_upgrade()->set_validate_only(validate_only);
   return request;
 }
 
@@ -25,52 +22,15 @@ int32_t level_of(Quorum& quorum) {
   return quorum.active()->committed_image().feature_level(metadata::kMetadataVersion);
 }
 
-void restart_with(Quorum& quorum, int controller, int32_t max_level) {
-  quorum.kill_controller(controller);
-  quorum.max_level_ = max_level;
-  quorum.start_controller(controller);
-  quorum.run(seconds(3));
-}
-
-void restart_broker_with(Quorum& quorum, int broker, int32_t max_level) {
-  quorum.kill_broker(broker);
-  quorum.brokers_[broker].identity.max_level = max_level;
-  quorum.start_broker(broker);
-  EXPECT_TRUE(quorum.run_until([&] { return quorum.everybody_serves(); }));
-}
-
-TEST(Upgrade, ALevelIsFinalizedOnlyOnceEveryNodeSupportsIt) {
-  for (uint64_t seed = 1; seed <= 5; ++seed) {
-    SCOPED_TRACE(seed);
-    Quorum quorum(seed);
-    quorum.max_level_ = 1;
-    for (auto& [id, broker] : quorum.brokers_) broker.identity.max_level = 1;
-    quorum.start_all();
-    ASSERT_TRUE(quorum.run_until([&] { return quorum.everybody_serves(); }));
-    for (const int id : {1, 2, 3}) {
-      restart_with(quorum, id, metadata::kNewestMetadataVersion);
-      EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize);
-      restart_broker_with(quorum, id, metadata::kNewestMetadataVersion);
-    }
-    EXPECT_EQ(quorum.change(finalize_request(2, /*validate_only=*/true)), 0);
-    EXPECT_EQ(level_of(quorum), 1);
-
-    const int follower = quorum.active_id() % 3 + 1;
-    restart_with(quorum, follower, 1);
-    EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize) << "rolled back";
-    restart_with(quorum, follower, metadata::kNewestMetadataVersion);
-    quorum.kill_controller(follower);
-    quorum.run(seconds(3));
-    EXPECT_EQ(quorum.change(finalize_request(2)), kCannotFinalize) << "silent";
-    restart_with(quorum, follower, metadata::kNewestMetadataVersion);
-
-    EXPECT_EQ(quorum.change(finalize_request(0)), 0);
-    quorum.kill_controller(quorum.active_id(), Simulation::Death::kPower);
-    EXPECT_EQ(level_of(quorum), metadata::kNewestMetadataVersion);
-    EXPECT_EQ(quorum.change(finalize_request(metadata::kNewestMetadataVersion)), 0);
-    EXPECT_EQ(quorum.change(finalize_request(1)), 95);
-    EXPECT_EQ(quorum.change(finalize_request(99)), 95);
-  }
+TEST(Upgrade, ALevelIsNeitherLoweredNorRaisedBeyondTheRelease) {
+  Quorum quorum(1);
+  quorum.start_all();
+  ASSERT_TRUE(quorum.run_until([&] { return quorum.everybody_serves(); }));
+  EXPECT_EQ(quorum.change(finalize_request(0)), 0);
+  EXPECT_EQ(quorum.change(finalize_request(metadata::kNewestMetadataVersion)), 0);
+  EXPECT_EQ(quorum.change(finalize_request(metadata::kNewestMetadataVersion - 1)), 95);
+  EXPECT_EQ(quorum.change(finalize_request(metadata::kNewestMetadataVersion + 1)), 95);
+  EXPECT_EQ(level_of(quorum), metadata::kNewestMetadataVersion);
 }
 
 TEST(Upgrade, AnOlderControllerCannotBecomeAVoter) {

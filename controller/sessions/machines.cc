@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "metadata/feature_levels.h"
+#include "metadata/baseline.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::controller {
@@ -57,7 +57,7 @@ bool Machines::receive(ControllerId standby, std::string_view note) {
 
 void Machines::tick() {
   timer_.after(kCheckEvery, [this] { tick(); });
-  if (!metadata::is_finalized(ledger_.committed(), metadata::Level::kMachines)) return;
+  if (!metadata::is_migrated(ledger_.committed())) return;
   if (!ledger_.is_active()) return report();
   update_brokers();
   for (const Uuid& topic : std::exchange(changed_topics_, {})) count_partitions(topic);

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "controller/events/record_events.h"
+#include "metadata/baseline.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/sickness.h"
 #include "proto/session.pb.h"
 
@@ -75,8 +75,7 @@ std::set<BrokerId> Reach::heard_within(Duration time) {
 
 void Reach::report() {
   const std::set<BrokerId> brokers = heard_within(kStandbyRemembers);
-  if (brokers.empty() || ledger_.is_active() ||
-      !metadata::is_finalized(ledger_.committed(), metadata::Level::kReachChecks)) {
+  if (brokers.empty() || ledger_.is_active() || !metadata::is_migrated(ledger_.committed())) {
     return;
   }
   reported_at_ = loop_.now();

@@ -11,7 +11,6 @@
 #include "common/probe.h"
 #include "controller/decide/rules/decided.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/recovery.h"
 
 namespace barnabas::controller {
@@ -121,7 +120,6 @@ void RollbackWitnesses::review() {
 }
 
 bool RollbackWitnesses::store() {
-  if (!metadata::is_finalized(ledger_.working(), metadata::Level::kCheckedHistory)) return true;
   metadata::ConfigMap outdated = stored_witnesses(ledger_.working());
   proto::Decision decision;
   for (const auto& [id, witness] : witnesses_) {

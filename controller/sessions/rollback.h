@@ -21,7 +21,7 @@
 
 namespace barnabas::controller {
 
-// A broker's position in the metadata log. Before metadata.version 10, `seen` is none.
+// A broker's position in the metadata log. `seen` is none until it has recorded one.
 struct BrokerHistory {
   BrokerId broker;
   std::string incarnation;

@@ -8,6 +8,7 @@
 #include "common/log_limit.h"
 #include "controller/decide/alter_partition.h"
 #include "controller/decide/change_tiers.h"
+#include "controller/decide/features.h"
 #include "controller/decide/producer_ids.h"
 #include "controller/mirrors/changes.h"
 #include "controller/sessions/large_answers.h"
@@ -29,10 +30,11 @@ constexpr Duration kDuplicateLinkWindow = std::chrono::milliseconds(300);
 
 }  // namespace
 
-Sessions::Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks,
-                   Reach& reach, Admin& admin, Executor& loop, Random& random, const Limits& limits,
-                   acl::Authorizer* authorizer, Conditions& conditions)
+Sessions::Sessions(Ledger& ledger, Migration& migration, MetadataFeed& feed, Brokers& brokers,
+                   Clocks& clocks, Reach& reach, Admin& admin, Executor& loop, Random& random,
+                   const Limits& limits, acl::Authorizer* authorizer, Conditions& conditions)
     : ledger_(ledger),
+      migration_(migration),
       feed_(feed),
       brokers_(brokers),
       clocks_(clocks),
@@ -81,6 +83,10 @@ void Sessions::refuse(Session& session, const Failure& failure, bool final) {
   const bool repeats = !final && failure.code == ErrorCode::kClusterAuthorizationFailed;
   LOG_IF(WARNING, !repeats || limit.admit(loop_.now()).has_value())
       << "a broker at " << session.link->peer() << " is refused: " << failure.message;
+  send_refusal(session, failure, final);
+}
+
+void Sessions::send_refusal(Session& session, const Failure& failure, bool final) {
   ControllerMessage message;
   set_error(message.mutable_refused()->mutable_error(), failure);
   // A finalized level is never lowered, so a broker that lacks it has nothing to wait for.
@@ -162,11 +168,7 @@ void Sessions::confirm_rollback(Session& session, const BrokerHistory& history) 
 
 // Not final: the broker goes on as without a quorum, and joins once the right metadata is back.
 void Sessions::refuse_after_rollback(Session& session) {
-  ControllerMessage message;
-  set_error(message.mutable_refused()->mutable_error(), ErrorCode::kOffsetOutOfRange,
-            witnesses_.describe());
-  send(session, message);
-  session.close();
+  send_refusal(session, {ErrorCode::kOffsetOutOfRange, witnesses_.describe()}, /*final=*/false);
 }
 
 void Sessions::follow(Session& session, LogIndex applied) {
@@ -206,6 +208,11 @@ void Sessions::receive(Session& session, const Buffer& frame) {
            absl::StrCat("Broker ", claimed, " has the certificate of broker ", *certified, ".")},
           /*final=*/true);
     }
+    if (migration_.is_pending()) {
+      migration_.broker_called(message);
+      return send_refusal(session, {ErrorCode::kFeatureUpdateFailed, migration_.describe()},
+                          /*final=*/false);
+    }
   }
   switch (message.kind_case()) {
     case BrokerMessage::kRegister:
@@ -236,6 +243,9 @@ void Sessions::receive(Session& session, const Buffer& frame) {
 }
 
 void Sessions::register_broker(Session& session, proto::Register command) {
+  if (is_level_query(command) && command.cluster_id() == brokers_.cluster_id()) {
+    return send_refusal(session, check_features(ledger_.committed(), command), /*final=*/true);
+  }
   session.waiting = true;
   command.set_peer_host(session.link->peer().host);
   // A broker that started before its network was up does not know its own address.
@@ -301,6 +311,10 @@ void Sessions::attach(Session& session, const proto::Attach& command) {
                                 " is stale; another process is registered with epoch ",
                                 broker->epoch.value(), ".")},
                   /*final=*/broker->epoch.value() > command.epoch());
+  }
+  // The broker was cut off or paused during the migration.
+  if (const Failure failure = check_features(ledger_.committed(), *broker); failure.failed()) {
+    return refuse(session, failure, /*final=*/true);
   }
   join(session, {broker->id, broker->epoch});
 }

@@ -25,6 +25,7 @@
 #include "controller/admin/admin.h"
 #include "controller/brokers/brokers.h"
 #include "controller/brokers/clocks.h"
+#include "controller/migration/migration.h"
 #include "controller/sessions/metadata_feed.h"
 #include "controller/sessions/reach.h"
 #include "controller/sessions/rollback.h"
@@ -36,9 +37,9 @@ namespace barnabas::controller {
 
 class Sessions {
  public:
-  Sessions(Ledger& ledger, MetadataFeed& feed, Brokers& brokers, Clocks& clocks, Reach& reach,
-           Admin& admin, Executor& loop, Random& random, const Limits& limits,
-           acl::Authorizer* authorizer, Conditions& conditions);
+  Sessions(Ledger& ledger, Migration& migration, MetadataFeed& feed, Brokers& brokers,
+           Clocks& clocks, Reach& reach, Admin& admin, Executor& loop, Random& random,
+           const Limits& limits, acl::Authorizer* authorizer, Conditions& conditions);
   ~Sessions();
 
   void accept(LinkPtr link);
@@ -92,11 +93,13 @@ class Sessions {
   void commit_and_send(SessionId id, const proto::Decision& decision,
                        proto::ControllerMessage response);
   void refuse(Session& session, const Failure& failure, bool final);
+  void send_refusal(Session& session, const Failure& failure, bool final);  // without a warning
   void redirect(Session& session);  // names the active controller, and closes
   void closed(SessionId id, Close why);
   Session* find(SessionId id);
 
   Ledger& ledger_;
+  Migration& migration_;
   MetadataFeed& feed_;
   Brokers& brokers_;
   Clocks& clocks_;

@@ -80,6 +80,7 @@ class Quorum {
     raft.self = ControllerId{id};
     raft.directory = "/data";
     raft.directory_id = member.directory;
+    raft.min_level = min_level_;
     raft.max_level = max_level_;
     std::set<int> named = {1, 2, 3};
     named.insert(id);
@@ -289,6 +290,7 @@ class Quorum {
   static Endpoint endpoint(int id) { return {absl::StrCat("controller", id), 9640}; }
 
   Limits limits_;                                         // for controllers started from now on
+  int32_t min_level_ = metadata::kOldestMetadataVersion;  // likewise
   int32_t max_level_ = metadata::kNewestMetadataVersion;  // likewise
   Simulation simulation_;
   SimNetwork network_;

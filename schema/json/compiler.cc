@@ -86,7 +86,6 @@ class Compiler {
     graph_.root = node_for(root);
     // A queue, because a chain of references can be far longer than the text is deep.
     for (size_t i = 0; i < jobs_.size(); ++i) RETURN_IF_ERROR(fill(jobs_[i]));
-    graph_.uses_meta_schema = resolver_.has_used_meta_schema();
     for (const Job& job : jobs_) {
       if (job.node->height == 0) RETURN_IF_ERROR(measure(job, 1));
     }

@@ -59,15 +59,6 @@ class JsonSchema final : public CompiledSchema {
 
   std::string unenforceable_part() const override { return find_unenforceable(graph_); }
 
-  std::string level_10_feature(bool is_validated) const override {
-    if (graph_.uses_meta_schema) return "a $ref to a meta-schema";
-    const bool needs_pcre2 = std::ranges::any_of(
-        graph_.patterns, [](const auto& one) { return one->status().ok() && !one->runs_on_re2(); });
-    return is_validated && needs_pcre2 ? "strict validation of a pattern with a lookaround, a "
-                                         "backreference or a long repeat"
-                                       : "";
-  }
-
   absl::StatusOr<std::string> record_name(std::string_view) const override {
     if (title_.empty()) return absl::InvalidArgumentError("the schema has no \"title\"");
     return title_;

@@ -68,7 +68,6 @@ struct Graph {
   const Node* root = nullptr;
   std::string id;           // of the root
   bool is_dynamic = false;  // the target of some reference depends on the path to it
-  bool uses_meta_schema = false;
   std::deque<Node> nodes;
   std::vector<std::unique_ptr<Pattern>> patterns;
   std::vector<Reference> references;  // `nodes` point into these

@@ -141,7 +141,6 @@ absl::StatusOr<Target> Resolver::resolve(const std::string& reference, const Res
     if (found != document.references.end()) return follow(fragment, *found->second);
   }
   if (const Schema* meta = find_meta_schema(uri, document.has_dynamic_anchors)) {
-    has_used_meta_schema_ = true;
     return follow(fragment, *meta);
   }
   return absl::InvalidArgumentError("no reference has this name, and URLs are never fetched");

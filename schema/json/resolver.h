@@ -50,7 +50,6 @@ class Resolver {
   // `value` is a child of a schema in `parent`.
   Target enter(const JsonValue& value, const Resource& parent) const;
   absl::StatusOr<Target> resolve(const std::string& reference, const Resource& from);
-  bool has_used_meta_schema() const { return has_used_meta_schema_; }
 
  private:
   absl::Status add_references(Document& document, const std::vector<Reference>& direct);
@@ -63,7 +62,6 @@ class Resolver {
 
   // Counts the bytes of the URIs that are built and of the references that are parsed again.
   StepBudget budget_{16 * kMaxSchemaBytes};
-  bool has_used_meta_schema_ = false;
   std::deque<Document> documents_;
   std::deque<Resource> resources_;
   std::deque<JsonValue> texts_;

@@ -68,11 +68,6 @@ class ProtobufSchema final : public Schema {
 
   std::string unenforceable_part() const override { return find_undefined_type(types()); }
 
-  std::string level_10_feature(bool /*is_validated*/) const override {
-    Source source;
-    return source.parse(text_).ok() && source.is_edition() ? "a Protobuf edition" : "";
-  }
-
   absl::StatusOr<std::string> record_name(std::string_view payload) const override {
     ASSIGN_OR_RETURN(const Message* message, read_indexes(types(), payload));
     return message->name;

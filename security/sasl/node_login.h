@@ -27,6 +27,7 @@ struct NodeLoginOptions {
   // For listen(). Its only listener is the controller's.
   Authenticator* authenticator = nullptr;
   std::set<std::string, std::less<>> super_users = {};  // may be nodes too
+  std::function<void(const std::string& detail)> login_failed = [](const std::string&) {};
   // For dial(): go on without a login at a controller that takes none. Brokers restart first when a
   // cluster moves from PLAINTEXT to SASL_PLAINTEXT.
   bool accepts_controller_without_logins = false;

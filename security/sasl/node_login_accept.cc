@@ -172,6 +172,7 @@ class NodeGate::Accepted final : public NodeLink {
     authenticator_.report_failure(login_kind(session_.mechanism()), user,
                                   {.host = peer_.host, .listener = listener().first, .api = "gRPC"},
                                   reason);
+    options_.login_failed(what);
     static LogLimit limit(std::chrono::seconds(1));
     LOG_IF(WARNING, limit.admit(loop_.now()).has_value()) << what;
     is_waiting_ = true;

@@ -1,12 +1,15 @@
 #include "storage/directory/data_directory.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 #include <glog/logging.h>
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
+#include "common/invariant.h"
 #include "common/probe.h"
 #include "common/status.h"
 #include "storage/directory/apache_kafka.h"
@@ -36,6 +39,15 @@ bool is_name_taken(Disk& disk, const std::string& directory) {
   return disk.exists(directory);
 }
 
+// Refuses a step that would damage the directory. Safe on any thread.
+absl::Status require_of_directory(bool holds, const char* failure) {
+  if (holds) return absl::OkStatus();
+  report_broken_invariant(failure);
+  return absl::InternalError(absl::StrCat("broken invariant: ", failure));
+}
+
+bool is_entry_name(std::string_view name) { return !name.empty() && !name.contains('/'); }
+
 class RealDataDirectory final : public DataDirectory {
  public:
   RealDataDirectory(Disk& disk, std::string path)
@@ -61,8 +73,8 @@ class RealDataDirectory final : public DataDirectory {
     const absl::Status told = load(kControllersName, parse_controllers, controllers_).status();
     // Only a hint: the configuration names some controllers, and they send the list again.
     LOG_IF(WARNING, !told.ok()) << "not used: " << told.message();
-    absl::Status copied = start_checksums();
-    if (!copied.ok() && !absl::IsResourceExhausted(copied)) return copied;
+    // Only a broker's directory has a broker epoch.
+    if (broker_epoch_ != kNoBrokerEpoch) RETURN_IF_ERROR(begin_broker_files());
     return take_clean_stop_marker();
   }
 
@@ -86,17 +98,20 @@ class RealDataDirectory final : public DataDirectory {
   }
 
   absl::Status record_metadata_version(int32_t level) override {
-    if (level <= identity_.metadata_version) return start_checksums();
+    if (level <= identity_.metadata_version) return absl::OkStatus();
     DirectoryIdentity raised = identity_;
     raised.metadata_version = level;
     RETURN_IF_ERROR(write_identity(raised));
     identity_.metadata_version = level;
-    return start_checksums();
+    return absl::OkStatus();
   }
 
   bool was_clean() const override { return was_clean_; }
   BrokerEpoch last_broker_epoch() const override { return broker_epoch_; }
   absl::Status set_broker_epoch(BrokerEpoch epoch) override {
+    RETURN_IF_ERROR(
+        require_of_directory(epoch > kNoBrokerEpoch, "a directory forgets its broker epoch (S10)"));
+    if (broker_epoch_ == kNoBrokerEpoch) RETURN_IF_ERROR(begin_broker_files());
     RETURN_IF_ERROR(replace(kBrokerEpochName, broker_epoch_text(epoch)));
     broker_epoch_ = epoch;
     may_mark_ = true;
@@ -111,6 +126,9 @@ class RealDataDirectory final : public DataDirectory {
   }
   absl::Status mark_clean() override {
     if (!may_mark_) return absl::OkStatus();
+    RETURN_IF_ERROR(require_of_directory(
+        broker_epoch_ == kNoBrokerEpoch || identity_.metadata_version >= kBaselineLevel,
+        "a broker has used a directory that an older release would open"));
     // No copy: a damaged marker does not match the broker epoch, and the stop counts as unclean.
     return using_reserve(
         [&] { return replace_file(disk_, file(kCleanStopName), clean_stop_text(broker_epoch_)); });
@@ -131,7 +149,6 @@ class RealDataDirectory final : public DataDirectory {
 
   const TopicCheckpoint& topics() const override { return topics_; }
   absl::Status write_topics(const TopicCheckpoint& topics) override {
-    if (!has_checksums()) return absl::FailedPreconditionError("the level is not recorded yet");
     if (topics == written_topics_) return absl::OkStatus();
     const bool recreated = std::ranges::any_of(topics, [&](const auto& topic) {
       const auto before = written_topics_.find(topic.first);
@@ -150,7 +167,6 @@ class RealDataDirectory final : public DataDirectory {
   absl::Status write_state(const std::string& name, const std::string& content) override {
     return files_.write(name, content);
   }
-  const std::atomic<bool>& has_checksums() const override { return files_.has_copies(); }
   absl::Status restore_files() override { return files_.restore_all(); }
   uint64_t restored_files() const override { return files_.restored(); }
 
@@ -182,6 +198,9 @@ class RealDataDirectory final : public DataDirectory {
 
   absl::StatusOr<std::string> make_partition(const std::string& topic, int32_t partition,
                                              const Uuid& topic_id) override {
+    RETURN_IF_ERROR(
+        require_of_directory(is_entry_name(topic) && partition >= 0,
+                             "a partition's folder gets a name that no start would find"));
     std::string directory = file(absl::StrCat(topic, "-", partition));
     if (is_name_taken(disk_, directory)) {
       return absl::AlreadyExistsError(absl::StrCat("the directory ", directory, " is there"));
@@ -209,6 +228,11 @@ class RealDataDirectory final : public DataDirectory {
 
   absl::Status set_aside(const PartitionDirectory& directory, const std::string& suffix,
                          Random& random) override {
+    RETURN_IF_ERROR(require_of_directory(is_entry_name(directory.name) && is_entry_name(suffix),
+                                         "a rename leaves the data directory"));
+    RETURN_IF_ERROR(
+        require_of_directory(!absl::ascii_isdigit(static_cast<unsigned char>(suffix.back())),
+                             "a folder that is set aside could pass for a replica (S8)"));
     const std::string end = absl::StrCat(".", Uuid::make(random).text(), suffix);
     const std::string name = directory.name.substr(0, kMaxNameBytes - end.size());
     return disk_.rename(file(directory.name), file(name + end));
@@ -216,18 +240,18 @@ class RealDataDirectory final : public DataDirectory {
 
   absl::StatusOr<bool> remove_leftovers(std::optional<WallTime> now, Duration stray_keep,
                                         size_t at_most) override {
-    return remove_leftovers_in(disk_, path_, now, stray_keep, at_most, has_checksums());
+    return remove_leftovers_in(disk_, path_, now, stray_keep, at_most);
   }
 
  private:
   std::string file(const std::string& name) const { return absl::StrCat(path_, "/", name); }
 
-  // Only a broker's directory has a broker epoch.
-  absl::Status start_checksums() {
-    if (identity_.metadata_version < kLevelWithChecksums || broker_epoch_ == kNoBrokerEpoch) {
-      return absl::OkStatus();
-    }
-    return files_.start_copies();
+  // The level comes first: an older release would leave the copies outdated, and they override
+  // their files. On a full disk, each copy follows with its file's next write.
+  absl::Status begin_broker_files() {
+    RETURN_IF_ERROR(record_metadata_version(kBaselineLevel));
+    const absl::Status copied = files_.start_copies();
+    return absl::IsResourceExhausted(copied) ? absl::OkStatus() : copied;
   }
 
   // On a full disk, deletes the reserve file and retries. Freeing space needs such writes first:
@@ -337,6 +361,14 @@ class RealDataDirectory final : public DataDirectory {
   }
 
   absl::Status write_identity(const DirectoryIdentity& identity) {
+    RETURN_IF_ERROR(require_of_directory(
+        identity.directory_id == identity_.directory_id && identity.node_id == identity_.node_id,
+        "a directory changes its identity (S10)"));
+    RETURN_IF_ERROR(require_of_directory(
+        identity_.cluster_id.empty() || identity.cluster_id == identity_.cluster_id,
+        "a directory changes its cluster"));
+    RETURN_IF_ERROR(require_of_directory(identity.metadata_version >= identity_.metadata_version,
+                                         "a directory's metadata.version goes back"));
     Properties properties = {{"version", "1"},
                              {"node.id", absl::StrCat(identity.node_id)},
                              {"directory.id", identity.directory_id.text()}};

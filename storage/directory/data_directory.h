@@ -5,8 +5,8 @@
 //   topic-checkpoint
 //
 // Checkpoints and identity are replaced as whole files, durably: every call that writes waits for
-// the disk, and an unreadable file counts as damaged, not absent. From kLevelWithChecksums on,
-// a broker's files have copies with a checksum (state_files.h). Not thread-safe, unless stated.
+// the disk, and an unreadable file counts as damaged, not absent. A broker's files have copies with
+// a checksum (state_files.h). Not thread-safe, unless stated.
 //
 // A directory that belongs to another cluster or node is refused, with both ids in the message.
 
@@ -15,7 +15,6 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include <atomic>
 #include <map>
 #include <memory>
 #include <optional>
@@ -42,8 +41,9 @@ struct DirectoryIdentity {
 // The `version` of a meta.properties that holds `metadata.version`. The first release accepts only
 // version 1, so it refuses such a directory.
 inline constexpr int32_t kIdentityWithLevel = 2;
-// The `metadata.version` from which a broker's files have checksums.
-inline constexpr int32_t kLevelWithChecksums = 8;
+// A broker's directory has at least this `metadata.version`. open() raises an older one that has
+// served, so the broker must know first that its cluster has migrated (metadata/baseline.h).
+inline constexpr int32_t kBaselineLevel = 10;
 
 // "topic partition" -> offset, as checkpoint files hold it.
 using OffsetCheckpoint = std::map<std::pair<std::string, int32_t>, Offset>;
@@ -100,14 +100,12 @@ class DataDirectory {
   // As of open().
   virtual const TopicCheckpoint& topics() const = 0;
   // Call after retiring the directories of deleted topics, and before creating those of new ones.
-  // kFailedPrecondition: the directory has not recorded kLevelWithChecksums.
   virtual absl::Status write_topics(const TopicCheckpoint& topics) = 0;
 
   // ---- Thread-safe ----
   // Other files that are replaced as a whole, and protected like the checkpoints.
   virtual absl::StatusOr<std::string> read_state(const std::string& name) = 0;
   virtual absl::Status write_state(const std::string& name, const std::string& content) = 0;
-  virtual const std::atomic<bool>& has_checksums() const = 0;
   // Rewrites the files above that were damaged since open().
   virtual absl::Status restore_files() = 0;
   virtual uint64_t restored_files() const = 0;  // by open() too

@@ -15,20 +15,19 @@ namespace {
 
 constexpr absl::string_view kVersionLine = "0\n";
 
-absl::Status write_since(Disk& disk, const std::string& file, WallTime now, bool checksums) {
+absl::Status write_since(Disk& disk, const std::string& file, WallTime now) {
   std::string text = absl::StrCat(std::string(kVersionLine), now.time_since_epoch().count(), "\n");
-  return write_file(disk, file, checksums ? copy_text(text) : text).status();
+  return write_file(disk, file, copy_text(text)).status();
 }
 
-absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, Duration keep,
-                            bool checksums) {
+absl::StatusOr<bool> is_due(Disk& disk, const std::string& stray, WallTime now, Duration keep) {
   const std::string file = absl::StrCat(stray, "/", kStraySinceName);
   const absl::StatusOr<std::string> text = read_file(disk, file);
   if (!text.ok() && !absl::IsNotFound(text.status())) return text.status();
   const std::optional<WallTime> since =
-      text.ok() ? parse_stray_since(*text, checksums) : std::nullopt;
+      text.ok() ? parse_stray_since(*text, /*checksums=*/true) : std::nullopt;
   if (!since.has_value() || *since > now) {
-    absl::Status written = write_since(disk, file, now, checksums);
+    absl::Status written = write_since(disk, file, now);
     // The retention time starts once there is space. A full disk must not block other removals.
     if (!written.ok() && !absl::IsResourceExhausted(written)) return written;
     return keep == Duration::zero();
@@ -61,14 +60,14 @@ std::optional<WallTime> parse_stray_since(const std::string& text, bool checksum
 
 absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path,
                                          std::optional<WallTime> now, Duration stray_keep,
-                                         size_t at_most, bool checksums) {
+                                         size_t at_most) {
   ASSIGN_OR_RETURN(const std::vector<std::string> names, disk.list(path));
   size_t left = at_most;
   for (const std::string& name : names) {
     std::string directory = absl::StrCat(path, "/", name);
     if (name.ends_with(kStraySuffix)) {
       if (!now.has_value()) continue;
-      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, *now, stray_keep, checksums));
+      ASSIGN_OR_RETURN(const bool due, is_due(disk, directory, *now, stray_keep));
       if (!due) continue;
       LOG(INFO) << directory << " was set aside and has expired: removing it";
       // Rename first, so that a partly removed directory is never mistaken for a replica.

@@ -25,7 +25,7 @@ inline constexpr char kTrashSuffix[] =
     "-trash";  // a deleted topic; the broker ends its grace period
 inline constexpr char kStraySinceName[] = "stray-since";
 
-// nullopt: `text` is not a valid stray-since file.
+// nullopt: `text` is not a valid stray-since file. Older files have no checksum.
 std::optional<WallTime> parse_stray_since(const std::string& text, bool checksums);
 
 // Removes at most `at_most` files of the leftover directories in `path`; true if more are due now.
@@ -33,6 +33,6 @@ std::optional<WallTime> parse_stray_since(const std::string& text, bool checksum
 // back.
 absl::StatusOr<bool> remove_leftovers_in(Disk& disk, const std::string& path,
                                          std::optional<WallTime> now, Duration stray_keep,
-                                         size_t at_most, bool checksums = false);
+                                         size_t at_most);
 
 }  // namespace barnabas::storage

@@ -44,7 +44,6 @@ class StateFiles {
 
   // Gives a copy to each file that was read or written so far, and to all later ones.
   absl::Status start_copies();
-  const std::atomic<bool>& has_copies() const { return has_copies_; }
   // Rewrites each file or copy that differs from the content last read or written.
   absl::Status restore_all();
   // How many damaged files and copies were rewritten.
@@ -57,9 +56,9 @@ class StateFiles {
 
   Disk& disk_;
   const std::string directory_;
-  std::atomic<bool> has_copies_{false};
   std::atomic<uint64_t> restored_{0};
   Mutex mutex_;
+  bool has_copies_ GUARDED_BY(mutex_) = false;
   std::map<std::string, std::string> contents_ GUARDED_BY(mutex_);
 };
 

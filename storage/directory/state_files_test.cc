@@ -73,7 +73,7 @@ TEST_F(StateFileCopies, ABadDigitInStraySinceDoesNotShortenItsTime) {
   ASSERT_TRUE(disk_.make_directories("/d/t-0.x-stray").ok());
   const WallTime now{std::chrono::milliseconds(3'000'000'000)};
   const auto look = [&] {
-    return remove_leftovers_in(disk_, "/d", now, std::chrono::hours(24), 10, /*checksums=*/true);
+    return remove_leftovers_in(disk_, "/d", now, std::chrono::hours(24), 10);
   };
   ASSERT_TRUE(look().ok());
   const std::string path = "/d/t-0.x-stray/stray-since";
@@ -84,7 +84,7 @@ TEST_F(StateFileCopies, ABadDigitInStraySinceDoesNotShortenItsTime) {
 
 TEST_F(StateFileCopies, AControllersDirectoryGetsNone) {
   const auto directory = DataDirectory::open(disk_, "/c", 1, *seeded_random(1)).value();
-  ASSERT_TRUE(directory->record_metadata_version(kLevelWithChecksums).ok());
+  ASSERT_TRUE(directory->record_metadata_version(kBaselineLevel).ok());
   EXPECT_FALSE(disk_.exists("/c/meta.properties.copy"));
 }
 

@@ -2,8 +2,8 @@
 // would treat an unknown format as a torn or missing file, and discard it.
 //
 // A file that is unreadable, or has no plausible version, passes. Recovery reports it as damage.
-// From kLevelWithChecksums on, only the recorded level counts: a release records its level before
-// it writes a new format, so a higher version in another file is a bad bit.
+// Once a broker's files have copies, only the recorded level counts: a release records its level
+// before it writes a new format, so a higher version in another file is a bad bit.
 
 #pragma once
 

@@ -103,7 +103,6 @@ class History {
     EXPECT_TRUE(disk_.sync_and_wait({.files = {}, .directories = {"/"}}).ok());
     options_.segment_bytes = static_cast<int64_t>(400 + random_->below(2000));
     options_.index_interval_bytes = static_cast<int32_t>(random_->below(300));
-    options_.compaction_marks = &marks_;
     leader_ = open(kLeader, Offset{0});
     follower_ = open(kFollower, Offset{0});
   }
@@ -281,7 +280,6 @@ class History {
 
   std::unique_ptr<Random> random_;
   MemoryDisk disk_;
-  const std::atomic<bool> marks_ = true;
   LogOptions options_;
   std::unique_ptr<Log> leader_;
   std::unique_ptr<Log> follower_;
@@ -673,11 +671,8 @@ TEST_F(CompactedLogs, WithoutSpaceTheLogIsAsItWas) {
 class CompactionMarks : public CompactedLogs {
  protected:
   CompactionMarks() {
-    options_.compaction_marks = &finalized_;
-    log_->set_options(options_);
     for (int i = 0; i < 10; ++i) put(std::to_string(i), std::string(900, 'v'));
   }
-  ~CompactionMarks() override { log_.reset(); }
 
   void compact_and_flush() {
     const auto plan = log_->compaction().plan(rules_, log_->end(), wall(1000)).value();
@@ -696,7 +691,6 @@ class CompactionMarks : public CompactedLogs {
     return found;
   }
 
-  std::atomic<bool> finalized_ = true;
   const std::unique_ptr<Random> random_ = seeded_random(1);
 };
 
@@ -705,13 +699,6 @@ TEST_F(CompactionMarks, NoPassIsDueAfterARestart) {
   EXPECT_EQ(marks(), std::vector<std::string>{"compacted-to.9.1a2cc12c"});
   EXPECT_EQ(progress_after_power_cut(), Offset{9});
   EXPECT_FALSE(log_->compaction().plan({.dirty_share = 0}, log_->end(), wall(1000))->has_value());
-}
-
-TEST_F(CompactionMarks, NothingIsStoredBeforeTheLevelIsFinalized) {
-  finalized_ = false;
-  compact_and_flush();
-  EXPECT_TRUE(marks().empty());
-  EXPECT_EQ(progress_after_power_cut(), Offset{0});
 }
 
 TEST_F(CompactionMarks, ADamagedMarkIsRemoved) {

@@ -342,7 +342,6 @@ absl::Status Log::save_index(uint64_t least_bytes) {
 
 void Log::set_options(const LogOptions& options) {
   options_ = options;
-  epochs_.set_checksums(options.checksums);
   home_.index_interval_bytes = index_interval(options);
 }
 

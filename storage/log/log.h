@@ -85,10 +85,7 @@ struct LogOptions {
   bool sync_each_segment_deletion = false;
   // Shared by the logs of one disk; nullptr: the log creates its own.
   std::shared_ptr<LogResources> resources = nullptr;
-  // True once the epoch checkpoint may get a checksum; nullptr: never. Outlives the log.
-  const std::atomic<bool>* checksums = nullptr;
-  // Likewise for storing compaction's progress, which an older release would not revoke.
-  const std::atomic<bool>* compaction_marks = nullptr;
+  bool checksums = false;  // the epoch checkpoint gets a checksum
 };
 
 // Input to recovery. Data below the recovery point is known to be durable, so damage there is

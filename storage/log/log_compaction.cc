@@ -86,8 +86,6 @@ Offset LogCompaction::deleted_below(const CompactionPlan& plan) const {
 absl::Status LogCompaction::compacted(const CompactionPlan& plan, Offset to) {
   if (!is_valid(plan)) return absl::OkStatus();
   compacted_to_ = std::max(compacted_to_, to);
-  const std::atomic<bool>* const may_store = log_.options_.compaction_marks;
-  if (may_store == nullptr || !*may_store) return absl::OkStatus();
   RETURN_IF_ERROR(log_.files_.usable());
   // A pass does not sync the segments that it leaves unchanged.
   return mark_.store(std::min(compacted_to_, log_.file_synced_end()));

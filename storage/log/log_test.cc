@@ -65,10 +65,7 @@ TEST_F(Logs, TheRaftLogTakesOneBatchPerAppend) {
   EXPECT_TRUE(log_->append_as_leader(batch, LeaderEpoch{0}, wall(0)).ok());
 }
 
-TEST_F(Logs, ClosingAddsTheEpochChecksumOnceItsLevelIsFinalized) {
-  std::atomic<bool> checksums = false;
-  options_.checksums = &checksums;
-  log_->set_options(options_);
+TEST_F(Logs, AnOlderLogGetsItsEpochChecksum) {
   append(1);
   ASSERT_TRUE(log_->save_index(0).ok());  // writes the epoch checkpoint
   const auto has_checksum = [&] {
@@ -76,7 +73,9 @@ TEST_F(Logs, ClosingAddsTheEpochChecksumOnceItsLevelIsFinalized) {
     return std::ranges::any_of(*disk_.list(directory), is_epoch_checksum_name);
   };
   EXPECT_FALSE(has_checksum());
-  checksums = true;
+  EXPECT_TRUE(log_->close().ok());
+  options_.checksums = true;
+  open({});
   EXPECT_TRUE(log_->close().ok());
   EXPECT_TRUE(has_checksum());
   log_.reset();

@@ -110,7 +110,7 @@ class Recovery {
   // A log without its first segment looks trimmed, and as leader it would make the other replicas
   // delete those records too. A follower that restarts its log also begins above the checkpointed
   // start, but it lowers the recovery point first, and removes the old indexes before it appends.
-  // From level 8 it also leaves a `.restart` file, because a new log may show neither sign.
+  // With checksums it also leaves a `.restart` file, because a new log may show neither sign.
   absl::Status check_first_segment() {
     if (!hints_.keep_gaps || !hints_.local_start.has_value()) return absl::OkStatus();
     INJECTED_BUG("storage: a missing first segment counts as trimmed", return absl::OkStatus());

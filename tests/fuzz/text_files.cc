@@ -12,7 +12,7 @@ namespace {
 
 Seeds text_file_seeds() {
   return {"# comment\r\nnode.id: 1\nlog.dirs = /a\\\n  /b\nname \\u00e9\\t\nssl.key.password=x\n",
-          std::string("\xff\xfek\0=\0v\0\n\0", 10),
+          "\xef\xbb\xbfk=v\r# \xe9\r",
           storage::properties_text({{"node.id", "1"}, {"version", "1"}}),
           storage::offset_checkpoint_text({{{"topic", 0}, Offset{7}}}),
           storage::topic_checkpoint_text({{"topic", {Uuid{}, {0, 2}}}}),

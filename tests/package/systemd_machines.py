@@ -16,8 +16,8 @@ from podman import output
 
 # Not the runfiles: the packages take files from all over the checkout, and the release from its history.
 CHECKOUT = Path(__file__).resolve().parents[2]
-RELEASE = "4e457c19"
-RELEASE_BINARIES = os.environ.get("BARNABAS_THIRD_RELEASE_BIN", "")
+RELEASE = "bcf617af"
+RELEASE_BINARIES = os.environ.get("BARNABAS_RELEASE_BIN", "")
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "openssh-server", "openssh-client", "python3", "kcat", "curl")
 # Names the directory that prepare() has filled.
 PREPARED_VARIABLE = "BARNABAS_SYSTEMD_FILES"
@@ -42,13 +42,7 @@ def prepare(place: Path) -> None:
         (place / "tree").mkdir()
         output("git", "-C", CHECKOUT, "archive", "--output", place / "tree.tar", RELEASE)
         output("tar", "-xf", place / "tree.tar", "-C", place / "tree")
-        # The release's packaging knows only Debian's libstdc++, which a newer GCC's may precede in ld.so.conf.
-        system = output("dpkg-architecture", "--query", "DEB_HOST_MULTIARCH").strip()
-        wrapper = place / "tree/dpkg-shlibdeps"
-        wrapper.write_text(f'#!/bin/sh\nexec /usr/bin/dpkg-shlibdeps -l/lib/{system} -l/usr/lib/{system} "$@"\n')
-        wrapper.chmod(0o755)
-        needed |= build_package(place / "tree", RELEASE_BINARIES, place / "release.deb",
-                                "env", f"PATH={wrapper.parent}:{os.environ['PATH']}")
+        needed |= build_package(place / "tree", RELEASE_BINARIES, place / "release.deb")
     (place / "root.tar").symlink_to(base_archive("bookworm", sorted({*SYSTEM, *needed})))
 
 

@@ -2,7 +2,7 @@
 
     PYTHONPATH=tests/harness:tests/containers python3 tests/package/systemd_test.py
 
-BARNABAS_THIRD_RELEASE_BIN names the binaries of the release to upgrade from.
+BARNABAS_RELEASE_BIN names the binaries of the release to upgrade from.
 """
 
 import fcntl
@@ -192,7 +192,7 @@ class ThreeMachines(SystemdTest):
         self.follow_the_recipe()
         self.wait_for_shared_machine()
 
-    @unittest.skipUnless(systemd_machines.RELEASE_BINARIES, "needs BARNABAS_THIRD_RELEASE_BIN")
+    @unittest.skipUnless(systemd_machines.RELEASE_BINARIES, "needs BARNABAS_RELEASE_BIN")
     def test_the_previous_package_is_upgraded_under_load(self):
         self.install("release")
         self.follow_the_recipe()

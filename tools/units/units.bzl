@@ -45,7 +45,7 @@ PRODUCT = {
     "metadata": _hot("metadata controller/decide/rules"),
     "controller": _hot("""
         controller/plan controller/decide/topics controller/decide controller/state controller/brokers
-        controller/health controller/moves controller/sessions
+        controller/health controller/migration controller/moves controller/sessions
     """),
     # Brokers link this one too.
     "admin_requests": _cold("controller/access controller/rpc"),
@@ -78,7 +78,7 @@ PRODUCT = {
         broker/api/clients broker/api/configs broker/api/topics broker/api/quotas broker/api/users
     """),
     "broker_server": _cold("""
-        broker/config broker/tier/open broker/scrub broker/tier broker/server broker/server:daemon
+        broker/config broker/migration broker/tier/open broker/scrub broker/tier broker/server broker/server:daemon
     """),
     "client": _cold("""
         client/connection client/kafka_admin client client/share client/text client/registry client/clients
@@ -151,7 +151,7 @@ TESTS = {
     "controller_tests": _tests("""
         controller/access controller/admin controller/brokers controller/decide controller/events controller/mirrors
         controller/moves controller/plan controller/recovery controller/rpc controller/server controller/sessions
-        controller/state controller/health metadata
+        controller/state controller/health controller/migration metadata
     """),
     # CI builds this one under ASan. A test that needs //broker/testing would add the whole broker.
     "partition_tests": _tests("broker/partition broker/partition/core broker/partition/producers broker/replication"),

@@ -79,8 +79,7 @@ TEST_F(Configs, ATopicsKeyIsShownWithWhatHoldsAndEverythingBehindIt) {
     message.include_documentation = version >= 3;
     const auto got = call<DescribeConfigsResponse>(message, version);
     ASSERT_EQ(got.body.results.at(0).error_code, 0);
-    // Four keys wait for metadata.version 10.
-    EXPECT_EQ(got.body.results[0].configs.size(), metadata::topic_keys().size() - 4);
+    EXPECT_EQ(got.body.results[0].configs.size(), metadata::topic_keys().size());
     const Config config = find(got.body, "retention.ms");
     EXPECT_EQ(config.value, "3000");
     EXPECT_EQ(config.config_source, 1);

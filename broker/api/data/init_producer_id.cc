@@ -9,7 +9,6 @@
 #include "broker/api/producer_ids.h"
 #include "broker/api/table.h"
 #include "broker/transaction/service/service.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -30,9 +29,6 @@ void init_transactional(Services& services, const Request& request,
   if (message.transactional_id->empty() || !is_pair) {
     return refuse(responder, kafka::ErrorCode::kInvalidRequest);
   }
-  const bool finalized = is_finalized(services, metadata::Level::kTransactions);
-  // No client retries this error. FindCoordinator, which comes first, gives the reason.
-  if (!finalized) return refuse(responder, kafka::ErrorCode::kUnsupportedVersion);
   transaction::ask(
       services,
       transaction::InitCommand{.id = std::string(*message.transactional_id),

@@ -368,15 +368,20 @@ TEST_F(Metadata, ApiVersionsSendsWhoeverLooksForAnotherBrokerBackToItsBootstrapS
 TEST_F(Metadata, ApiVersionsTellsFinalizedFeatures) {
   proto::Decision decision;
   decision.add_records()->mutable_feature_level()->set_name("metadata.version");
-  decision.mutable_records(0)->mutable_feature_level()->set_level(1);
+  decision.mutable_records(0)->mutable_feature_level()->set_level(10);
   port.session.commit(decision);
   kafka::ApiVersionsRequest message;
   message.client_software_name = "test";
   message.client_software_version = "1";
   const auto answer = port.call<kafka::ApiVersionsResponse>(*client, message, 3);
-  ASSERT_EQ(answer.body.finalized_features.size(), 1u);
-  EXPECT_EQ(answer.body.finalized_features[0].name, "metadata.version");
-  EXPECT_EQ(answer.body.finalized_features[0].max_version_level, 25) << "Kafka's number: 4.0-IV3";
+  std::map<std::string_view, int> levels;
+  for (const auto& one : answer.body.finalized_features) levels[one.name] = one.max_version_level;
+  EXPECT_EQ(levels.size(), 5u);
+  EXPECT_EQ(levels["metadata.version"], 25) << "Kafka's number: 4.0-IV3";
+  EXPECT_EQ(levels["transaction.version"], 2);
+  EXPECT_EQ(levels["share.version"], 2);
+  EXPECT_EQ(levels["group.version"], 1);
+  EXPECT_EQ(levels["streams.version"], 1);
   EXPECT_EQ(answer.body.finalized_features_epoch, port.session.image.index().value());
 }
 

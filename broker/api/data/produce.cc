@@ -28,7 +28,6 @@
 #include "common/buffer_scope.h"
 #include "common/topic_names.h"
 #include "kafka/records/batch.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -118,7 +117,6 @@ class ProduceCall : public std::enable_shared_from_this<ProduceCall> {
   const int16_t version_;
   Responder responder_;
   int16_t acks_ = 0;
-  bool transactions_finalized_ = false;
   ProduceResponse response_;
   std::deque<std::string> texts_;  // strings that the response borrows
   std::vector<BrokerId> new_leaders_;
@@ -141,11 +139,6 @@ ProduceResult ProduceCall::check(const Request& request, const ProduceRequest& m
   if (message.acks != -1 && message.acks != 0 && message.acks != 1) {
     return refuse(ErrorCode::kInvalidRequiredAcks,
                   absl::StrCat("acks is ", message.acks, "; it can be -1 (all), 0 or 1"));
-  }
-  if (message.transactional_id.has_value() && !transactions_finalized_) {
-    return refuse(ErrorCode::kInvalidTxnState,
-                  "this cluster's metadata.version is too old for transactions; run `barnabas "
-                  "upgrade finalize`");
   }
   if (is_internal_topic(topic.name) && request.client_id != "__admin_client") {
     return refuse(ErrorCode::kInvalidTopicException,
@@ -196,8 +189,6 @@ ProduceResult ProduceCall::check(const Request& request, const ProduceRequest& m
 std::vector<std::vector<ReplicaLookup>> ProduceCall::look_up(ProduceRequest& message) {
   std::vector<std::vector<ReplicaLookup>> lookups(message.topic_data.size());
   services_.session.with_image([&](const metadata::Image& image) {
-    transactions_finalized_ = message.transactional_id.has_value() &&
-                              metadata::is_finalized(image, metadata::Level::kTransactions);
     for (size_t t = 0; t < message.topic_data.size(); ++t) {
       ProduceRequest::TopicProduceData& topic = message.topic_data[t];
       const metadata::TopicImage* known =

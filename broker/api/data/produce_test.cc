@@ -175,14 +175,6 @@ TEST_F(Produce, InternalTopicsAreForTheClusterItself) {
   EXPECT_EQ(error(request("__consumer_offsets", batch_of(1))), ErrorCode::kInvalidTopicException);
 }
 
-TEST_F(Produce, TransactionsAreRefusedWithASentence) {
-  port.add_topic("board");
-  ProduceRequest message = request("board", batch_of(1));
-  message.transactional_id = "t";
-  EXPECT_EQ(error(message), ErrorCode::kInvalidTxnState);
-  EXPECT_NE(text().find("transactions"), std::string::npos);
-}
-
 TEST_F(Produce, ABatchOfATransactionNeedsATransactionalId) {
   port.add_topic("board");
   kafka::BatchOptions options;

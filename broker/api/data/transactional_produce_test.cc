@@ -13,7 +13,6 @@
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/write_txn_markers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -24,11 +23,6 @@ using kafka::ErrorCode;
 class TransactionalProduce : public AdminPort, TransactionVerifier {
  protected:
   TransactionalProduce() {
-    proto::Decision decision;
-    proto::FeatureLevel& level = *decision.add_records()->mutable_feature_level();
-    level.set_name(metadata::kMetadataVersion);
-    level.set_level(metadata::kNewestMetadataVersion);
-    port.session.commit(decision);
     port.services.verifier = this;
     id = port.add_topic("board");
   }

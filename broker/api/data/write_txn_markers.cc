@@ -14,7 +14,6 @@
 #include "broker/group/coordinator.h"
 #include "common/topic_names.h"
 #include "kafka/extensions/transaction_order.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -72,10 +71,6 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
                    marker.transaction_result, marker.coordinator_epoch},
         .transaction_version = marker.transaction_version,
         .stamp = kafka::read_stamp(marker.unknown_tags)};
-    // A coordinator may see the feature level finalized before this broker does. Its markers then
-    // get a retriable error from the partition.
-    const bool supported =
-        args.stamp.known() || metadata::is_finalized(image, metadata::Level::kTransactions);
     auto& marker_result = response_.markers.emplace_back();
     marker_result.producer_id = marker.producer_id;
     marker_result.topics.reserve(marker.topics.size());
@@ -90,7 +85,6 @@ std::vector<MarkersCall::Write> MarkersCall::find_partitions(const WriteTxnMarke
         topic_result.partitions[p].partition_index = topic.partition_indexes[p];
         args.leader_epoch = kafka::read_leader_epoch(topic.unknown_tags, p);
         ReplicaLookup at = seek(known, topic.partition_indexes[p]);
-        if (!supported) at.error = ErrorCode::kUnsupportedVersion;
         if (marker.producer_id < 0 || marker.producer_epoch < 0 || args.marker.ends_copy()) {
           at.error = ErrorCode::kInvalidRequest;
         }

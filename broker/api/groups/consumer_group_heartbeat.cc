@@ -9,7 +9,6 @@
 #include "broker/api/access_of.h"
 #include "broker/api/group_calls.h"
 #include "broker/api/table.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 
@@ -17,12 +16,6 @@ void handle_consumer_group_heartbeat(Services& services, Request request, Respon
   using Response = kafka::ConsumerGroupHeartbeatResponse;
   kafka::ConsumerGroupHeartbeatRequest message;
   if (!decode(request, message, responder)) return;
-  if (!is_finalized(services, metadata::Level::kConsumerGroups)) {
-    return responder.send_error<Response>(
-        kafka::ErrorCode::kUnsupportedVersion,
-        "group.protocol=consumer needs a finalized upgrade. Run `barnabas upgrade "
-        "finalize`, or set group.protocol=classic.");
-  }
   // From version 1 on, the client chooses its member id (KIP-1082).
   if (message.group_id.empty() || (request.version >= 1 && message.member_id.empty())) {
     return responder.send_error<Response>(kafka::ErrorCode::kInvalidRequest,

@@ -7,7 +7,6 @@
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/consumer_group_describe.h"
 #include "kafka/messages/consumer_group_heartbeat.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 #include "security/acl/authorizer.h"
 
@@ -18,18 +17,8 @@ class ConsumerGroupApis : public testing_support::GroupPort {
  protected:
   using Beat = kafka::ConsumerGroupHeartbeatRequest;
 
-  ConsumerGroupApis() {
-    make_offsets_topic();
-    finalize(metadata::Level::kConsumerGroups);
-  }
+  ConsumerGroupApis() { make_offsets_topic(); }
 
-  void finalize(metadata::Level level) {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(level));
-    port.session.commit(decision);
-  }
   void allow(acl::Operation operation, acl::Resource resource, std::string name) {
     acls.insert({resource, std::move(name), acl::Pattern::kLiteral, "User:ANONYMOUS", "*",
                  operation, acl::Effect::kAllow});
@@ -53,30 +42,10 @@ class ConsumerGroupApis : public testing_support::GroupPort {
     request.group_ids = {"readers", "readers", "nobody"};
     return call<kafka::ConsumerGroupDescribeResponse>(request, 1);
   }
-  std::map<std::string, int> features() {
-    kafka::ApiVersionsRequest request;
-    request.client_software_name = request.client_software_version = "1";
-    const auto response = call<kafka::ApiVersionsResponse>(request, 3);
-    std::map<std::string, int> levels;
-    for (const auto& one : response.body.finalized_features) {
-      levels[std::string(one.name)] = one.max_version_level;
-    }
-    return levels;
-  }
 
   acl::AclSet acls;
   acl::Authorizer authorizer{{true, {}, false}, no_audit_log()};
 };
-
-TEST_F(ConsumerGroupApis, TheProtocolNeedsItsLevel) {
-  EXPECT_EQ(features()["group.version"], 1);
-  finalize(metadata::Level::kSecurity);
-  EXPECT_FALSE(features().contains("group.version"));
-  const auto refused = send_beat(first_beat("a"));
-  EXPECT_EQ(refused.body.error_code, 35);
-  EXPECT_THAT(std::string(refused.body.error_message.value_or("")),
-              testing::HasSubstr("barnabas upgrade finalize"));
-}
 
 TEST_F(ConsumerGroupApis, OnlyVersion0GetsItsMemberIdFromTheBroker) {
   EXPECT_EQ(send_beat(first_beat(""), 1).body.error_code, 42);

@@ -13,7 +13,6 @@
 #include "broker/group/coordinator.h"
 #include "broker/transaction/service/service.h"
 #include "common/topic_names.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -45,8 +44,10 @@ class FindCall : public AsyncCall<FindCall> {
     return message_.key_type == kGroup ? kOffsetsTopic : kTransactionStateTopic;
   }
   // Why there is no coordinator for this key type; empty if there is one.
-  std::string refusal(const metadata::Image& image) const;
   // The key's coordinator, or an error, as while the internal topic is being created.
+  bool has_known_key_type() const {
+    return message_.key_type == kGroup || message_.key_type == kTransaction;
+  }
   Found find(const metadata::Image& image, std::string_view key) const;
   void answer();
 
@@ -54,23 +55,11 @@ class FindCall : public AsyncCall<FindCall> {
   std::vector<std::string_view> keys_;
 };
 
-std::string FindCall::refusal(const metadata::Image& image) const {
-  if (message_.key_type == kGroup) return "";
-  if (message_.key_type != kTransaction) {
-    return absl::StrCat("the key type is ", static_cast<int>(message_.key_type),
-                        "; it can be 0 (a group) or 1 (a transactional id)");
-  }
-  if (metadata::is_finalized(image, metadata::Level::kTransactions) &&
-      services_.transactions != nullptr) {
-    return "";
-  }
-  return "transactions are not available until this cluster's upgrade is finalized; run: barnabas "
-         "upgrade finalize";
-}
-
 Found FindCall::find(const metadata::Image& image, std::string_view key) const {
-  if (std::string why = refusal(image); !why.empty()) {
-    return {ErrorCode::kInvalidRequest, std::move(why)};
+  if (!has_known_key_type()) {
+    return {ErrorCode::kInvalidRequest,
+            absl::StrCat("the key type is ", static_cast<int>(message_.key_type),
+                         "; it can be 0 (a group) or 1 (a transactional id)")};
   }
   const coordinator::Place place = coordinator::place_of(image, topic(), key);
   if (place.error != ErrorCode::kNone) {
@@ -102,10 +91,11 @@ void FindCall::run() {
   bool missing = false;
   if (!keys_.empty()) {
     services_.session.with_image([&](const metadata::Image& image) {
-      missing = refusal(image).empty() && image.topic_by_name(topic()) == nullptr;
+      missing = has_known_key_type() && image.topic_by_name(topic()) == nullptr;
     });
   }
-  if (!missing) return answer();
+  if (!missing || (message_.key_type == kTransaction && services_.transactions == nullptr))
+    return answer();
   coordinator::InternalTopic& internal =
       message_.key_type == kGroup ? services_.groups.offsets_topic()
                                   : services_.transactions->coordinator().internal_topic();

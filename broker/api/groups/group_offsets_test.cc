@@ -171,9 +171,7 @@ TEST_F(GroupOffsets, MetadataThatAreTooLargeAreRefusedAndTheGroupGoesOn) {
 TEST_F(GroupOffsets, ATopicThatIsDeletedTakesItsOffsetsAlong) {
   make_offsets_topic();
   EXPECT_EQ(commit(*client, "g", {}, 6), 0);
-  metadata::Delta delta;
-  delta.removed_topics[board] = "board";
-  port.groups.image_changed(port.session.image, delta, true);
+  port.remove_topic(board);
   settle();
   EXPECT_EQ(fetch(*client, "g").offset, -1);
 }

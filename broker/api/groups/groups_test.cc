@@ -116,9 +116,9 @@ TEST_F(Groups, WhileTheOffsetsTopicCannotBeMadeTheCoordinatorIsNotAvailable) {
   EXPECT_EQ(port.session.admin_requests.size(), 1u) << "asked once, however many clients ask";
 }
 
-TEST_F(Groups, UnknownKeyTypesAndTransactionsBeforeTheirLevelHaveNoCoordinator) {
+TEST_F(Groups, UnknownKeyTypesHaveNoCoordinator) {
   make_offsets_topic();
-  for (int8_t type : {1, 2, 7}) {
+  for (int8_t type : {2, 7}) {
     FindCoordinatorRequest message = find("t", 2);
     message.key_type = type;
     EXPECT_EQ(call<FindCoordinatorResponse>(message, 2).body.error_code, kInvalidRequest);

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "broker/api/access_of.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -65,12 +64,8 @@ bool ShareCall::admit() {
                   acl::denial_message(connection_->principal.name, acl::Operation::kRead,
                                       acl::Resource::kGroup));
   }
-  const bool finalized = is_finalized(services_, metadata::Level::kShareGroups);
-  if (!finalized || services_.shares == nullptr) {
-    return refuse(ErrorCode::kUnsupportedVersion,
-                  "share groups are not available until this cluster's upgrade is finalized; run: "
-                  "barnabas upgrade finalize");
-  }
+  if (services_.shares == nullptr)
+    return refuse(ErrorCode::kUnsupportedVersion, "this broker has no share groups");
   if (!message_.problem.empty()) return refuse(ErrorCode::kInvalidRequest, message_.problem);
   return true;
 }

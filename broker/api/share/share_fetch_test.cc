@@ -181,10 +181,6 @@ TEST_F(ShareFetchTest, NamesWhatIsMissing) {
   EXPECT_EQ(ShareMember::describe(moved), "NOT_LEADER_OR_FOLLOWER");
   EXPECT_EQ(moved.responses.at(0).partitions.at(0).current_leader.leader_id, 2);
   EXPECT_EQ(moved.node_endpoints.size(), 1u);
-
-  port.set_level(static_cast<int32_t>(metadata::Level::kConsumerGroups));
-  EXPECT_NE(one.send(request).error_message.value_or("").find("barnabas upgrade finalize"),
-            std::string_view::npos);
 }
 
 TEST_F(ShareFetchTest, RevokedTopicPermissionEndsReadsAndAcknowledgements) {

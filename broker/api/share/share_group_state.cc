@@ -31,7 +31,6 @@ ErrorCode check_state_caller(const Services& services, const Request& request, c
            .check(acl::Operation::kClusterAction, acl::Resource::kCluster)) {
     return ErrorCode::kClusterAuthorizationFailed;
   }
-  // Before the level is finalized, there is no __share_group_state and so no coordinator.
   return services.shares == nullptr ? ErrorCode::kCoordinatorNotAvailable : ErrorCode::kNone;
 }
 

@@ -14,7 +14,6 @@
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/share_group_describe.h"
 #include "kafka/messages/share_group_heartbeat.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 #include "security/acl/authorizer.h"
 
@@ -64,16 +63,8 @@ class ShareGroupApis : public testing_support::GroupPort {
   ShareGroupApis() {
     port.services.share_states = &states;
     make_offsets_topic();
-    set_level(metadata::Level::kShareGroups);
   }
 
-  void set_level(metadata::Level level) {
-    proto::Decision decision;
-    proto::FeatureLevel& feature = *decision.add_records()->mutable_feature_level();
-    feature.set_name(metadata::kMetadataVersion);
-    feature.set_level(static_cast<int32_t>(level));
-    port.session.commit(decision);
-  }
   void allow_only(acl::Resource resource, const std::string& name) {
     auto set = std::make_shared<acl::AclSet>();
     set->insert({resource, name, acl::Pattern::kLiteral, "User:*", "*", acl::Operation::kAll,
@@ -152,15 +143,6 @@ class ShareGroupApis : public testing_support::GroupPort {
   AuditedValues audited;
   acl::Authorizer authorizer{{true, {}, false}, audited};
 };
-
-TEST_F(ShareGroupApis, NeedTheirFeatureLevel) {
-  set_level(metadata::Level::kConsumerGroups);
-  const auto response = heartbeat(0);
-  EXPECT_EQ(response.body.error_code, 35);
-  EXPECT_NE(response.body.error_message.value().find("upgrade finalize"), std::string_view::npos);
-  EXPECT_EQ(reset("board", 0, 1), 35);
-  EXPECT_TRUE(states.starts.empty());
-}
 
 TEST_F(ShareGroupApis, AMemberKeepsItsAssignmentUnderANewCoordinator) {
   const auto assigned = heartbeat(heartbeat(0).body.member_epoch);

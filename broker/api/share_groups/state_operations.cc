@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "broker/group/coordinator.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::api {
 namespace {
@@ -50,10 +49,7 @@ share::StateAdmin::Done end_operation(Services& services, Executor& loop, const 
 
 }  // namespace
 
-bool share_groups_enabled(const Services& services) {
-  const bool finalized = is_finalized(services, metadata::Level::kShareGroups);
-  return finalized && services.share_states != nullptr;
-}
+bool share_groups_enabled(const Services& services) { return services.share_states != nullptr; }
 
 void initialize_share_state(Services& services, Executor& loop, const std::string& group,
                             const group::ShareOperation& operation) {

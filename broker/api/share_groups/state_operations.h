@@ -16,8 +16,7 @@
 
 namespace barnabas::api {
 
-inline constexpr std::string_view kShareGroupsDisabled =
-    "Share groups need a newer metadata.version. Run `barnabas upgrade finalize`.";
+inline constexpr std::string_view kShareGroupsDisabled = "This broker has no share groups.";
 
 bool share_groups_enabled(const Services& services);
 

@@ -6,7 +6,6 @@
 #include "broker/testing/group_port.h"
 #include "kafka/messages/streams_group_describe.h"
 #include "kafka/messages/streams_group_heartbeat.h"
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 #include "security/acl/authorizer.h"
 
@@ -19,13 +18,6 @@ class StreamsApis : public testing_support::GroupPort {
 
   StreamsApis() { make_offsets_topic(); }
 
-  void finalize() {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(static_cast<int32_t>(metadata::Level::kStreamsGroups));
-    port.session.commit(decision);
-  }
   void allow(acl::Operation operation, acl::Resource resource, std::string name) {
     acls.insert({resource, std::move(name), acl::Pattern::kLiteral, "User:ANONYMOUS", "*",
                  operation, acl::Effect::kAllow});
@@ -59,16 +51,13 @@ class StreamsApis : public testing_support::GroupPort {
   acl::Authorizer authorizer{{true, {}, false}, no_audit_log()};
 };
 
-TEST_F(StreamsApis, TheProtocolNeedsItsLevelAndValidTopicNames) {
-  EXPECT_EQ(join().body.error_code, 35);
-  finalize();
+TEST_F(StreamsApis, TheProtocolNeedsValidTopicNames) {
   EXPECT_EQ(join("__consumer_offsets").body.error_code, 130);
   EXPECT_EQ(join("a/b").body.error_code, 130);
   EXPECT_EQ(describe_error(), 69);
 }
 
 TEST_F(StreamsApis, AMemberAndADescriberNeedEveryTopicOfTheTopology) {
-  finalize();
   ASSERT_EQ(join().body.error_code, 0);
   allow(acl::Operation::kDescribe, acl::Resource::kTopic, "board");
   EXPECT_EQ(join().body.error_code, 30);
@@ -81,7 +70,6 @@ TEST_F(StreamsApis, AMemberAndADescriberNeedEveryTopicOfTheTopology) {
 }
 
 TEST_F(StreamsApis, InternalTopicsAreCreatedOnlyIfTheMemberMayCreateThem) {
-  finalize();
   allow(acl::Operation::kRead, acl::Resource::kGroup, "app");
   allow(acl::Operation::kDescribe, acl::Resource::kTopic, "*");
   port.session.admin_requests.clear();

@@ -204,17 +204,6 @@ void handle_streams_group_heartbeat(Services& services, Request request, Respond
   const auto refuse = [&](ErrorCode error, std::string why) {
     send_streams_heartbeat(responder, request.version, "", {error, std::move(why)});
   };
-  if (!is_finalized(services, metadata::Level::kStreamsGroups)) {
-    return refuse(ErrorCode::kUnsupportedVersion,
-                  "group.protocol=streams needs a finalized upgrade. Run `barnabas upgrade "
-                  "finalize`, or set group.protocol=classic.");
-  }
-  if (message.instance_id.has_value() &&
-      !is_finalized(services, metadata::Level::kStaticStreamsMembers)) {
-    return refuse(ErrorCode::kInvalidRequest,
-                  "Static members of a streams group need a finalized upgrade. Run `barnabas "
-                  "upgrade finalize`, or remove group.instance.id.");
-  }
   if (message.topology.has_value()) {
     std::string why = why_invalid_names(*message.topology);
     if (!why.empty()) return refuse(ErrorCode::kStreamsInvalidTopology, std::move(why));

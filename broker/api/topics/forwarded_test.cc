@@ -65,7 +65,7 @@ TEST_F(Forwarded, CreateTopicsIsTranslatedBothWaysInAllVersions) {
       EXPECT_EQ(got.body.topics[0].num_partitions, 3);
       const auto& configs = got.body.topics[0].configs;
       ASSERT_TRUE(configs.has_value());
-      EXPECT_EQ(configs->size(), metadata::topic_keys().size() - 4);  // those of level 10
+      EXPECT_EQ(configs->size(), metadata::topic_keys().size());
       for (const auto& config : *configs) {
         const bool set = config.name == "retention.ms";
         EXPECT_EQ(config.config_source, set ? 1 : 5) << config.name;
@@ -280,13 +280,6 @@ TEST_F(Forwarded, WithoutAControllerProducersAreToldToTryAgain) {
   send(message, 4);
   port.session.blocks[0](absl::UnavailableError("no controller"));
   EXPECT_EQ(answer<InitProducerIdResponse>(4).body.error_code, 14);
-}
-
-TEST_F(Forwarded, ATransactionalIdIsRefusedUntilItsLevelIsFinalized) {
-  InitProducerIdRequest message;
-  message.transactional_id = "t";
-  send(message, 4);
-  EXPECT_EQ(answer<InitProducerIdResponse>(4).body.error_code, 35);
 }
 
 }  // namespace

@@ -11,7 +11,6 @@
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
 #include "common/utf8.h"
-#include "metadata/feature_levels.h"
 #include "metadata/scram_records.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
@@ -71,10 +70,7 @@ void send_altered_users(const std::vector<std::string_view>& names, const Forwar
 }
 
 // The error of the whole request, if this broker must not forward it.
-std::optional<Forwarded> refuse_alter_users(Services& services, size_t entries) {
-  const bool finalized = is_finalized(services, metadata::Level::kSecurity);
-  if (!finalized)
-    return Forwarded{kafka::ErrorCode::kUnsupportedVersion, metadata::kUsersNeedUpgrade, {}};
+std::optional<Forwarded> refuse_alter_users(size_t entries) {
   if (entries <= metadata::kMaxCredentialChanges) return std::nullopt;
   return Forwarded{
       kafka::ErrorCode::kInvalidRequest,
@@ -88,7 +84,7 @@ void handle_alter_user_scram_credentials(Services& services, Request request, Re
   kafka::AlterUserScramCredentialsRequest message;
   if (!decode(request, message, responder)) return;
   const std::optional<Forwarded> refusal =
-      refuse_alter_users(services, message.deletions.size() + message.upsertions.size());
+      refuse_alter_users(message.deletions.size() + message.upsertions.size());
   UserChanges changes;
   for (const auto& deletion : message.deletions) {
     changes.of(deletion.name).add_remove(deletion.mechanism);

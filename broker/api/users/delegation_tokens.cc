@@ -45,9 +45,7 @@ ErrorCode check_token_caller(const Services& services, const ConnectionFacts& co
       !services.authenticator->delegation_tokens().is_enabled()) {
     return ErrorCode::kDelegationTokenAuthDisabled;
   }
-  return is_finalized(services, metadata::Level::kDelegationTokens)
-             ? ErrorCode::kNone
-             : ErrorCode::kUnsupportedVersion;
+  return ErrorCode::kNone;
 }
 
 int64_t saturated_sum(int64_t now_ms, int64_t period_ms) {

@@ -50,8 +50,6 @@ class Catalog {
   // The names of the topics that were created or undeleted after `version`. nullopt: they are no
   // longer known, or older topics may have become visible, as after a change of the ACLs.
   virtual std::optional<std::vector<std::string>> created_since(uint64_t version) const = 0;
-  // Whether the finalized level lets committed offsets be stored with their topic's id.
-  virtual bool offsets_have_topic_ids() const = 0;
   virtual CopiedOffsetBounds copied_offset_bounds(std::string_view topic,
                                                   int32_t partition) const = 0;
   // The group's own settings, with this broker's defaults for the rest. The group need not exist.

@@ -187,7 +187,7 @@ void OffsetCommands::handle(Token token, CommitOffsetsCommand command, Now now, 
   size_t bytes = 0;
   CurrentTopics current(table_);
   const Catalog* const catalog = table_.options.catalog.get();
-  const bool with_ids = catalog != nullptr && catalog->offsets_have_topic_ids();
+  const bool with_ids = catalog != nullptr;
   for (size_t i = 0; i < command.topics.size(); ++i) {
     TopicOffsetsToCommit& topic = command.topics[i];
     // The request may have waited, as a transactional one does for its verification.
@@ -392,7 +392,6 @@ void OffsetCommands::reconcile(Now now, Effects& effects) {
   if (catalog == nullptr) return;
   CurrentTopics current(table_);
   drop_misplaced(current, /*only=*/nullptr, now, effects);
-  if (!catalog->offsets_have_topic_ids()) return;
   const auto lacks_id = [](const std::string&, const Uuid& id) { return id.is_none(); };
   for (const std::string& name : table_.groups_with_offsets(lacks_id)) {
     // A new record would supersede the offsets of an open transaction. The next call retries.

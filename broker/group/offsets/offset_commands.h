@@ -5,7 +5,7 @@
 // (S26). So an offset that a client has read or had acknowledged survives a coordinator change.
 //
 // An offset belongs to a topic id. One without an id belongs to the topic that has its name, and is
-// stored again with that topic's id as soon as the finalized level allows it.
+// stored again with that topic's id.
 //
 // Records are keyed by topic name. So the offsets of a topic in the trash are stored under its
 // trash_name(), where a namesake cannot overwrite them, and move back after an undelete (S71).

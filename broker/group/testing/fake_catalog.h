@@ -89,7 +89,6 @@ class FakeCatalog final : public Catalog {
     names_listed += names.size();
     return names;
   }
-  bool offsets_have_topic_ids() const override { return topic_ids; }
   CopiedOffsetBounds copied_offset_bounds(std::string_view, int32_t) const override {
     return copied;
   }
@@ -101,7 +100,6 @@ class FakeCatalog final : public Catalog {
     return streams_;
   }
 
-  bool topic_ids = true;
   CopiedOffsetBounds copied;
   mutable size_t names_listed = 0;
   mutable size_t lookups = 0;  // calls of topic_by_name() and stored_name()

@@ -16,8 +16,6 @@ std::string copy_obstacle(const partition::LockedReplica& parts) REQUIRES(parts.
   if (error != kafka::ErrorCode::kNone) {
     return message.empty() ? std::string(kafka::error_name(error)) : message;
   }
-  if (!parts.replica.transactions_enabled())
-    return "this broker has not recorded its metadata.version";
   // A crash could bring back the log that a reversal has emptied.
   if (parts.flush.restart_pending()) return "the emptied log is not on disk yet";
   const std::atomic<int64_t>* const room = parts.context.environment.disk_room;

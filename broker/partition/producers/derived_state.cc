@@ -73,22 +73,21 @@ Offset DerivedState::last_stable(const storage::Log& log, Offset committed) cons
 
 // ---- Recovery ----
 
-absl::Status DerivedState::recover(storage::Log& log, WallTime now, bool transactions) {
+absl::Status DerivedState::recover(storage::Log& log, WallTime now) {
   INJECTED_BUG("partition: forgets its producers at a restart", return absl::OkStatus());
-  RETURN_IF_ERROR(replay(log, log.end(), now, transactions));
+  RETURN_IF_ERROR(replay(log, log.end(), now));
   RETURN_IF_ERROR(read_repaired(log, now));
   // The files may list entries lost to truncation or a crash. The next snapshot retries on error.
   aborted_.store(log).IgnoreError();
   return absl::OkStatus();
 }
 
-absl::Status DerivedState::replay(const storage::Log& log, Offset not_after, WallTime now,
-                                  bool transactions) {
+absl::Status DerivedState::replay(const storage::Log& log, Offset not_after, WallTime now) {
   Offset at = restore_newest(log, not_after, now);
   while (at < log.end()) {
     if (const auto gap = log.next_gap(at); gap.has_value() && gap->begin.offset <= at) {
       const Offset first_open = producers_.transactions().first_open().value_or(kNoOffset);
-      if (transactions) skipped_.push_back({at, gap->end.offset, first_open});
+      skipped_.push_back({at, gap->end.offset, first_open});
       at = gap->end.offset;
       continue;
     }
@@ -137,7 +136,7 @@ absl::Status DerivedState::read_repaired(const storage::Log& log, WallTime now) 
     if (found == Found::kProducers) {
       reached("transactions: a repair brought transactional batches back");
       // Later snapshots have skipped the range. Earlier ones do not list it.
-      RETURN_IF_ERROR(replay(log, skipped_[i].begin, now, /*transactions=*/true));
+      RETURN_IF_ERROR(replay(log, skipped_[i].begin, now));
       i = 0;
     } else if (found == Found::kDamage) {
       ++i;

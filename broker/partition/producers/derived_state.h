@@ -46,8 +46,8 @@ class DerivedState {
   Offset last_stable(const storage::Log& log, Offset committed) const;
 
   // Replaces the whole state. Falls back from a damaged snapshot to an older one, and finally reads
-  // the whole log. `transactions`: the log may hold transactions. Errors come from the log.
-  absl::Status recover(storage::Log& log, WallTime now, bool transactions);
+  // the whole log.   Errors come from the log.
+  absl::Status recover(storage::Log& log, WallTime now);
   bool has_skipped_damage() const { return !skipped_.empty(); }
   // Whether a skipped range has a gap that another replica may still supply.
   bool expects_repair(const storage::Log& log) const;
@@ -65,7 +65,7 @@ class DerivedState {
     Offset first_open;  // first offset of the oldest transaction open at `begin`, or -1
   };
 
-  absl::Status replay(const storage::Log& log, Offset not_after, WallTime now, bool transactions);
+  absl::Status replay(const storage::Log& log, Offset not_after, WallTime now);
   // Returns the offset from which the log must be read.
   Offset restore_newest(const storage::Log& log, Offset not_after, WallTime now);
   absl::Status restore(const storage::Log& log, std::string_view bytes, WallTime now);

@@ -42,7 +42,6 @@ bool LogStartMover::may_restart(Offset leader_start) {
 void LogStartMover::adopt(Offset start) {
   if (start <= log().local_start() || !core_.leading() || start > core_.epoch_start()) return;
   INJECTED_BUG("partition: a leader keeps what its ISR has deleted", return);
-  if (!replica_.verified_data()) return;
   // Below an empty remote log, the follower's start is a trim from before the topic had one.
   RemoteLog* const remote = replica_.remote();
   const bool is_trim = remote == nullptr || remote->range().start == remote->range().end;

@@ -277,10 +277,6 @@ struct PartitionEnvironment {
   // Named limit: a replica that has grown by this many bytes saves its index and a producer
   // snapshot at the next checkpoint. Crash recovery reads about this much per replica.
   uint64_t rescan_bytes = uint64_t{16} << 20;
-  // True once the data directory records the feature level for transactions. nullptr: always true.
-  const std::atomic<bool>* transactions_enabled = nullptr;
-  // The same for metadata::Level::kVerifiedData.
-  const std::atomic<bool>* verified_data = nullptr;
   // Bytes above log.dirs.free.min.bytes. Followers subtract what they append. nullptr: no limit.
   std::atomic<int64_t>* disk_room = nullptr;
   // For the copies of truncated records (S31). nullptr: none are kept.

@@ -44,7 +44,7 @@ absl::Status ProducerTracker::rebuild() {
   snapshot_base_ = log().active_segment_base();
   const auto recover = [this] {
     rebuilt_at_ = replica_.clock().wall();
-    return derived_.recover(log(), rebuilt_at_, replica_.transactions_enabled());
+    return derived_.recover(log(), rebuilt_at_);
   };
   absl::Status rebuilt = recover();
   // The log's own recovery reads only its end. Once damage is a gap, the replay goes around it.

@@ -51,18 +51,6 @@ class Replica {
   const metadata::WritePolicy& write_policy() const { return write_policy_; }
   uint32_t settings_version() const { return settings_version_; }
 
-  // True if the data directory records the feature level that allows transactional batches.
-  bool transactions_enabled() const {
-    const std::atomic<bool>* const enabled = environment().transactions_enabled;
-    return enabled == nullptr || enabled->load(std::memory_order_acquire);
-  }
-
-  // The same for checksums of data files and merges of segments.
-  bool verified_data() const {
-    const std::atomic<bool>* const enabled = environment().verified_data;
-    return enabled == nullptr || enabled->load(std::memory_order_acquire);
-  }
-
   // ---- Log ----
   // False after drop_log(), when the partition is deleted.
   bool has_log() const { return log_ != nullptr; }

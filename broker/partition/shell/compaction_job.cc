@@ -24,10 +24,7 @@ std::unique_ptr<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTra
                .lag_max_ms = replica.settings().max_compaction_lag_ms,
                .tombstone_keep_ms = replica.settings().delete_retention_ms};
   const metadata::TopicSettings& settings = replica.settings();
-  // Earlier releases cannot complete a merge that a crash has interrupted.
-  if (replica.verified_data()) {
-    job.rules.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
-  }
+  job.rules.merged_bytes_max = static_cast<uint64_t>(settings.segment_bytes);
   job.rules.merge_only_emptied =
       settings.deletes && (settings.retention_ms >= 0 || settings.retention_bytes >= 0);
   // A record must not replace older values while it may still be truncated (uncommitted) or aborted
@@ -54,9 +51,8 @@ std::unique_ptr<CompactionJob> CompactionJob::plan(Replica& replica, ProducerTra
     segment.has_aborts = producers.has_aborts_in(segment.base);
   }
   job.all_compacted_to = all_compacted_to;
-  // A replica that misses a tombstone would keep the deleted value. Followers report their
-  // compaction progress only from the feature level that enables transactions.
-  if (replica.transactions_enabled()) job.remove_tombstones_below = all_compacted_to;
+  // A replica that misses a tombstone would keep the deleted value.
+  job.remove_tombstones_below = all_compacted_to;
   INJECTED_BUG("partition: compaction removes a tombstone that a replica needs",
                job.remove_tombstones_below = Offset{INT64_MAX});
   // Tombstones and markers expire by time (S64). New ones still get their delete horizon.

@@ -23,13 +23,6 @@ bool is_single_small_batch(std::string_view records) {
   return first.ok() && first->size() == records.size();
 }
 
-bool has_transactional_batch(std::string_view records) {
-  for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
-    if (batch->transactional()) return true;
-  }
-  return false;
-}
-
 bool has_only_markers(std::string_view records) {
   for (kafka::BatchStream batches(records); const auto batch = batches.next();) {
     if (!batch->control()) return false;
@@ -293,10 +286,6 @@ AfterFetch FollowerSync::append_fetched(const FetchPosition& asked, const Fetche
   // A follower without room keeps fetching, to learn the high watermark and the log start.
   const bool no_room = !data.records.empty() && !reserve_disk_space(data.records);
   if (!data.records.empty() && !no_room) {
-    // The leader may learn before this broker that the feature level is finalized.
-    if (!replica_.transactions_enabled() && has_transactional_batch(data.records)) {
-      return AfterFetch::kWait;
-    }
     if (const absl::Status known = producers_.ensure_rebuilt(); !known.ok()) {
       replica_.log_failed(known, "reading what producers wrote", outcome);
       return AfterFetch::kWait;
@@ -383,8 +372,7 @@ absl::Status FollowerSync::begin_with(std::string_view records, Outcome& outcome
 // ---- Reports ----
 
 bool FollowerSync::has_compaction_news() const {
-  return log().compaction().compacted_to() != reported_compacted_to_ &&
-         replica_.transactions_enabled();
+  return log().compaction().compacted_to() != reported_compacted_to_;
 }
 
 void FollowerSync::tick(Outcome& outcome) const {

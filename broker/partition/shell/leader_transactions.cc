@@ -16,9 +16,7 @@ std::optional<ProduceResult> LeaderAppender::reject_transactions(metadata::Write
   if (const ErrorCode error = refusal(writer, acks, message); error != ErrorCode::kNone) {
     return failed_produce(error, std::move(message));
   }
-  if (replica_.transactions_enabled()) return std::nullopt;
-  return failed_produce(ErrorCode::kKafkaStorageError,
-                        "this broker has not recorded the level for transactions on its disk yet");
+  return std::nullopt;
 }
 
 TransactionGuard LeaderAppender::guard(ProducerId producer, ProducerEpoch epoch) const {

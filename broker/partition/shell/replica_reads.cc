@@ -57,10 +57,8 @@ bool may_be_elected(const PartitionCore& core, BrokerId replica) {
 
 // An empty replica holds nothing that could differ, and the records it deleted were committed.
 bool is_emptied(const Replica& replica, BrokerId follower, Offset end, Offset local_start) {
-  // Below feature level 8, only an unclean election can put deleted records in another history.
-  const bool same_history = replica.verified_data() ? may_be_elected(replica.core(), follower)
-                                                    : replica.core().lineage() == Lineage{0};
-  return end == local_start && end <= replica.log().end() && same_history;
+  return end == local_start && end <= replica.log().end() &&
+         may_be_elected(replica.core(), follower);
 }
 
 // S65: a follower that starts again at a log start inside a batch must copy that whole batch, which
@@ -72,11 +70,9 @@ void note_follower_start(PartitionCore& core, BrokerId follower, Offset end, Off
 
 // S32: the follower cannot become equal to this log by appending to its own. It lacks records that
 // are still here, or it ends at our log start with a record that we can no longer compare.
-// Followers from before feature level 8 would repeat such a fetch forever.
 bool must_start_again(const Replica& replica, const FetchArgs& args) {
   const storage::Log& log = replica.log();
-  if (!replica.verified_data() || may_be_elected(replica.core(), args.replica->broker))
-    return false;
+  if (may_be_elected(replica.core(), args.replica->broker)) return false;
   if (args.local_start > log.local_start()) {
     INJECTED_BUG("partition: a follower never goes below its log start", return false);
     return true;
@@ -137,7 +133,7 @@ class FetchPaths {
     if (!check_epoch() || !check(core_.check_replica(follower, args_.leader_epoch))) return;
     if (!add_offsets()) return;
     // A follower that ends in the deleted range has nothing to truncate that matters.
-    const bool in_deleted = replica_.verified_data() && args_.offset <= log().local_start();
+    const bool in_deleted = args_.offset <= log().local_start();
     if ((!in_deleted && !check_history()) || !check_range()) return;
     if (must_start_again(replica_, args_)) {
       core_.forget_progress(follower.broker, replica_.clock().now());
@@ -376,7 +372,7 @@ bool serve_report(Replica& replica, const ReplicaIdentity& from, const DurableRe
   if (same && report.compacted_to != kNoOffset) {
     core.follower_compacted_to(from.broker, report.compacted_to);
   }
-  // Leave it unset until every follower has reported its progress, which older releases do not.
+  // Leave it unset until every follower has reported its progress.
   if (const Offset all = core.lowest_compacted_to(replica.log().compaction().compacted_to());
       all > Offset{0}) {
     answer.all_compacted_to = all;

@@ -80,7 +80,6 @@ class OneBroker : public ::testing::Test {
       return *loop;
     };
     options.environment.upkeep = upkeep_settings;
-    options.environment.log_options.compaction_marks = &compaction_marks;
     options.quiet_rechecks = quiet_rechecks;
     if (use_threads) {
       options.files = &files.emplace(*loop, disk);
@@ -206,7 +205,6 @@ class OneBroker : public ::testing::Test {
   size_t quiet_rechecks = replication::kQuietRechecks;  // applies from the next start
   bool use_threads = false;                             // use the next two, from the next start
   const std::shared_ptr<UpkeepSettings> upkeep_settings = std::make_shared<UpkeepSettings>();
-  std::atomic<bool> compaction_marks = true;
   std::set<size_t> further_cleaners;  // that have asked for a thread
   std::optional<storage::DiskThread> files;
   std::optional<storage::DiskThread> upkeep;

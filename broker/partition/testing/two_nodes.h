@@ -77,8 +77,6 @@ class Node {
     environment.log_starts = log_starts;
     environment.damage = damage;
     environment.recovery_points = recovery_points;
-    environment.verified_data = &verified_data;
-    environment.log_options.compaction_marks = &verified_data;
     environment.disk = &disk;
     environment.disk_room = &disk_room;
     if (feature != nullptr) environment.features = {feature};
@@ -124,7 +122,6 @@ class Node {
   int32_t producers_max = 100'000;
   metadata::TopicSettings settings;
   std::optional<Lineage> lineage;  // of the high watermark that reopen() is given
-  std::atomic<bool> verified_data{true};
   std::atomic<int64_t> disk_room{INT64_MAX};
   LogStarts* log_starts = nullptr;
   PartitionFeature* feature = nullptr;

@@ -26,8 +26,6 @@ struct Environment {
   std::function<bool(const std::string& subject)> is_strictly_validated = [](const auto&) {
     return false;
   };
-  // Until metadata.version 10 is finalized, a broker of level 9 may have to read every schema.
-  bool has_level_10 = true;
   // Asked before each parse and comparison, so that the caller can enforce a deadline.
   std::function<bool()> is_cancelled = [] { return false; };
 };

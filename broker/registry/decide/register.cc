@@ -85,14 +85,6 @@ absl::Status check_room(const Environment& env, const Version& version) {
                                     (store.with_text(text).empty() ? text.size() : 0));
 }
 
-absl::Status check_level(const Environment& env, const std::string& subject, const Parsed& parsed) {
-  if (env.has_level_10) return absl::OkStatus();
-  const std::string feature = parsed.schema->level_10_feature(env.is_strictly_validated(subject));
-  if (feature.empty()) return absl::OkStatus();
-  return invalid_schema(feature, " needs metadata.version 10. When every node is upgraded, run: ",
-                        "barnabas upgrade finalize");
-}
-
 absl::StatusOr<Decision<Version>> store_version(const Environment& env, Version version) {
   if (is_context(version.subject)) {
     return refuse(Error::kInvalidSubject, "Invalid subject: the name is empty");
@@ -147,14 +139,6 @@ absl::StatusOr<Decision<Version>> import_version(const Environment& env, Loader&
     return refuse(Error::kNotPermitted, "Cannot import over ", describe(*taken), ", which has id ",
                   taken->id, ": delete it permanently first");
   }
-  if (!env.has_level_10 && !submission.is_unchecked) {
-    ASSIGN_OR_RETURN(const Parsed parsed,
-                     loader.parse(candidate.subject, candidate.sent, schema::Strictness::kStored));
-    // A broker of level 9 imports any JSON Schema too.
-    if (parsed.schema->type() != schema::SchemaType::kJson) {
-      RETURN_IF_ERROR(check_level(env, candidate.subject, parsed));
-    }
-  }
   return store_version(env, std::move(version));
 }
 
@@ -162,7 +146,6 @@ absl::StatusOr<Decision<Version>> add_next_version(const Environment& env, Loade
                                                    const Candidate& candidate) {
   const Store& store = env.store;
   ASSIGN_OR_RETURN(const Parsed parsed, parse_as_new(env, loader, candidate));
-  RETURN_IF_ERROR(check_level(env, candidate.subject, parsed));
   ASSIGN_OR_RETURN(const auto breaks, find_incompatibilities(env, loader, candidate, parsed));
   if (!breaks.empty()) {
     return refuse(Error::kIncompatible,

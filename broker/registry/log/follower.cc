@@ -96,9 +96,9 @@ void Follower::advance() {
     reached("registry: a write was decided again");
     finish_append(absl::AbortedError("a concurrent change was appended first"));
   }
-  if (!topic_.is_finalized) {
-    trouble_ = "the schema registry needs a newer metadata.version: run barnabas upgrade finalize";
-    finish_waiters([](const Waiter&) { return true; }, absl::FailedPreconditionError(trouble_));
+  if (!topic_.is_known) {
+    trouble_ = "this broker has no metadata yet";
+    finish_waiters([](const Waiter&) { return true; }, absl::UnavailableError(trouble_));
   } else if (!topic_.exists()) {
     for (Waiter& waiter : waiters_) {
       if (waiter.stage != Stage::kAwaitsRead) continue;
@@ -141,14 +141,13 @@ void Follower::follow_image() {
   replayer_.set_original_offsets(topic_.is_copy);
   if (topic_.id != before.id) start_again(/*is_loss=*/before.exists());
   if (topic_.id == before.id && topic_.epoch == before.epoch &&
-      topic_.leader_address == before.leader_address &&
-      topic_.is_finalized == before.is_finalized) {
+      topic_.leader_address == before.leader_address && topic_.is_known == before.is_known) {
     return;
   }
   link_.reset();
   request_failed(topic_.leader == kNoBroker ? "it has no leader" : "");
   pauses_ = false;
-  if (topic_.leader == parts_.self || !topic_.leader_address || !topic_.is_finalized) return;
+  if (topic_.leader == parts_.self || !topic_.leader_address || !topic_.is_known) return;
   peer::RequestLinkEvents& events = *this;
   link_ = std::make_unique<peer::RequestLink>(parts_.dialer, parts_.loop, Channel::kReport,
                                               *random_, events);
@@ -293,7 +292,7 @@ void Follower::caught_up() {
 
 void Follower::report() const {
   Conditions& conditions = *parts_.conditions;
-  const bool is_unavailable = !topic_.is_finalized || behind_for() > kUnavailableAfter;
+  const bool is_unavailable = !topic_.is_known || behind_for() > kUnavailableAfter;
   conditions.set(Condition::kSchemasUnavailable, "",
                  !is_unavailable
                      ? ""
@@ -319,8 +318,8 @@ void Follower::finish_waiters(absl::FunctionRef<bool(const Waiter&)> is_due,
                               const absl::Status& status) {
   for (Waiter& waiter : waiters_) {
     if (!is_due(waiter)) continue;
-    const bool lacks_controller = !status.ok() && !is_stopped_ && topic_.is_finalized &&
-                                  waiter.stage <= Stage::kAskedController;
+    const bool lacks_controller =
+        !status.ok() && !is_stopped_ && topic_.is_known && waiter.stage <= Stage::kAskedController;
     parts_.loop.post(std::bind_front(
         std::exchange(waiter.done, nullptr),
         lacks_controller

@@ -6,7 +6,6 @@
 
 #include "broker/partition/partitions.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::registry {
 namespace {
@@ -45,8 +44,7 @@ std::string risk_of(const metadata::Image& image, const metadata::PartitionImage
 TopicState topic_state(const metadata::Image& image, const std::string& listener,
                        int32_t replication) {
   TopicState state;
-  state.is_finalized = metadata::is_finalized(image, metadata::Level::kSchemaRegistry);
-  state.has_level_10 = metadata::is_finalized(image, metadata::Level::kGradualMigration);
+  state.is_known = image.index() > LogIndex{0};
   const metadata::TopicImage* topic = image.topic_by_name(kSchemasTopic);
   if (topic == nullptr || topic->partitions.empty()) return state;
   const metadata::PartitionImage& partition = topic->partitions[0];

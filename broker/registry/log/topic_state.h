@@ -13,9 +13,8 @@
 namespace barnabas::registry {
 
 struct TopicState {
-  bool is_finalized = false;  // the registry's level of metadata.version
-  bool has_level_10 = false;
-  Uuid id;  // none: the topic does not exist
+  bool is_known = false;  // the broker has metadata
+  Uuid id;                // none: the topic does not exist
   BrokerId leader = kNoBroker;
   LeaderEpoch epoch = kNoLeaderEpoch;
   std::optional<Endpoint> leader_address;

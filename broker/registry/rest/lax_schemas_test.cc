@@ -38,28 +38,23 @@ TEST_F(LaxSchemas, ASubjectEvolvesWithTheNamesAndDefaultsThatItHas) {
       HasSubstr("invalid default for field n"));
 }
 
-TEST_F(LaxSchemas, NewerFeaturesWaitForLevel10) {
+TEST_F(LaxSchemas, EditionsMetaSchemasAndLookaroundsAreAccepted) {
   const std::string edition = R"(edition = "2023"; message M { int64 id = 1; })";
   const std::string protobuf = R"("schemaType":"PROTOBUF")", json = R"("schemaType":"JSON")";
   const std::string lookahead = schema_body(R"({"pattern":"(?=a)b"})", json);
-  const std::pair<std::string, std::string> gated[] = {
+  const std::pair<std::string, std::string> schemas[] = {
       {"edition", schema_body(edition, protobuf)},
       {"imported", schema_body(edition, protobuf + R"(,"id":70)")},
       {"meta", schema_body(R"({"$ref":"http://json-schema.org/draft-07/schema#"})", json)},
       {"strict", lookahead}};
-  env.has_level_10 = false;
   env.is_strictly_validated = [](const std::string& subject) {
     return subject.starts_with("strict");
   };
   ASSERT_EQ(set_mode("imported", "IMPORT").code, 200);
-  for (const auto& [subject, body] : gated) {
-    EXPECT_THAT(add(subject, body)["message"], HasSubstr("barnabas upgrade finalize")) << subject;
-  }
   EXPECT_EQ(add("lax", lookahead).code, 200);
   EXPECT_EQ(add("strict2", schema_body(R"({"pattern":"^.{1,500}$"})", json)).code, 200);
   EXPECT_EQ(add("proto3", schema_body(R"(syntax = "proto3"; message M {})", protobuf)).code, 200);
-  env.has_level_10 = true;
-  for (const auto& [subject, body] : gated) EXPECT_EQ(add(subject, body).code, 200) << subject;
+  for (const auto& [subject, body] : schemas) EXPECT_EQ(add(subject, body).code, 200) << subject;
 }
 
 TEST_F(LaxSchemas, ValidateNewSchemasTurnsTheRulesOff) {

@@ -159,7 +159,6 @@ void Calls::decide(Call& call) {
   if (std::exchange(call.decided_at, follower_->position()) == follower_->position()) return;
   const Instant end = std::min(call.deadline, loop_.now() + kMaxExecutionTime);
   Environment env{store_.here(), cache_, limits()};
-  env.has_level_10 = follower_->topic().has_level_10;
   env.is_cancelled = [this, end] { return loop_.now() >= end; };
   env.is_strictly_validated = [this](const std::string& subject) {
     return StrictSubjects(store_.here(), rules_.all()).contains(subject);

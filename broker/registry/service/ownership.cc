@@ -48,7 +48,7 @@ std::string Ownership::obstacle() const {
 void Ownership::watch() {
   if (is_stopped_) return;
   const TopicState& topic = follower_.topic();
-  if (topic.is_finalized && topic.exists() && topic.owner == SchemasOwner::kAuto) {
+  if (topic.exists() && topic.owner == SchemasOwner::kAuto) {
     find_other_registry(parts_, [weak = weak_from_this()](const OtherRegistry& found) {
       if (const auto self = weak.lock()) self->searched(found);
     });

@@ -9,7 +9,6 @@
 #include "common/log_limit.h"
 #include "common/probe.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::share {
 
@@ -144,9 +143,7 @@ void PartitionRunner::add_facts(DeliveryFacts& facts) const {
 // ---- Loading ----
 
 ErrorCode PartitionRunner::list_boundaries(std::vector<EpochBoundary>& into) const {
-  const bool allowed = api::is_finalized(links_->services(), metadata::Level::kVerifiedData);
-  for (int32_t epoch = epoch_.value() - 1;
-       allowed && epoch >= 0 && into.size() < kMaxEpochBoundaries;) {
+  for (int32_t epoch = epoch_.value() - 1; epoch >= 0 && into.size() < kMaxEpochBoundaries;) {
     const auto [error, found] = replica_->epoch_end(LeaderEpoch{epoch}, epoch_);
     if (error != ErrorCode::kNone) return error;
     // The log gives the same offset for all epochs before its first.

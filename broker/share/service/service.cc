@@ -8,7 +8,6 @@
 #include "broker/api/replicas.h"
 #include "common/refusals.h"
 #include "common/topic_names.h"
-#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 #include "metadata/trash.h"
 
@@ -39,9 +38,7 @@ Coordinator::Options coordinator_options(const metadata::ShareSettings& settings
     LeaderEpoch epoch = kNoLeaderEpoch;
     session.with_image([&](const metadata::Image& image) {
       const metadata::PartitionImage* state = image.partition(id);
-      if (state != nullptr && metadata::is_finalized(image, metadata::Level::kVerifiedData)) {
-        epoch = state->leader_epoch;
-      }
+      if (state != nullptr) epoch = state->leader_epoch;
     });
     return epoch.value();
   };

@@ -99,10 +99,6 @@ storage::EpochEnd epoch_end(const Manifest& manifest, LeaderEpoch asked, Offset 
           after == epochs.end() ? limit : std::min(limit, Offset{after->start()})};
 }
 
-bool has_cut_objects(const Manifest& manifest) {
-  return std::ranges::any_of(manifest.objects(), &proto::TierObject::cut);
-}
-
 metadata::TierState state_of(const Manifest& manifest, size_t manifest_bytes) {
   metadata::TierState state{.manifest = manifest.key(),
                             .manifest_bytes = static_cast<int64_t>(manifest_bytes),

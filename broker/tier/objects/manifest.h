@@ -35,8 +35,6 @@ int64_t newest_ms(const proto::TierObject& object);
 LeaderEpoch epoch_at(const Manifest& manifest, Offset offset);
 // As Log::epoch_end(), for an epoch that ends at or below `limit`.
 storage::EpochEnd epoch_end(const Manifest& manifest, LeaderEpoch asked, Offset limit);
-// Whether it lists only a part of an object, which needs Level::kTierRepairs.
-bool has_cut_objects(const Manifest& manifest);
 // The state that committing this manifest leads to, without its generation and version.
 metadata::TierState state_of(const Manifest& manifest, size_t manifest_bytes);
 

@@ -13,7 +13,6 @@
 #include "broker/transaction/service/remote_verifier.h"
 #include "common/timer.h"
 #include "common/topic_names.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::transaction {
 namespace {
@@ -131,10 +130,6 @@ void Service::verify(Query query, Executor& loop, Done done) {
   if (place.error != ErrorCode::kNone) return refuse(place.error);
   Done bounded = with_deadline(query, loop, std::move(done));
   if (place.leader != services_.options.self) {
-    services_.session.with_image([&](const metadata::Image& image) {
-      if (metadata::is_finalized(image, metadata::Level::kUndelete)) return;
-      for (Partition& one : query.partitions) one.topic_id = Uuid();
-    });
     return parts_here(loops_).verifier.verify(place.leader, std::move(query), std::move(bounded));
   }
   std::vector<PartitionRef> partitions;
@@ -184,13 +179,12 @@ void add_partitions(api::Services& services, AddCommand command,
   std::vector<Uuid> ids(partitions.size());
   bool valid = true;
   services.session.with_image([&](const metadata::Image& image) {
-    const bool with_ids = metadata::is_finalized(image, metadata::Level::kUndelete);
     for (size_t i = 0; i < partitions.size(); ++i) {
       const auto& [topic, index, leaders_id] = partitions[i];
       const metadata::TopicImage* known = image.topic_by_name(topic);
       // One of the two brokers has missed a deletion. The producer retries.
       if (known != nullptr && !leaders_id.is_none() && known->id != leaders_id) known = nullptr;
-      if (known != nullptr && with_ids) ids[i] = known->id;
+      if (known != nullptr) ids[i] = known->id;
       const ErrorCode error = topic == kTransactionStateTopic ? ErrorCode::kTopicAuthorizationFailed
                                                               : api::seek(known, index).error;
       if (error == ErrorCode::kNone) continue;

@@ -389,8 +389,7 @@ class Doctor {
       report_.warn("upgrade",
                    {absl::StrCat("metadata.version is ", level->second, "; this release has ",
                                  metadata::kNewestMetadataVersion),
-                    "an upgrade is not finalized, so newer features are off; at level 1 damage "
-                    "shows only in the brokers' logs and metrics",
+                    "an upgrade is not finalized, so newer features are off",
                     "barnabas upgrade status, then barnabas upgrade finalize"});
     }
     for (const Advice& advice : advise_kept_replicas(cluster)) report_.warn("recovery", advice);

@@ -143,8 +143,8 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
   const std::string more =
       absl::StrCat("barnabas partition move TOPIC --replication-factor ", review.wanted_replicas);
   add(review.thin_internal, thin,
-      "it grows only up to the replication factor in the brokers' files, and only after barnabas "
-      "upgrade finalize; groups or transactions stop with a broker",
+      "it grows only up to the replication factor in the brokers' files; groups or transactions "
+      "stop with a broker",
       more);
   add(review.thin, thin, "a broker's failure makes it unavailable, or loses its records", more);
   add(review.one_in_sync, ": min.insync.replicas is 1",

@@ -19,7 +19,7 @@
 #include "common/status.h"
 #include "controller/recovery/restore.h"
 #include "controller/server/config.h"
-#include "metadata/feature_levels.h"
+#include "metadata/baseline.h"
 #include "storage/disk/posix_disk.h"
 
 namespace barnabas::cli {
@@ -98,20 +98,18 @@ Result<RecoverySource> read_source(storage::Disk& disk, const std::string& direc
 }
 
 void add_general_risks(RecoverySource& source) {
-  source.risks.push_back(absl::StrCat(
-      "Configs, ACLs, users and quotas return to this state, and revoked access is granted again. ",
-      metadata::is_finalized(source.metadata.image, metadata::Level::kDeletionGuards)
-          ? "Settings that govern deletion take the newest values that a returning broker knows."
-          : "An older retention setting can delete records."));
+  source.risks.emplace_back(
+      "Configs, ACLs, users and quotas return to this state, and revoked access is granted again. "
+      "Settings that govern deletion take the newest values that a returning broker knows.");
   source.risks.emplace_back(
       "Deleted topics return, empty. Newer topics keep their records but lose most configs. Moves "
       "and decommissions are cancelled.");
   source.risks.emplace_back(
       "Each partition resumes from its newest log. Records can be lost if a broker does not "
       "return.");
-  if (!metadata::is_finalized(source.metadata.image, metadata::Level::kReassignments)) {
+  if (!metadata::is_migrated(source.metadata.image)) {
     source.risks.push_back(absl::StrCat("metadata.version is raised to ",
-                                        static_cast<int>(metadata::Level::kReassignments),
+                                        metadata::kOldestMetadataVersion,
                                         ", so every node needs this release."));
   }
 }

@@ -14,7 +14,6 @@
 #include "client/operations/tiers.h"
 #include "client/operations/topics.h"
 #include "metadata/config_keys.h"
-#include "metadata/feature_levels.h"
 #include "metadata/move_settings.h"
 
 namespace barnabas::cli {
@@ -27,7 +26,6 @@ struct TargetCluster {
   std::map<std::string, proto::TopicView> topics;  // with partitions only if tiered
   std::set<std::string> ids;                       // as text
   std::string owner;                               // empty: it has none, or it is not known
-  bool has_repair_formats = false;
 
   void add(const proto::TopicView& topic) {
     proto::TopicView& kept = topics[topic.name()];
@@ -285,12 +283,6 @@ void check_restorable(tier::Store& store, const TargetCluster& cluster, PlannedR
         ExitCode::kPrecondition, tried, stored.derive_error,
         "a partition has no manifest, and a damaged object prevents its rebuild",
         "put the manifest or the object back, or move the object away to restore the others"};
-  } else if (stored.has_cut_objects && !cluster.has_repair_formats) {
-    planned.result = Problem{
-        ExitCode::kPrecondition, tried,
-        stored.folder + " has repaired objects, which need metadata.version 10",
-        "this cluster has not finalized that level, and the previous release cannot read them",
-        "upgrade all nodes, run barnabas upgrade finalize, and restore again"};
   }
 }
 
@@ -304,10 +296,6 @@ Result<RestorePlan> plan_restore(const Context& context, tier::Store& store,
                                  const RestoreOptions& options) {
   TRY_ASSIGN(const auto described, context.client.describe_cluster("describe the cluster"));
   TargetCluster cluster;
-  const auto& features = described.features();
-  const auto level = features.find(metadata::kMetadataVersion);
-  cluster.has_repair_formats =
-      level != features.end() && level->second >= static_cast<int>(metadata::Level::kTierRepairs);
   cluster.owner = described.tier_owner();
   const auto add = [&](const proto::TopicView& topic) { cluster.add(topic); };
   TRY(client::for_each_topic(context.client, /*partitions=*/true, add));

@@ -100,7 +100,6 @@ void add_stored_partition(int32_t index, const tier::FoundManifest& found, Store
     for (const auto& config : manifest.configs()) topic.configs[config.key()] = config.value();
   }
   topic.partitions = std::max(topic.partitions, manifest.partitions());
-  topic.has_cut_objects |= tier::has_cut_objects(manifest);
   topic.missing_objects += std::ssize(found.missing);
   for (const int i : found.missing) {
     if (topic.missing.size() == kMaxListedMissingObjects) break;

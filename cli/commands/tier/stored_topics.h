@@ -52,7 +52,6 @@ struct StoredTopic {
   std::vector<int32_t> transactional;  // a transaction may span the end of their ranges
   int64_t offsets = 0;
   int64_t bytes = 0;
-  bool has_cut_objects = false;
   int64_t missing_objects = 0;
   std::vector<MissingObject> missing;    // the first of them
   std::set<std::string> object_folders;  // the topic folders that hold its objects

@@ -3,12 +3,9 @@
 #include <absl/strings/str_cat.h>
 
 #include "cli/commands/table.h"
-#include "client/health/conditions.h"
 #include "client/text/message_json.h"
 #include "common/escape.h"
-#include "common/metrics/conditions.h"
 #include "kafka/errors.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::cli {
 namespace {
@@ -42,32 +39,6 @@ void print_upgrade(const Output& output, const proto::UpgradeAnswer& state) {
   }
 }
 
-// The active controller checks only its own links, and has none of this kind if it takes no logins.
-Result<void> check_node_logins(const Context& context, int32_t level) {
-  AdminClient& client = context.client;
-  constexpr auto kLoginLevel = static_cast<int32_t>(metadata::Level::kVerifiedData);
-  proto::AdminRequest request;
-  request.mutable_describe_upgrade();
-  TRY_ASSIGN(const auto upgrade, client.call(request, "finalize the upgrade"));
-  if (level < kLoginLevel || upgrade.describe_upgrade().finalized() >= kLoginLevel) return {};
-  request.mutable_describe_quorum();
-  TRY_ASSIGN(const auto quorum, client.call(request, "finalize the upgrade"));
-  const ConditionType& type = type_of(Condition::kNodeWithoutLogin);
-  const auto voters = client::ask_each_voter(client, quorum.describe_quorum());
-  if (const auto unasked = client::advise_unasked_voters(client, voters)) {
-    context.output.err << "warning: " << unasked->met << '\n';
-  }
-  for (const auto& voter : voters) {
-    for (const proto::NodeCondition& condition : voter.conditions()) {
-      if (condition.name() != type.name) continue;
-      return Problem{ExitCode::kPrecondition, "finalize the upgrade",
-                     absl::StrCat("controller ", voter.answered_by(), ": ", condition.detail()),
-                     type.meaning, type.fix};
-    }
-  }
-  return {};
-}
-
 }  // namespace
 
 void define_upgrade_status(Command& command) {
@@ -97,9 +68,6 @@ void define_upgrade_finalize(Command& command) {
   command.option("--dry-run", dry_run, "Check that the level can be finalized, and change nothing");
   command.run = [&](const Context& context) {
     const Output& output = context.output;
-    if (const auto result = check_node_logins(context, level.value_or(INT32_MAX)); !result) {
-      return fail_upgrade(output, result.error());
-    }
     proto::AdminRequest request;
     request.mutable_finalize_upgrade()->set_level(level.value_or(0));
     request.mutable_finalize_upgrade()->set_validate_only(dry_run);

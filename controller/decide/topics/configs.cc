@@ -20,9 +20,8 @@
 #include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
 #include "metadata/discarded_offsets.h"
-#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
-#include "metadata/key_levels.h"
+#include "metadata/inherited_values.h"
 #include "metadata/mirrors.h"
 #include "metadata/published_keys.h"
 #include "metadata/runtime_keys.h"
@@ -109,13 +108,7 @@ Failure check_broker_name(const Image& image, const std::string& name) {
   return unknown_broker(id);
 }
 
-Failure check_subscription_name(const Image& image, const std::string& name) {
-  constexpr auto kLevel = metadata::Level::kClientMetrics;
-  if (!metadata::is_finalized(image, kLevel)) {
-    return {ErrorCode::kInvalidRequest,
-            absl::StrCat("Client metrics need metadata.version ", static_cast<int32_t>(kLevel),
-                         "; run 'barnabas upgrade finalize' first.")};
-  }
+Failure check_subscription_name(const std::string& name) {
   if (!name.empty() && name.size() <= metadata::kMaxClientMetricsNameBytes) return {};
   return {ErrorCode::kInvalidRequest,
           absl::StrCat("The name of a subscription has 1 to ", metadata::kMaxClientMetricsNameBytes,
@@ -160,12 +153,11 @@ Failure check_resource(const Image& image, const proto::ConfigResource& asked) {
   if (asked.type() == static_cast<int32_t>(ResourceType::kBroker)) {
     return check_broker_name(image, asked.name());
   }
-  if (asked.type() == proto::RESOURCE_GROUP) return check_group_resource(image, asked.name());
+  if (asked.type() == proto::RESOURCE_GROUP) return check_group_resource(asked.name());
   if (asked.type() == proto::RESOURCE_CLIENT_METRICS) {
-    return check_subscription_name(image, asked.name());
+    return check_subscription_name(asked.name());
   }
-  if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) && !asked.name().empty() &&
-      metadata::is_finalized(image, metadata::Level::kBrokerReports)) {
+  if (asked.type() == static_cast<int32_t>(ResourceType::kBrokerFile) && !asked.name().empty()) {
     return check_broker_name(image, asked.name());
   }
   return {ErrorCode::kInvalidRequest, absl::StrCat("Unknown resource type ", asked.type(), ".")};
@@ -217,31 +209,28 @@ Failure apply(const Image& image, const proto::ConfigResource& asked, bool repla
       return {ErrorCode::kInvalidRequest,
               absl::StrCat("Key '", change.key(), "' is changed twice in one request.")};
     }
+    if (!proto::ConfigChange::Operation_IsValid(change.operation())) {
+      return {ErrorCode::kInvalidRequest,
+              absl::StrCat("Key '", change.key(), "' has an unknown operation.")};
+    }
     const ConfigKey* key = find_key(resource, change.key());
     if (key == nullptr) return check(resource, change.key(), change.value());
     if (change.operation() == proto::ConfigChange::DELETE) {
       values.erase(change.key());
       continue;
     }
-    if (change.operation() == proto::ConfigChange::OFFER && values.count(change.key()) != 0)
-      continue;
-    if (change.operation() == proto::ConfigChange::SET ||
-        change.operation() == proto::ConfigChange::OFFER) {
+    if (change.operation() == proto::ConfigChange::SET) {
       values[change.key()] = metadata::normalized_value(*key, change.value());
     } else if (Failure failure = change_list(*key, change, values); failure.failed()) {
       return failure;
     }
     std::string& value = values[change.key()];
-    const absl::Status allowed = resource.first == ResourceType::kBrokerFile
-                                     ? metadata::check_discard_allowed(image, change.key())
-                                     : metadata::check_key_level(image, change.key());
-    if ((!allowed.ok() || (!by_mirror && is_set_elsewhere(image, resource, *key))) &&
+    if (!by_mirror && is_set_elsewhere(image, resource, *key) &&
         !current(image, resource).contains(change.key()) &&
         metadata::is_inherited(image, *key, value)) {
       values.erase(change.key());
       continue;
     }
-    if (!allowed.ok()) return {ErrorCode::kInvalidConfig, std::string(allowed.message())};
     Failure failure = check(resource, change.key(), value);
     if (!failure.failed() && change.key() == metadata::kAdvertisedListeners) {
       failure = normalize_advertised(image, resource.second, value);

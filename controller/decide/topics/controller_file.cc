@@ -4,7 +4,6 @@
 
 #include "controller/decide/topics/configs.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::controller {
 
@@ -17,27 +16,22 @@ ControllerFileChange decide_controller_file(const metadata::Image& image,
   const auto& cluster = metadata::configs_of(configs, metadata::ResourceType::kBroker, "");
   const auto& published = metadata::configs_of(configs, kFile, metadata::kControllerFile);
   const bool upgraded = image.configs(kFile, metadata::kCreatedWithFiles) == nullptr;
-  const bool finalized = metadata::is_finalized(image, metadata::Level::kBrokerReports);
-  // Before finalization, clearing the default would fall back to the built-in value.
-  const char* remedy = finalized ? ". To clear that, run: "
-                                 : ". To clear that, first run `barnabas upgrade finalize`, then: ";
   ControllerFileChange out;
   metadata::ConfigMap values;
   for (const auto& [key, value] : file) {
     const std::string line = lines.contains(key) ? lines.at(key) : absl::StrCat(key, "=", value);
     if (cluster.contains(key)) {
-      out.warnings.push_back(absl::StrCat(line, " is shadowed by the cluster-wide default ", key,
-                                          "=", cluster.at(key), remedy,
-                                          metadata::unset_command("", key)));
+      out.warnings.push_back(
+          absl::StrCat(line, " is shadowed by the cluster-wide default ", key, "=", cluster.at(key),
+                       ". To clear that, run: ", metadata::unset_command("", key)));
     } else if (upgraded && !published.contains(key)) {
-      // The previous release ignored this line, and an upgrade changes no effective value.
+      // The first release ignored this line, and an upgrade changes no effective value.
       out.warnings.push_back(absl::StrCat(
           line, " has no effect in an upgraded cluster: set it in the brokers' files"));
       continue;
     }
     values.emplace(key, value);
   }
-  if (!finalized) return out;
   if (!replace_file_values(image, metadata::kControllerFile, values, limits, out.decision)) {
     out.decision.Clear();
     out.warnings.emplace_back(

@@ -14,7 +14,6 @@
 #include "metadata/config_keys.h"
 #include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
-#include "metadata/key_levels.h"
 #include "metadata/schema_settings.h"
 #include "metadata/tiered_store.h"
 
@@ -88,11 +87,7 @@ Failure check_configs(const Image& image, const proto::NewTopic& asked, ConfigMa
     }
     const ConfigKey* const key = metadata::find_topic_key(entry.key());
     const std::string value = key == nullptr ? "" : metadata::normalized_value(*key, entry.value());
-    absl::Status status = metadata::check_topic_config(entry.key(), value);
-    if (status.ok()) {
-      status = metadata::check_key_level(image, entry.key());
-      if (!status.ok() && metadata::is_inherited(image, *key, value)) continue;
-    }
+    const absl::Status status = metadata::check_topic_config(entry.key(), value);
     if (!status.ok()) return {ErrorCode::kInvalidConfig, std::string(status.message())};
     out[entry.key()] = value;
   }

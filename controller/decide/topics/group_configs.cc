@@ -6,18 +6,11 @@
 
 #include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/group_settings.h"
 
 namespace barnabas::controller {
 
-Failure check_group_resource(const metadata::Image& image, const std::string& group) {
-  constexpr auto kLevel = metadata::Level::kConsumerGroups;
-  if (!metadata::is_finalized(image, kLevel)) {
-    return {ErrorCode::kInvalidRequest,
-            absl::StrCat("Group settings need metadata.version ", static_cast<int32_t>(kLevel),
-                         "; run 'barnabas upgrade finalize' first.")};
-  }
+Failure check_group_resource(const std::string& group) {
   if (group.empty()) {
     return {ErrorCode::kInvalidRequest,
             "A group must be named: defaults for groups are set for all brokers."};

@@ -10,7 +10,7 @@
 
 namespace barnabas::controller {
 
-Failure check_group_resource(const metadata::Image& image, const std::string& group);
+Failure check_group_resource(const std::string& group);
 
 // Checks the groups of one request.
 class GroupConfigChecker {

@@ -10,7 +10,6 @@
 #include "controller/decide/rules/partition_invariants.h"
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/tiers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -100,10 +99,7 @@ void add_partitions(const Image& image, const Uuid& topic, size_t first,
     }
     const int32_t min_in_sync =
         metadata::effective_min_in_sync(settings, partition.replicas.size());
-    if (!metadata::is_finalized(image, metadata::Level::kVerifiedData) ||
-        std::ssize(partition.in_sync) >= min_in_sync) {
-      partition.eligible.clear();
-    }
+    if (std::ssize(partition.in_sync) >= min_in_sync) partition.eligible.clear();
     CHECK(!partition.in_sync.empty()) << "no replica of new partition " << index << " may lead";
     const auto is_demoted = [&](BrokerId id) { return image.broker(id)->is_demoted(partition); };
     const auto healthy = std::ranges::count_if(partition.in_sync, std::not_fn(is_demoted));

@@ -15,7 +15,6 @@
 #include "controller/decide/topics/topic_name.h"
 #include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/feature_levels.h"
 #include "metadata/records.h"
 #include "metadata/trash.h"
 
@@ -159,10 +158,7 @@ void add_undeleted_partitions(const Image& image, const TrashedTopic& trashed, b
 
 TrashIntake::TrashIntake(const Image& image, const Clock* clock, const Limits& limits,
                          const TrashedTopic* leaving)
-    : image_(image),
-      clock_(metadata::is_finalized(image, metadata::Level::kUndelete) ? clock : nullptr),
-      limits_(limits),
-      earlier_(metadata::trashed_topics(image)) {
+    : image_(image), clock_(clock), limits_(limits), earlier_(metadata::trashed_topics(image)) {
   std::erase(earlier_, leaving);
   std::ranges::reverse(earlier_);
   for (const TrashedTopic* trashed : earlier_) {
@@ -240,11 +236,6 @@ DecidedOrRefused<proto::UndeleteTopicAnswer> decide_undelete_topic(
     const Image& image, const proto::UndeleteTopicRequest& command, const Limits& limits,
     const Clock* clock) {
   DecidedOrRefused<proto::UndeleteTopicAnswer> out;
-  if (!metadata::is_finalized(image, metadata::Level::kUndelete)) {
-    out.failure = {ErrorCode::kUnsupportedVersion,
-                   "Deleted topics are kept only after barnabas upgrade finalize."};
-    return out;
-  }
   const TrashedTopic* newest = nullptr;
   for (const TrashedTopic* trashed : metadata::trashed_topics(image)) {
     if (is_named(*trashed, command.name(), command.id())) newest = trashed;

@@ -15,9 +15,7 @@ void EpochCheckpoint::recovered(EpochCache cache, std::string checksum, bool sta
   owed_ = owed;
 }
 
-bool EpochCheckpoint::wants_checksums() const {
-  return !checksum_.empty() || (checksums_ != nullptr && *checksums_);
-}
+bool EpochCheckpoint::wants_checksums() const { return !checksum_.empty() || checksums_; }
 
 std::string EpochCheckpoint::path(std::string_view name) const {
   return files_.directory() + "/" + std::string(name);

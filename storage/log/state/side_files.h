@@ -14,11 +14,9 @@ namespace barnabas::storage {
 class EpochCheckpoint {
  public:
   // `checksums`: as in LogOptions.
-  EpochCheckpoint(LogFiles& files, const std::atomic<bool>* checksums)
-      : files_(files), checksums_(checksums) {}
+  EpochCheckpoint(LogFiles& files, bool checksums) : files_(files), checksums_(checksums) {}
   // The arguments are as in RecoveredLog. `stale`: the file may differ from `cache`.
   void recovered(EpochCache cache, std::string checksum, bool stale, bool owed);
-  void set_checksums(const std::atomic<bool>* checksums) { checksums_ = checksums; }
   bool wants_checksums() const;
   const EpochCache& cache() const { return cache_; }
 
@@ -30,7 +28,7 @@ class EpochCheckpoint {
   void prepare_append(LeaderEpoch epoch, Offset end);
   absl::Status write_if_owed() { return owed_ ? write() : absl::OkStatus(); }
   absl::Status write_if_dirty() { return dirty_ ? write() : absl::OkStatus(); }
-  // Also adds the checksum if the log was opened before the level with checksums was finalized.
+  // Also adds the checksum to an older log.
   absl::Status close() { return dirty_ || lacks_checksum() ? write() : absl::OkStatus(); }
   // Brings the file up to date. Adds its path to `damaged` if it fails its checksum.
   absl::Status restore(std::vector<std::string>& damaged);
@@ -42,7 +40,7 @@ class EpochCheckpoint {
   absl::Status write_checksum(std::string_view checkpoint);
 
   LogFiles& files_;
-  const std::atomic<bool>* checksums_;
+  const bool checksums_;
   EpochCache cache_;
   bool dirty_ = false;
   bool owed_ = false;     // the file names truncated epochs: write it before appending

@@ -87,22 +87,13 @@ class Layout(DiskTest):
         self.wait_healthy()
 
     @harness.plaintext_only("the first release had no security")
-    def test_a_second_directory_is_refused_until_the_upgrade_is_finalized(self):
+    def test_data_of_the_first_release_migrates_beside_a_new_directory(self):
         with tarfile.open(RELEASED_DATA) as archive:
             archive.extractall(self.cluster.directory)
         self.cluster.settings["log.retention.ms"] = -1
-        with self.assertRaisesRegex(harness.ClusterError, "barnabas upgrade finalize"):
-            self.cluster.up()
-
-        self.cluster.disks = 1
         self.cluster.up()
         self.written["wide"] = self.read("wide")
         self.assertEqual(len(self.written["wide"]), 10)
-        refused = self.cluster.barnabas("config", "set", "--node", 1, "cordoned.log.dirs=*", check=False)
-        self.assertIn("needs metadata.version 9", refused.stderr)
-        self.run_cli("upgrade", "finalize")
-        with self.stopped():
-            self.cluster.disks = 2
         self.move("wide", 0, self.second)
         self.assert_serves("wide")
 

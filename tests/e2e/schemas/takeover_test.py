@@ -1,9 +1,7 @@
 """The brokers beside another registry that uses `_schemas`, and on a cluster that is not yet upgraded."""
 
 import json
-import os
 import struct
-import tarfile
 
 import harness
 import wire
@@ -11,7 +9,6 @@ from harness import wait_until
 from registry import avro, framed
 from schemacase import INVALID_RECORD, STRICT, FreshClusterTest
 
-RELEASED_DATA = os.path.join(harness.ROOT, "tests/e2e/upgrades/31ae2deb-stopped.tar.xz")
 FIND_COORDINATOR, JOIN_GROUP, LEAVE_GROUP, SYNC_GROUP = 10, 11, 13, 14
 GROUP = wire.string("schema-registry")
 SESSION_MS = 600_000  # longer than the test, so the member needs no heartbeats
@@ -87,25 +84,6 @@ class Takeover(FreshClusterTest):
         self.wait_condition("schemas_read_only")
         self.cluster.barnabas("config", "set", "--topic", "_schemas", "cleanup.policy=compact", "--yes")
         wait_until("changes are accepted", lambda: rest.call(*NEW)[0] == 200)
-
-
-@harness.plaintext_only("the released data has other users")
-class BeforeTheUpgrade(FreshClusterTest):
-    brokers = 2
-
-    def test_requests_fail_until_the_upgrade_is_finalized(self):
-        with tarfile.open(RELEASED_DATA) as archive:
-            archive.extractall(self.cluster.directory)
-        self.cluster.up()
-        self.cluster.barnabas("upgrade", "finalize", "--level", 8)
-        self.assert_error(self.rest().call(*NEW), 50001, "barnabas upgrade finalize")
-        self.wait_condition("schemas_unavailable")
-        refused = self.cluster.barnabas("topic", "create", "t", "-c", "confluent.value.schema.validation=true",
-                                        check=False)
-        self.assertIn("metadata.version 9", refused.stderr)
-        self.cluster.barnabas("upgrade", "finalize")
-        wait_until("changes are accepted", lambda: self.rest().call(*NEW)[0] == 200)
-        self.wait_condition("schemas_unavailable", holds=False)
 
 
 if __name__ == "__main__":

@@ -60,7 +60,7 @@ class Admin(ShareTest):
     def test_a_consumer_group_keeps_its_id(self):
         self.create("taken", replicas=1)
         self.run_cli("group", "seek", "taken", "--topic", "taken", "--to", "start", "--execute")
-        for words in (["consume", "taken", "taken"], ["delete", "taken"]):
+        for words in (["consume", "taken", "taken"], ["delete", "taken", "--yes"]):
             self.assertIn("is not a share group", self.problem("share", *words, exit_code=3)["came_back"])
 
     def test_redrive_sends_each_dead_letter_once(self):

@@ -1,4 +1,4 @@
-"""Data of the release 31ae2deb opens whole, and gets its checksums when level 8 is finalized."""
+"""Data of the release 31ae2deb migrates, is whole, and gets its checksums."""
 
 import glob
 import os
@@ -55,19 +55,14 @@ class AllFeatures(unittest.TestCase):
         brokers = [os.path.join(cluster.directory, node.name) for node in cluster.of("broker")]
         cluster.up()
         assert_whole(self, cluster)
-        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 7)
-        self.assertIn("barnabas upgrade finalize", cluster.barnabas(
-            "mirror", "create", "early", "--from", cluster.bootstrap, "--no-check", check=False).stderr)
-        for pattern in ("*.copy", "topic-checkpoint", "*/*.crc"):
-            self.assertEqual(glob.glob(f"{cluster.directory}/broker-*/{pattern}"), [])
-        cluster.barnabas("upgrade", "finalize")
+        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 10)
         wait_until("the files have copies", lambda: all(
             os.path.exists(f"{broker}/topic-checkpoint.copy") for broker in brokers))
         self.assertEqual(cluster.stop(cluster.of("broker")), [])
         cluster.barnabas("log", "verify", *brokers)
         return cluster
 
-    def test_after_a_kill_it_opens_whole_before_and_after_the_upgrade_is_finalized(self):
+    def test_after_a_kill_it_opens_whole_and_again_after_a_restart(self):
         cluster = self.upgrade("killed")
         cluster.up()
         assert_whole(self, cluster)

@@ -1,11 +1,11 @@
 #!/bin/bash
 # Builds a release from this repository's history, once, and prints the directory of its binaries.
-# The first run takes about ten minutes on two cores.
-#   build_release.sh [COMMIT]   the first release by default
+# The first run takes about fifteen minutes on two cores.
+#   build_release.sh [COMMIT]   the previous release by default
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
-commit=${1:-349bd24}
+commit=${1:-bcf617af}
 bin="${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-$commit"
 if [[ ! -d $bin ]]; then
   deploy/install_deps.sh --no-lint --no-test >&2
@@ -14,13 +14,10 @@ if [[ ! -d $bin ]]; then
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
   cd "$source"
-  # The releases were written for the distribution's compiler.
-  options=(--repo_env=CC=/usr/bin/gcc --copt=-g0 --disk_cache=)
-  case $commit in
-    # Only upgrade tests run these. Benchmarks compare with the latest release, so that one is optimized.
-    349bd24 | 31ae2deb) options+=(--copt=-O0 '--per_file_copt=.*@-O0' --copt=-U_FORTIFY_SOURCE --cxxopt=-w) ;;
-  esac
-  "$bazel" build --config=opt "${options[@]}" \
+  # The releases before 0.2.0 were written for the distribution's compiler.
+  options=(--compilation_mode=opt)
+  case $commit in 349bd24 | 31ae2deb | 4e457c19) options+=(--repo_env=CC=/usr/bin/gcc --copt=-g0 --disk_cache=) ;; esac
+  "$bazel" build "${options[@]}" \
     //broker:barnabas-broker //controller:barnabas-controller //cli:barnabas >&2
   mkdir -p "$bin.new"
   cp -f bazel-bin/broker/barnabas-broker bazel-bin/controller/barnabas-controller bazel-bin/cli/barnabas "$bin.new"

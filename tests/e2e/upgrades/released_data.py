@@ -1,7 +1,7 @@
 """A small data directory of the first release, and what it must hold.
 
 To write the archives again:
-    BARNABAS_BIN=$(tests/e2e/upgrades/build_release.sh) \\
+    BARNABAS_BIN=$(tests/e2e/upgrades/build_release.sh 349bd24) \\
         tests/e2e/run.sh tests/e2e/upgrades/released_data.py
 """
 

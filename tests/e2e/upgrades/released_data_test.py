@@ -83,20 +83,13 @@ class ReleasedData(unittest.TestCase):
         self.assertIn("54321", cluster.barnabas("config", "get", "--topic", "wide",
                                                 "max.message.bytes").stdout)
 
-    def test_it_opens_whole_before_and_after_the_upgrade_is_finalized(self):
+    def test_it_opens_whole_and_again_after_a_restart(self):
         for ending in ("stopped", "killed"):
             with self.subTest(ending):
                 cluster = self.unpack(ending)
-                identity = os.path.join(cluster.directory, "controller-1", "meta.properties")
-                before = files_of(os.path.dirname(identity))[identity]
                 cluster.up()
                 self.assert_whole(cluster)
-                self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 1)
-                self.assertEqual(files_of(os.path.dirname(identity))[identity], before)
-                self.assertIn("upgrade finalize", cluster.barnabas("doctor", cluster.bootstrap).stdout)
-                finalized = cluster.asked("upgrade", "finalize")
-                self.assertEqual((finalized["previous"], finalized["finalized"]),
-                                 (1, finalized["newest"]))
+                self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 10)
                 cluster.stop(cluster.of("broker"))
                 cluster.stop(cluster.of("controller"))
                 cluster.barnabas("log", "verify", os.path.join(cluster.directory, "broker-1"))

@@ -1,4 +1,4 @@
-"""A cluster under load goes from each release to this one, back, and forward for good."""
+"""A cluster under load goes from the previous release to this one, back, and forward again."""
 
 import os
 import subprocess
@@ -9,7 +9,7 @@ from harness import wait_until
 
 
 class RollingUpgrade(harness.ClusterTest):
-    release, level = os.environ.get("BARNABAS_RELEASE_BIN", ""), 1
+    release = os.environ.get("BARNABAS_RELEASE_BIN", "")
     settings = {"min.insync.replicas": 2}
 
     @classmethod
@@ -53,44 +53,26 @@ class RollingUpgrade(harness.ClusterTest):
         self.assertEqual(ran.returncode, 8, ran.stderr)
         self.assertIn("another cluster", ran.stderr)
 
-    def test_nothing_is_lost_and_the_release_is_refused_once_finalized(self):
+    def test_nothing_is_lost(self):
         cluster, self.made = self.cluster, 0
         current, nodes = cluster.bin, cluster.nodes
         cluster.create("load", partitions=6)
         producer = self.produce("load", "--rate", 2000)
         producer.wait_progress()
 
-        # The first release cannot finalize. A later one is at its own newest level already.
-        self.assertEqual(self.finalize(), 8 if self.level == 1 else 0)
-        self.roll(nodes[:-1], current, producer)
-        self.assertEqual(self.finalize(), 8)
-        self.roll(nodes[-1:], current, producer)
-        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], self.level)
+        self.roll(nodes, current, producer)
         self.roll(nodes, self.release, producer)
         self.roll(nodes[::-1], current, producer)
         wait_until("every node is known", lambda: not cluster.asked("upgrade", "status")["obstacles"])
         self.assertEqual(self.finalize(), 0)
         producer.wait_progress()
 
-        for node in (cluster.node("broker", 1), cluster.active_controller()):
-            cluster.stop([node])
-            self.start(node, self.release)
-            wait_until(f"the old {node.name} exits", lambda node=node: not node.alive())
-            self.roll([node], current, producer)
         names = {topic["name"] for topic in cluster.asked("topic", "list")["topics"]}
         for name in names:
             cluster.wait_settled(name)
         self.assert_faithful(producer.finish())
         self.assertEqual(cluster.asked("verify")["findings"], [])
         self.assertLessEqual({f"made-{n + 1}" for n in range(self.made)}, names)
-
-
-class FromTheSecondRelease(RollingUpgrade):
-    release, level = os.environ.get("BARNABAS_SECOND_RELEASE_BIN", ""), 7
-
-
-class FromTheThirdRelease(RollingUpgrade):
-    release, level = os.environ.get("BARNABAS_THIRD_RELEASE_BIN", ""), 9
 
 
 if __name__ == "__main__":

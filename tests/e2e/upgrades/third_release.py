@@ -8,6 +8,7 @@ To write the archives again:
 import os
 import subprocess
 import tarfile
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -32,8 +33,8 @@ STREAMS_OFFSET = 9  # committed by the streams group in events-0
 CONNECTIONS = "4321"  # max.connections.per.ip, set at run time
 
 
-def archive_of(ending: str) -> str:
-    return os.path.join(released_data.HERE, f"4e457c19-{ending}.tar.xz")
+def archive_of(ending: str, release: str = "4e457c19") -> str:
+    return os.path.join(released_data.HERE, f"{release}-{ending}.tar.xz")
 
 
 class Cluster(harness.Barnabas):
@@ -129,17 +130,18 @@ def use_every_feature(cluster: Cluster) -> None:
     cluster.barnabas("config", "set", "--cluster", f"max.connections.per.ip={CONNECTIONS}")
 
 
-def write_archive(ending: str) -> None:
+def write_archive(ending: str, release: str = "4e457c19",
+                  use_features: Callable[[Cluster], None] = use_every_feature) -> None:
     cluster = Cluster()
     try:
         cluster.up()
-        use_every_feature(cluster)
+        use_features(cluster)
         if ending == "stopped":
             assert not cluster.stop(cluster.of("broker")) + cluster.stop(cluster.of("controller"))
     finally:
         for node in cluster.nodes:
             cluster.kill(node)
-    with tarfile.open(archive_of(ending), "w:xz") as archive:
+    with tarfile.open(archive_of(ending, release), "w:xz") as archive:
         for path in [cluster.store, *(path for node in cluster.nodes for path in cluster.log_dirs(node))]:
             archive.add(path, os.path.basename(path), filter=released_data.kept)
 

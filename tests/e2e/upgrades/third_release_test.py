@@ -1,4 +1,4 @@
-"""Data and objects of the release 4e457c19 open whole, before and after level 10 is finalized."""
+"""Data and objects of the release 4e457c19 migrate, and are whole."""
 
 import tarfile
 import unittest
@@ -12,40 +12,40 @@ import wire
 from harness import wait_until
 
 
-class ThirdRelease(unittest.TestCase):
-    def assert_whole(self, cluster):
-        all_features_test.assert_whole(self, cluster)
-        for topic in ("tiered", "copied"):
-            cluster.wait_in_sync(topic)
-            self.assertEqual(all_features.consume(cluster, topic), all_features.EVENTS)
-        self.assertGreater(cluster.local_start("tiered"), 0)
-        cluster.barnabas("tier", "verify", "--full", "--broker-config", f"{cluster.directory}/broker-1.properties")
-        self.assertEqual(wait_until("the registry", lambda: cluster.schemas().text_of(1)), released.SCHEMA)
-        for topic in ("checked", "copied"):
-            self.assertNotEqual(cluster.barnabas("produce", topic, stdin="plain\n", check=False).returncode, 0)
-        self.assertIn("paused", cluster.barnabas("mirror", "list").stdout)
-        self.assertRegex(cluster.kafka_tool("kafka-groups", "--list"), r"count +Streams")
-        self.assertRegex(cluster.barnabas("group", "describe", "count").stdout,
-                         rf"events +0 +{released.STREAMS_OFFSET} ")
-        self.assertIn("User:owner", cluster.tokens("--describe"))
-        self.assertIn("org.apache.kafka.", cluster.kafka_tool("kafka-client-metrics", "--describe", "--name", "basics"))
-        with wire.Connection(cluster.node("broker", 1).port) as connection:
-            self.assertEqual(calls.describe_configs(connection, calls.BROKER, "1")["max.connections.per.ip"]["value"],
-                             released.CONNECTIONS)
+def assert_whole(case, cluster):
+    all_features_test.assert_whole(case, cluster)
+    for topic in ("tiered", "copied"):
+        cluster.wait_in_sync(topic)
+        case.assertEqual(all_features.consume(cluster, topic), all_features.EVENTS)
+    case.assertGreater(cluster.local_start("tiered"), 0)
+    cluster.barnabas("tier", "verify", "--full", "--broker-config", f"{cluster.directory}/broker-1.properties")
+    case.assertEqual(wait_until("the registry", lambda: cluster.schemas().text_of(1)), released.SCHEMA)
+    for topic in ("checked", "copied"):
+        case.assertNotEqual(cluster.barnabas("produce", topic, stdin="plain\n", check=False).returncode, 0)
+    case.assertIn("paused", cluster.barnabas("mirror", "list").stdout)
+    case.assertRegex(cluster.kafka_tool("kafka-groups", "--list"), r"count +Streams")
+    case.assertRegex(cluster.barnabas("group", "describe", "count").stdout,
+                     rf"events +0 +{released.STREAMS_OFFSET} ")
+    case.assertIn("User:owner", cluster.tokens("--describe"))
+    case.assertIn("org.apache.kafka.", cluster.kafka_tool("kafka-client-metrics", "--describe", "--name", "basics"))
+    with wire.Connection(cluster.node("broker", 1).port) as connection:
+        case.assertEqual(calls.describe_configs(connection, calls.BROKER, "1")["max.connections.per.ip"]["value"],
+                         released.CONNECTIONS)
 
+
+class ThirdRelease(unittest.TestCase):
     def upgrade(self, ending):
         cluster = released.Cluster()
         self.addCleanup(lambda: [cluster.kill(node) for node in cluster.nodes])
         with tarfile.open(released.archive_of(ending)) as archive:
             archive.extractall(cluster.directory)
         cluster.up()
-        self.assert_whole(cluster)
-        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 9)
-        cluster.barnabas("upgrade", "finalize")
+        assert_whole(self, cluster)
+        self.assertEqual(cluster.asked("upgrade", "status")["finalized"], 10)
         self.assertEqual(cluster.stop(cluster.of("broker")) + cluster.stop(cluster.of("controller")), [])
         cluster.barnabas("log", "verify", *(path for node in cluster.of("broker") for path in cluster.log_dirs(node)))
         cluster.up()
-        self.assert_whole(cluster)
+        assert_whole(self, cluster)
 
     def test_after_a_stop(self):
         self.upgrade("stopped")

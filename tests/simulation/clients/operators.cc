@@ -258,7 +258,7 @@ void Operators::protect_and_delete(const std::string& name) {
   const AdminRequest protect = topic_setting_request(name, "deletion.protection.enable", "true");
   calls_.call(protect, [this, name](const AdminAnswer& altered, bool) {
     const auto& resources = altered.alter_configs().resources();
-    if (resources.empty() || resources[0].error().code() != 0) {  // as below the setting's level
+    if (resources.empty() || resources[0].error().code() != 0) {
       return ended(Operation::kDeleteProtected, false);
     }
     calls_.call(purge_request(name), [this, name](const AdminAnswer& answer, bool) {

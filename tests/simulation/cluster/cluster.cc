@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/feature_levels.h"
 #include "metadata/sickness.h"
 #include "tests/simulation/cluster/security.h"
 
@@ -47,6 +46,8 @@ Cluster::Cluster(std::shared_ptr<World> world, const ClusterOptions& options, in
       crashes_(random_->fork("crashes")),
       objects_(simulation_, random_->fork("objects"), options_.tier.faults,
                options_.broker.tier.late_put_limit) {
+  if (!options_.compares_logs)
+    uncompared_.emplace("controller: elects a restarted replica without a comparison");
   const int controllers = options_.controllers + options_.spare_controllers;
   for (int i = 0; i < controllers; ++i) names_.push_back(controller_name(first_id + i));
   for (int i = 0; i < options_.brokers; ++i) names_.push_back(broker_name(first_id + i));
@@ -175,11 +176,9 @@ absl::Status Cluster::start_controller(const std::string& name, SimExecutor& loo
   }
   settings.brokers = options_.liveness;
   settings.limits = options_.limits;
-  settings.max_level = options_.level;
   settings.secure = options_.secure;
   if (!options_.secure) settings.broker_defaults = options_.broker_defaults;
-  const auto level = static_cast<metadata::Level>(options_.level);
-  if (!options_.demotes && (options_.level == 0 || level >= metadata::Level::kDemotions)) {
+  if (!options_.demotes) {
     settings.broker_defaults.emplace(metadata::DemotionSettings::enabled_row.name, "false");
   }
   settings.authorizer = options_.secure ? secure_authorizer() : options_.broker.authorizer;

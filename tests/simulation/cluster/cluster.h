@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "common/sim/probes.h"
 #include "common/sim/sim_network.h"
 #include "common/sim/simulation.h"
 #include "storage/testing/memory_disk.h"
@@ -71,10 +72,10 @@ struct ClusterOptions {
   // How wrong the machines' clocks may be (F20, F21); each start draws anew.
   int32_t clock_drift_ppm = 0;
   Duration clock_offset{0};
-  bool secure = false;  // security.h
-  bool relay = false;   // some admin requests go through brokers (admin_calls.h)
-  bool demotes = true;  // false: sick brokers are only reported
-  int32_t level = 0;    // metadata.version; 0: the newest
+  bool secure = false;        // security.h
+  bool relay = false;         // some admin requests go through brokers (admin_calls.h)
+  bool demotes = true;        // false: sick brokers are only reported
+  bool compares_logs = true;  // after a crash (S30), which hides some bugs that lose a tail
   TierOptions tier;
   // With `broker.registry.listener`. Otherwise broker 3 only leads _schemas, and validates.
   bool schemas_on_all_brokers = false;
@@ -211,6 +212,7 @@ class Cluster {
   void exited(const std::string& name, int start, absl::Status why);
 
   const ClusterOptions options_;
+  std::optional<Unmasked> uncompared_;
   const std::shared_ptr<World> world_;
   Simulation& simulation_;
   SimNetwork& network_;

@@ -74,7 +74,8 @@ absl::StatusOr<std::unique_ptr<ControllerProcess>> ControllerProcess::start(
   RETURN_IF_ERROR(process->controller_->load());
 
   raft::Options quorum;
-  quorum.max_level = settings.max_level > 0 ? settings.max_level : metadata::kNewestMetadataVersion;
+  quorum.min_level = metadata::kOldestMetadataVersion;
+  quorum.max_level = metadata::kNewestMetadataVersion;
   quorum.self = settings.id;
   for (const auto& [id, endpoint] : settings.quorum) quorum.peers.push_back({id, Uuid(), endpoint});
   quorum.directory = process->directory_->path();

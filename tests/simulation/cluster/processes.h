@@ -42,7 +42,6 @@ class ControllerProcess {
     uint64_t snapshot_after_bytes = uint64_t{20} << 20;
     AuthorizerConfig authorizer;
     bool secure = false;
-    int32_t max_level = 0;  // 0: the newest
   };
   static absl::StatusOr<std::unique_ptr<ControllerProcess>> start(
       Settings settings, SimNetwork& network, SimExecutor& loop, storage::Disk& disk,

@@ -154,7 +154,7 @@ TEST_F(DamageSchedule, S35_ABadVersionDigitIsNoNewerFormat) {
   trial.end(Ending::kCleanStop);
   Damage{"/broker/broker-epoch", Kind::kBit, 0}.apply(trial.disk());
   Damage{in_replica("partition.metadata"), Kind::kBit, 9}.apply(trial.disk());
-  constexpr auto kRecorded = static_cast<int32_t>(metadata::Level::kCompactionMarks);
+  constexpr auto kRecorded = metadata::kNewestMetadataVersion;
   EXPECT_TRUE(storage::check_formats(trial.disk(), "/broker", kRecorded).ok());
   EXPECT_FALSE(storage::check_formats(trial.disk(), "/broker", kRecorded - 1).ok());
 }

@@ -161,7 +161,7 @@ std::string FaultDriver::leader_of(const std::string& follower, uint64_t choice)
 bool FaultDriver::set_clock_a_year_ahead(const PlannedFault& fault) {
   constexpr Duration kYear = std::chrono::hours(365 * 24);
   const std::string name = cluster_.broker_names().front();
-  if (!cluster_.running(name) || options_.cluster.level != 0) return false;
+  if (!cluster_.running(name)) return false;
   note(fault, name + " by a year");
   cluster_.simulation().node(name)->step_wall(kYear);
   later(fault.length, [this, name, kYear, start = cluster_.starts(name)] {

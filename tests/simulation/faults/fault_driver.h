@@ -72,7 +72,6 @@ class FaultDriver {
   bool strike_a_directory(const PlannedFault& fault, const std::string& name);
   bool set_clock_a_year_ahead(const PlannedFault& fault);
   void restart_for_directory(const std::string& name);
-  void restart_for_damage();
   std::string damaged_broker() const;
   void damage(uint64_t seed);
   void start_damaged_broker();

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/feature_levels.h"
 #include "tests/simulation/faults/fault_driver.h"
 #include "tests/simulation/faults/file_damage.h"
 
@@ -93,32 +92,6 @@ void FaultDriver::start_damaged_broker() {
     }
   }
   cluster_.start(name);
-}
-
-// A leader takes its replica out of service if followers wait for uncommitted records that it
-// cannot read. Below the level of retries, it is copied again only at the next start. The operator
-// acts only on what `status` shows.
-void FaultDriver::restart_for_damage() {
-  if (damaged_files_.empty()) return;
-  const std::string name = damaged_broker();
-  broker::Broker* const broker = cluster_.broker(name);
-  if (broker == nullptr || broker->is_stopping() || away_.contains(name)) return;
-  if (!cluster_.conditions(name).list().contains(Condition::kReplicaOffline)) return;
-  const BrokerId self = Cluster::broker_id(name);
-  const metadata::Image& image = broker->session().image();
-  if (metadata::is_finalized(image, metadata::Level::kReplicaRetries)) return;
-  for (const metadata::TopicPartition& id : image.partitions_of(self)) {
-    const BrokerId leader = image.partition(id)->leader;
-    const auto replica = broker->partitions().find(id);
-    if (replica == nullptr || leader == self || leader == kNoBroker) continue;
-    const partition::PartitionView view = replica->view();
-    if (view.high_watermark >= view.log_end || !view.trouble.starts_with("reading: ") ||
-        !absl::StrContains(view.trouble, " is damaged")) {
-      continue;
-    }
-    cluster_.stop(name);
-    return;
-  }
 }
 
 }  // namespace barnabas::simulation

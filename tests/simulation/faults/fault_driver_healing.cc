@@ -66,7 +66,6 @@ void FaultDriver::supervise() {
   };
   if (healed_) {
     for (const std::string& name : cluster_.names()) attend(name);
-    restart_for_damage();
   } else if (supervision_->chance(3)) {
     attend(cluster_.names()[supervision_->below(cluster_.names().size())]);
   }

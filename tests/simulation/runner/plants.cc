@@ -7,8 +7,8 @@ namespace {
 #define PLAIN \
   "churn=0,groups=0,risky=0,transactional=0,shares=0,operations=none,calm_ms=0,fetchers=1"
 
-// From level 8, the comparison of logs after a crash (S30) hides some bugs that lose a log's tail.
-#define UNCOMPARED ",level=7"
+// The comparison of logs after a crash (S30) hides some bugs that lose a log's tail.
+#define UNCOMPARED ",uncompared=1"
 
 // Leaderships that move, by death and by sleep, over slow disks.
 #define MOVES                                                                             \

@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "metadata/feature_levels.h"
 #include "security/acl/acl_set.h"
 #include "tests/simulation/checks/log/replica_contents.h"
 #include "tests/simulation/checks/log/sound_batches.h"
@@ -25,31 +24,19 @@ constexpr Duration kBetweenStoreChecks = std::chrono::milliseconds(500);
 
 // A run without a streams group keeps its brokers' files, and so its order of events.
 SwarmOptions with_streams_defaults(SwarmOptions options) {
-  const auto level = static_cast<metadata::Level>(options.cluster.level);
-  if (options.cluster.level != 0 && level < metadata::Level::kStreamsGroups) {
-    options.streams_members = 0;
-  }
   if (options.streams_members > 0) StreamsApp::add_defaults(options.cluster.broker);
   return options;
 }
 
 ShareOptions share_options_of(const SwarmOptions& options) {
   ShareOptions shares = options.shares;
-  const auto level = static_cast<metadata::Level>(options.cluster.level);
-  if (options.cluster.level != 0 && level < metadata::Level::kOrderedShares) {
-    shares.keys = shares.delay_ms = 0;
-  }
   shares.clocks_are_right = options.cluster.clock_drift_ppm == 0 &&
                             options.cluster.clock_offset == Duration(0) &&
                             std::ranges::count(options.faults, Fault::kStepClock) == 0;
   return shares;
 }
 
-bool has_rollback(const SwarmOptions& options) {
-  const auto level = static_cast<metadata::Level>(options.cluster.level);
-  return options.rollback != Rollback::kNone &&
-         (options.cluster.level == 0 || level >= metadata::Level::kCheckedHistory);
-}
+bool has_rollback(const SwarmOptions& options) { return options.rollback != Rollback::kNone; }
 
 }  // namespace
 
@@ -174,10 +161,7 @@ bool Run::form() {
   shares_.start();
   streams_.start();
   tiering_.start();
-  const auto level = static_cast<metadata::Level>(options_.cluster.level);
-  if (options_.has_schema_work &&
-      (options_.cluster.level == 0 || level >= metadata::Level::kSchemaRegistry))
-    schemas_.start();
+  if (options_.has_schema_work) schemas_.start();
   if (options_.has_mirror) mirroring_.start();
   return until([this] { return workload_.topics_ready(); }, kFormingLimit,
                "the first topics are created");

@@ -88,8 +88,8 @@ const std::vector<Setting>& settings() {
       {"directory_moves_ms", "between moves among them, about; 0: none",
        number(
            [](int64_t v, SwarmOptions& o) { o.workload.directory_moves_every = milliseconds(v); })},
-      {"level", "metadata.version; 0: the newest",
-       number([](int64_t v, SwarmOptions& o) { o.cluster.level = static_cast<int32_t>(v); })},
+      {"uncompared", "1: no comparison of logs after a crash (S30)",
+       number([](int64_t v, SwarmOptions& o) { o.cluster.compares_logs = v == 0; })},
       {"secure", "1: logins between nodes, ACLs and quotas",
        number([](int64_t v, SwarmOptions& o) { o.cluster.secure = v != 0; })},
       {"relay", "1: operators also send their requests through brokers",

@@ -22,12 +22,12 @@ class Regression : public ScenarioTest {
     options.workload.topics = 1;
     options.workload.partitions = partitions;
     options.workload.churn = churn_;
-    options.cluster.level = level_;
+    options.cluster.compares_logs = compares_logs_;
     ScenarioTest::set_up(std::move(options));
   }
   SimNetwork& network() { return cluster().network(); }
   bool churn_ = false;
-  int32_t level_ = 0;
+  bool compares_logs_ = true;
 };
 
 // Whoever reads asks somebody who has applied what was acknowledged, or is told so; also from
@@ -77,9 +77,9 @@ TEST_F(Regression, P21_FastSuccessiveFailOversOfAPartitionTakeNothingBack) {
 // What readers have been given is there for good: all machines lose their power under load, and
 // nobody's view goes back behind it.
 TEST_F(Regression, P24_WhatWasReadIsStillThereAfterRecovery) {
-  // Also at level 7, where no comparison of logs (S30) makes up for a truncated one.
-  for (const int32_t level : {7, 0}) {
-    level_ = level;
+  // Also without the comparison of logs (S30), which makes up for a truncated one.
+  for (const bool compares : {false, true}) {
+    compares_logs_ = compares;
     set_up(2401);
     for (int i = 0; i < 12; ++i) {
       pass(milliseconds(600 + 97 * i));

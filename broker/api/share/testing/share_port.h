@@ -14,7 +14,6 @@
 #include "broker/testing/kafka_port.h"
 #include "kafka/messages/share_acknowledge.h"
 #include "kafka/messages/share_fetch.h"
-#include "metadata/feature_levels.h"
 
 namespace barnabas::testing_support {
 
@@ -22,7 +21,6 @@ class SharePort : public KafkaPort {
  public:
   explicit SharePort(const metadata::ShareSettings& settings = {})
       : shares(settings, services, broker_transport, "PLAINTEXT", {&broker}, *random) {
-    set_level(metadata::kNewestMetadataVersion);
     state_topic = add_topic("__share_group_state");
     jobs = add_topic("jobs", 2);
     set("share.auto.offset.reset", "earliest");
@@ -35,13 +33,6 @@ class SharePort : public KafkaPort {
   }
 
   metadata::TopicPartition job(int32_t index) const { return {jobs, PartitionIndex{index}}; }
-  void set_level(int32_t level) {
-    proto::Decision decision;
-    proto::FeatureLevel& record = *decision.add_records()->mutable_feature_level();
-    record.set_name(metadata::kMetadataVersion);
-    record.set_level(level);
-    session.commit(decision);
-  }
   void tell_shares() {
     metadata::Delta delta;
     delta.whole = true;
