@@ -54,7 +54,7 @@ enum class KeyChange {
   kFile,     // none: a node reads the key from its file at startup
   kCluster,  // for all brokers, or for a topic or group
   kBroker,   // also for one broker; a key of the file only for one broker
-  kRuntime,  // a key of the file, for all brokers or for one (metadata/runtime_keys.h)
+  kRuntime,  // a key of the file, for all brokers or for one (metadata/settings/runtime_keys.h)
 };
 
 // How Kafka's DescribeConfigs differs from a key's type, or shows an empty default as "".

@@ -26,7 +26,7 @@ constexpr bool is_internal_topic(std::string_view name) {
 }
 
 // Committed offsets are stored under this prefix and the topic's id while the topic is in the
-// trash (metadata/trash.h). No topic can have such a name.
+// trash (metadata/rules/trash.h). No topic can have such a name.
 inline constexpr std::string_view kTrashPrefix = "trash:";
 
 inline std::string trash_name(const Uuid& topic) {

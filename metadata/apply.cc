@@ -10,8 +10,8 @@
 #include "metadata/image.h"
 #include "metadata/mirrors.h"
 #include "metadata/records.h"
-#include "metadata/scram_records.h"
 #include "metadata/tiered_store.h"
+#include "metadata/values/scram_records.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 

@@ -1,4 +1,4 @@
-#include "metadata/history.h"
+#include "metadata/values/history.h"
 
 #include <gtest/gtest.h>
 

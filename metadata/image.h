@@ -31,11 +31,11 @@
 #include "common/scram_credential.h"
 #include "common/shared_map.h"
 #include "common/uuid.h"
-#include "metadata/history.h"
-#include "metadata/mirror_link.h"
-#include "metadata/partition_image.h"
-#include "metadata/partition_list.h"
-#include "metadata/sickness.h"
+#include "metadata/values/history.h"
+#include "metadata/values/mirror_link.h"
+#include "metadata/values/partition_image.h"
+#include "metadata/values/partition_list.h"
+#include "metadata/values/sickness.h"
 #include "security/acl/acl.h"
 
 namespace barnabas::acl {

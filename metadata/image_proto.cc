@@ -5,7 +5,7 @@
 
 #include "metadata/image.h"
 #include "metadata/records.h"
-#include "metadata/scram_records.h"
+#include "metadata/values/scram_records.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 

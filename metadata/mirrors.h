@@ -13,7 +13,7 @@
 
 #include "common/transport.h"
 #include "metadata/image.h"
-#include "metadata/mirror_link.h"
+#include "metadata/values/mirror_link.h"
 #include "security/acl/acl.h"
 
 namespace re2 {

@@ -1,12 +1,10 @@
-// The cluster's part of the object store, and the rules for the settings of tiered topics.
+// The cluster's part of the object store.
 //
 //   OWNER/TOPIC_ID-GENERATION/PARTITION/OBJECT
 //
 // The owner is a random id. A cluster writes and deletes only in its owner's folder.
 
 #pragma once
-
-#include <absl/status/status.h>
 
 #include <optional>
 #include <string>
@@ -49,9 +47,5 @@ struct TierName {
 };
 // Of a topic's folder, or of anything in it.
 std::optional<TierName> tier_name_of(const std::string& key);
-
-// Checks a change of the settings that a topic has itself. `before` is empty for a new topic.
-absl::Status check_tier_settings(const Image& image, bool is_internal, const ConfigMap& before,
-                                 const ConfigMap& after);
 
 }  // namespace barnabas::metadata

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/transport.h"
-#include "metadata/advertised.h"
+#include "metadata/rules/advertised.h"
 
 namespace barnabas::api {
 namespace {

@@ -2,7 +2,7 @@
 // arrived on, and with advertised.listeners=auto to the network from which the client connected.
 // The first matching rule wins:
 //
-//   advertised.listeners was set at run time           that value (metadata/advertised.h)
+//   advertised.listeners was set at run time           that value (metadata/rules/advertised.h)
 //   advertised.listeners is in the file                that value
 //   advertised.map names the client's network          that value
 //   the client came through our container's gateway    localhost: the client is the container host

@@ -11,9 +11,9 @@
 
 #include "common/config/foreign_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/runtime_keys.h"
-#include "metadata/schema_settings.h"
-#include "metadata/throttle_rates.h"
+#include "metadata/rules/throttle_rates.h"
+#include "metadata/settings/runtime_keys.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::api {
 namespace {
@@ -208,7 +208,7 @@ void add_foreign_views(const Options& options, std::vector<ConfigView>& views) {
   }
 }
 
-// Puts the values of metadata/runtime_keys.h in front of the file's.
+// Puts the values of metadata/settings/runtime_keys.h in front of the file's.
 void add_runtime_values(const Image& image, const Options& options,
                         std::vector<ConfigView>& views) {
   const std::pair<std::string, ConfigSource> layers[] = {

@@ -22,8 +22,8 @@
 #include "broker/api/config_resources.h"
 #include "broker/api/services.h"
 #include "broker/config/kafka_keys.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::api {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/mutex.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::api {
 

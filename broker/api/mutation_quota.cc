@@ -4,8 +4,8 @@
 
 #include "broker/quota/client_throttle.h"
 #include "common/uuid.h"
-#include "metadata/config_keys.h"
 #include "metadata/records.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::api {
 namespace {

@@ -19,7 +19,7 @@
 #include "kafka/messages/list_offsets.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/offset_fetch.h"
-#include "metadata/mirror_link.h"
+#include "metadata/values/mirror_link.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::api {

@@ -19,7 +19,7 @@
 #include "common/mutex.h"
 #include "common/random.h"
 #include "kafka/errors.h"
-#include "metadata/client_metrics.h"
+#include "metadata/settings/client_metrics.h"
 
 namespace barnabas::clients {
 

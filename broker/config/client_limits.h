@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "common/config/config_reader.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::broker {
 

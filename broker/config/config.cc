@@ -16,8 +16,8 @@
 #include "common/config/foreign_keys.h"
 #include "common/config/shell_paths.h"
 #include "common/tls/config.h"
-#include "metadata/config_keys.h"
-#include "metadata/file_reader.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/file_reader.h"
 #include "security/sasl/server_config.h"
 
 namespace barnabas::broker {

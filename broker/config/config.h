@@ -27,8 +27,8 @@
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
-#include "metadata/broker_settings.h"
 #include "metadata/image.h"
+#include "metadata/settings/broker_settings.h"
 #include "security/sasl/settings.h"
 
 namespace barnabas::broker {

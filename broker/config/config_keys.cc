@@ -4,7 +4,7 @@
 
 #include "common/config/foreign_keys.h"
 #include "common/tls/config.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "security/sasl/server_config.h"
 
 namespace barnabas::broker {

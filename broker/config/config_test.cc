@@ -8,7 +8,7 @@
 
 #include "broker/config/config_keys.h"
 #include "broker/config/runtime_config.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::broker {
 namespace {

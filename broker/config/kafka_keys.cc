@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "common/config/listener_keys.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::broker {
 namespace {

@@ -1,6 +1,6 @@
-// The public keys of an Apache Kafka 4.4.0 broker that metadata/config_keys.h lacks, and those
-// whose row says that Kafka describes them differently. tests/differential/settings compares them
-// with Kafka.
+// The public keys of an Apache Kafka 4.4.0 broker that metadata/settings/config_keys.h lacks, and
+// those whose row says that Kafka describes them differently. tests/differential/settings compares
+// them with Kafka.
 
 #pragma once
 

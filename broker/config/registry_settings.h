@@ -8,7 +8,7 @@
 #include "common/security_protocol.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas {
 class ConfigReader;

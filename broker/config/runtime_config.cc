@@ -8,7 +8,7 @@
 #include "common/config/listener_keys.h"
 #include "common/status.h"
 #include "common/tls/config.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::broker {
 namespace {

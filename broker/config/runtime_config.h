@@ -1,4 +1,4 @@
-// Lays the values that were set at runtime (metadata/runtime_keys.h) over a broker's file.
+// Lays the values that were set at runtime (metadata/settings/runtime_keys.h) over a broker's file.
 
 #pragma once
 

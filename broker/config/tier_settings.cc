@@ -1,6 +1,6 @@
 #include "broker/config/tier_settings.h"
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::broker {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "common/clock.h"
 #include "common/config/config_reader.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::broker {
 

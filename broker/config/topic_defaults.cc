@@ -3,7 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include "metadata/default_layers.h"
-#include "metadata/published_keys.h"
+#include "metadata/settings/published_keys.h"
 
 namespace barnabas::broker {
 namespace {

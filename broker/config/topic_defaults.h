@@ -1,5 +1,6 @@
 // Tells the controllers the topic defaults in this broker's file (metadata/default_layers.h) and
-// the other lines that they act on (metadata/published_keys.h). Finds the lines without effect.
+// the other lines that they act on (metadata/settings/published_keys.h). Finds the lines without
+// effect.
 
 #pragma once
 

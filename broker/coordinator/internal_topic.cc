@@ -9,7 +9,7 @@
 
 #include "common/metrics/conditions.h"
 #include "kafka/java_hash.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::coordinator {

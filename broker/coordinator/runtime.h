@@ -27,8 +27,8 @@
 #include "common/executor.h"
 #include "common/mutex.h"
 #include "common/random.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::coordinator {
 

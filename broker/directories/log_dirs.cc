@@ -11,7 +11,7 @@
 #include "broker/config/log_dirs.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 #include "storage/directory/state_files.h"
 #include "storage/log/resources.h"
 

@@ -13,7 +13,7 @@
 #include <string>
 
 #include "broker/partition/file_worker.h"
-#include "metadata/history.h"
+#include "metadata/values/history.h"
 #include "storage/directory/data_directory.h"
 
 namespace barnabas::directories {

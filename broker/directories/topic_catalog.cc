@@ -7,7 +7,7 @@
 
 #include "common/topic_names.h"
 #include "metadata/default_layers.h"
-#include "metadata/deletion_settings.h"
+#include "metadata/settings/deletion_settings.h"
 #include "metadata/tiered_store.h"
 #include "storage/directory/topic_catalog_file.h"
 

@@ -7,7 +7,7 @@
 #include "broker/group/image_catalog.h"
 #include "broker/testing/group_port.h"
 #include "kafka/messages/list_groups.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::group {
 namespace {

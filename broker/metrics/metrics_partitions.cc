@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::broker {
 namespace {

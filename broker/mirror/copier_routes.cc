@@ -8,7 +8,7 @@
 #include "common/probe.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/list_offsets.h"
-#include "metadata/source_settings.h"
+#include "metadata/settings/source_settings.h"
 
 namespace barnabas::mirror {
 namespace {

@@ -14,9 +14,9 @@
 #include "common/utf8.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/source_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/source_settings.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 

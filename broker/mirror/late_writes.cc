@@ -12,7 +12,7 @@
 #include "common/utf8.h"
 #include "kafka/messages/fetch.h"
 #include "kafka/messages/list_offsets.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::mirror {
 

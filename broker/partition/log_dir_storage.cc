@@ -9,7 +9,7 @@
 #include "common/probe.h"
 #include "common/status.h"
 #include "common/topic_names.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 #include "storage/directory/checkpoint_text.h"
 #include "storage/directory/leftovers.h"
 #include "storage/directory/state_files.h"

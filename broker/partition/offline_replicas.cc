@@ -6,7 +6,7 @@
 
 #include "common/probe.h"
 #include "metadata/recovery.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 #include "storage/log/segment/file_names.h"
 
 namespace barnabas::partition {

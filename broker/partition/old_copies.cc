@@ -13,7 +13,7 @@
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
 #include "metadata/recovery.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 #include "storage/directory/leftovers.h"
 
 namespace barnabas::partition {

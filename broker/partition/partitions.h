@@ -17,8 +17,8 @@
 #include "broker/peer/dialer.h"
 #include "broker/replication/follower.h"
 #include "common/thread_spread.h"
-#include "metadata/broker_settings.h"
 #include "metadata/image.h"
+#include "metadata/settings/broker_settings.h"
 #include "storage/directory/data_directory.h"
 #include "storage/disk/disk.h"
 

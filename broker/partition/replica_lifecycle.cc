@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "common/metrics/conditions.h"
-#include "metadata/config_keys.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::partition {
 namespace {

@@ -9,9 +9,9 @@
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
 #include "common/status.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::partition {
 namespace {

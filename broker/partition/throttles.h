@@ -12,7 +12,7 @@
 #include "broker/replication/fetcher.h"
 #include "broker/replication/rate_limit.h"
 #include "metadata/image.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::partition {
 

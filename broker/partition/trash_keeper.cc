@@ -9,7 +9,7 @@
 #include "common/metrics/conditions.h"
 #include "common/probe.h"
 #include "metadata/recovery.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::partition {
 

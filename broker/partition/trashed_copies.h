@@ -1,4 +1,4 @@
-// The closed replicas of deleted topics in one log directory (metadata/trash.h). Each is in a
+// The closed replicas of deleted topics in one log directory (metadata/rules/trash.h). Each is in a
 // directory `<topic>-<partition>.<topic id>-trash`, and has a line in the file
 //
 //   deleted-checkpoint 0                                                         version

@@ -11,7 +11,7 @@
 #include "broker/quota/meter.h"
 #include "common/metrics/histogram.h"
 #include "common/mutex.h"
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::quota {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "common/ids.h"
-#include "metadata/discarded_offsets.h"
 #include "metadata/image.h"
+#include "metadata/settings/discarded_offsets.h"
 
 namespace barnabas::scrub {
 

@@ -7,7 +7,7 @@
 
 #include "broker/config/self_check.h"
 #include "common/status.h"
-#include "metadata/advertised.h"
+#include "metadata/rules/advertised.h"
 
 namespace barnabas::broker {
 namespace {

@@ -35,7 +35,7 @@ class Listeners {
 
   // Logs warnings about the advertised addresses, when the broker starts to serve.
   void check_advertised_addresses(const metadata::Image& image);
-  // Does so again if the dynamic setting has changed (metadata/advertised.h).
+  // Does so again if the dynamic setting has changed (metadata/rules/advertised.h).
   void image_changed(const metadata::Image& image, const metadata::Delta& delta);
 
  private:

@@ -10,7 +10,7 @@
 #include "common/escape.h"
 #include "common/status.h"
 #include "metadata/default_layers.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::broker {
 

@@ -1,5 +1,5 @@
-// Keeps a running broker's parts in line with the values of metadata/runtime_keys.h, and reports
-// those that it cannot use. On the metadata loop, except for check().
+// Keeps a running broker's parts in line with the values of metadata/settings/runtime_keys.h, and
+// reports those that it cannot use. On the metadata loop, except for check().
 
 #pragma once
 

@@ -5,7 +5,7 @@
 #include "common/metrics/conditions.h"
 #include "common/metrics/metrics.h"
 #include "common/net/tcp.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::broker {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "metadata/leader_check.h"
 #include "metadata/records.h"
+#include "metadata/rules/leader_check.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::broker {

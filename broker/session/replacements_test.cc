@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/session/metadata_follower.h"
-#include "metadata/leader_check.h"
+#include "metadata/rules/leader_check.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::broker {

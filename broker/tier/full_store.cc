@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::tier {
 namespace {

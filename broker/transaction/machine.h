@@ -43,7 +43,7 @@
 #include "common/backoff.h"
 #include "common/random.h"
 #include "common/topic_names.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::transaction {
 

@@ -9,7 +9,7 @@
 #include "kafka/messages/alter_partition_reassignments.h"
 #include "kafka/messages/incremental_alter_configs.h"
 #include "kafka/messages/list_partition_reassignments.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

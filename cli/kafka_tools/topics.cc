@@ -14,7 +14,7 @@
 #include "kafka/messages/create_partitions.h"
 #include "kafka/messages/create_topics.h"
 #include "kafka/messages/delete_topics.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
 
 namespace barnabas::cli::kafka_tools {
 namespace {

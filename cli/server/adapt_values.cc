@@ -10,7 +10,7 @@
 #include "cli/server/kafka_rules.h"
 #include "common/config/foreign_keys.h"
 #include "common/config/listener_keys.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::cli::server {
 namespace {

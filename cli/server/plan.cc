@@ -15,7 +15,7 @@
 #include "common/limits/memory_config.h"
 #include "common/process/cpu_limit.h"
 #include "common/tls/config.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"

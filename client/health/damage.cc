@@ -6,7 +6,7 @@
 #include <map>
 #include <utility>
 
-#include "metadata/discarded_offsets.h"
+#include "metadata/settings/discarded_offsets.h"
 
 namespace barnabas::client {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "metadata/sickness.h"
+#include "metadata/values/sickness.h"
 
 namespace barnabas::client {
 namespace {

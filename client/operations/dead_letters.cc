@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::client {
 

@@ -6,7 +6,7 @@
 
 #include "client/kafka_admin/wire_cluster.h"
 #include "kafka/messages/incremental_alter_configs.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::client {
 namespace {

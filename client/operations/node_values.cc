@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "common/config/foreign_keys.h"
-#include "metadata/config_keys.h"
-#include "metadata/throttle_rates.h"
+#include "metadata/rules/throttle_rates.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::client {
 namespace {

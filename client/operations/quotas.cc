@@ -3,7 +3,7 @@
 #include <absl/strings/numbers.h>
 #include <absl/strings/str_cat.h>
 
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::client {
 

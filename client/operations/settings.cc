@@ -7,7 +7,7 @@
 
 #include "client/operations/node_values.h"
 #include "client/text/words.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::client {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "client/admin_client.h"
 #include "client/kafka_admin/cluster_port.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::client {
 

@@ -13,7 +13,7 @@
 #include "controller/access/audit_json.h"
 #include "controller/access/permissions.h"
 #include "controller/decide/rules/decided.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::controller {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "common/uuid.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 #include "security/audit/audit_line.h"
 
 namespace barnabas::controller {

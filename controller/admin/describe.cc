@@ -6,12 +6,12 @@
 #include <algorithm>
 
 #include "controller/decide/topics/topic_name.h"
-#include "metadata/advertised.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/rules/advertised.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::controller {
 

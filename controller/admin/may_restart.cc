@@ -7,7 +7,7 @@
 #include <set>
 
 #include "controller/admin/operations.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -17,7 +17,7 @@
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
 #include "controller/recovery/newer_settings.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
 
 namespace barnabas::controller {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "common/status.h"
 #include "controller/admin/operations.h"
-#include "metadata/client_quotas.h"
 #include "metadata/default_layers.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::controller {
 namespace {

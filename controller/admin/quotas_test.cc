@@ -3,7 +3,7 @@
 #include <cmath>
 
 #include "controller/testing/controller_fixture.h"
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::controller {
 namespace {

@@ -4,7 +4,7 @@
 #include "controller/admin/operations.h"
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/trash.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::controller {
 

@@ -7,7 +7,7 @@
 
 #include "controller/admin/operations.h"
 #include "controller/decide/tokens.h"
-#include "metadata/scram_records.h"
+#include "metadata/values/scram_records.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/messages.h"
 #include "security/sasl/scram.h"

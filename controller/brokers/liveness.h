@@ -30,7 +30,7 @@
 #include "common/invariant.h"
 #include "common/transport.h"
 #include "controller/decide/rules/incarnation.h"
-#include "metadata/controller_settings.h"
+#include "metadata/settings/controller_settings.h"
 
 namespace barnabas::controller {
 

@@ -6,7 +6,7 @@
 
 #include "common/probe.h"
 #include "controller/decide/rules/partition_sweep.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
-#include "metadata/config_keys.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::controller {
 namespace {

@@ -7,7 +7,7 @@
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/configs.h"
 #include "metadata/baseline.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -13,7 +13,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/delete_topics.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

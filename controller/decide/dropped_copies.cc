@@ -5,7 +5,7 @@
 
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/decide/topics/trash.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::controller {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/probe.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -37,8 +37,9 @@ proto::Decision decide_controlled_shutdown(const metadata::Image& image, Incarna
 proto::Decision decide_directory_states(const metadata::Image& image, Incarnation who,
                                         const proto::Heartbeat& heartbeat, const Limits& limits);
 
-// Commits a change of a broker's sickness (metadata/sickness.h). A demoted replica hands over its
-// leadership, and leaves its ISR if that can spare it. A restored one joins by catching up.
+// Commits a change of a broker's sickness (metadata/values/sickness.h). A demoted replica hands
+// over its leadership, and leaves its ISR if that can spare it. A restored one joins by catching
+// up.
 proto::Decision decide_sickness(const metadata::Image& image, const proto::BrokerChange& change,
                                 const Limits& limits);
 

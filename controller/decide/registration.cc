@@ -13,7 +13,7 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "metadata/records.h"
 #include "metadata/retired_brokers.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::controller {
 

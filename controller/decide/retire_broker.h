@@ -1,6 +1,6 @@
 // Drains or unregisters a broker. A drained broker keeps its replicas, stays in sync, and leads
-// only where no other replica can. If it is sick, the drain demotes it (metadata/sickness.h). An
-// unregistered broker is removed from the metadata.
+// only where no other replica can. If it is sick, the drain demotes it
+// (metadata/values/sickness.h). An unregistered broker is removed from the metadata.
 //
 //   running --drain--> drained --undo--> running        (per broker id, so it survives restarts)
 //   fenced  --unregister--> unknown                     (its logs are not trusted if it returns)

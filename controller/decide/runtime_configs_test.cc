@@ -4,8 +4,8 @@
 
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/configs.h"
-#include "metadata/client_metrics.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/client_metrics.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -14,9 +14,9 @@
 #include "controller/decide/retire_broker.h"
 #include "controller/decide/testing/cluster.h"
 #include "controller/decide/topics/delete_topics.h"
-#include "metadata/config_keys.h"
 #include "metadata/records.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

@@ -8,10 +8,10 @@
 #include <google/protobuf/descriptor.h>
 
 #include "common/utf8.h"
-#include "metadata/client_quotas.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/rules/client_quotas.h"
+#include "metadata/settings/runtime_keys.h"
 #include "security/acl/acl_fields.h"
 #include "security/sasl/mechanism.h"
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "controller/decide/fencing.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 

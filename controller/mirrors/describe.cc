@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::controller {
 namespace {

@@ -9,7 +9,7 @@
 #include "common/probe.h"
 #include "common/topic_names.h"
 #include "controller/mirrors/describe.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::controller {
 namespace {

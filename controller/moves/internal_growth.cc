@@ -12,8 +12,8 @@
 #include "controller/decide/rules/partition_sweep.h"
 #include "controller/moves/reassign.h"
 #include "metadata/default_layers.h"
-#include "metadata/published_keys.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/published_keys.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::controller {
 namespace {

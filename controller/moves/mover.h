@@ -13,7 +13,7 @@
 #include "controller/brokers/storage_usage.h"
 #include "controller/decide/rules/decided.h"
 #include "controller/state/ledger.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::controller {
 

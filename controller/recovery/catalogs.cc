@@ -9,10 +9,10 @@
 #include <string>
 
 #include "common/probe.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/deletion_settings.h"
 #include "metadata/recovery.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/deletion_settings.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {

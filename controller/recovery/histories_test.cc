@@ -9,7 +9,7 @@
 #include "controller/decide/topics/topic_name.h"
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/testing/recovered.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
 
 namespace barnabas::controller {
 namespace {

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "metadata/default_layers.h"
-#include "metadata/deletion_settings.h"
 #include "metadata/recovery.h"
+#include "metadata/settings/deletion_settings.h"
 
 namespace barnabas::controller {
 namespace {

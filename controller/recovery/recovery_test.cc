@@ -10,9 +10,9 @@
 #include "controller/recovery/restore.h"
 #include "controller/recovery/resume.h"
 #include "controller/recovery/testing/recovered.h"
-#include "metadata/config_keys.h"
 #include "metadata/feature_levels.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
+#include "metadata/settings/config_keys.h"
 #include "storage/testing/memory_disk.h"
 
 namespace barnabas::controller {

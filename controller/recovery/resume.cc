@@ -20,11 +20,11 @@
 #include "controller/recovery/newest_log.h"
 #include "controller/recovery/restore.h"
 #include "controller/recovery/tier_switch.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/internal_topics.h"
 #include "metadata/records.h"
 #include "metadata/recovery.h"
+#include "metadata/rules/internal_topics.h"
+#include "metadata/settings/config_keys.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {

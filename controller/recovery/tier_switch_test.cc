@@ -4,8 +4,8 @@
 #include <string>
 
 #include "controller/recovery/testing/recovered.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
+#include "metadata/settings/config_keys.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {

@@ -13,9 +13,9 @@
 #include "common/config/listener_keys.h"
 #include "common/config/shell_paths.h"
 #include "common/tls/config.h"
-#include "metadata/config_keys.h"
-#include "metadata/file_reader.h"
-#include "metadata/published_keys.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/file_reader.h"
+#include "metadata/settings/published_keys.h"
 #include "security/sasl/login_config.h"
 #include "security/sasl/server_config.h"
 

@@ -18,7 +18,7 @@
 #include "common/limits/memory_config.h"
 #include "common/tls_settings.h"
 #include "common/transport.h"
-#include "metadata/controller_settings.h"
+#include "metadata/settings/controller_settings.h"
 #include "security/sasl/settings.h"
 
 namespace barnabas::controller {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 namespace {

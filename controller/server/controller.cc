@@ -14,7 +14,7 @@
 #include "controller/server/hand_over.h"
 #include "metadata/baseline.h"
 #include "metadata/records.h"
-#include "metadata/scram_records.h"
+#include "metadata/values/scram_records.h"
 #include "security/sasl/authenticator.h"
 
 namespace barnabas::controller {

@@ -9,9 +9,9 @@
 
 #include "controller/events/record_events.h"
 #include "metadata/baseline.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
-#include "metadata/sickness.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/values/sickness.h"
 #include "proto/session.pb.h"
 
 namespace barnabas::controller {

@@ -8,7 +8,7 @@
 #include "common/probe.h"
 #include "controller/sessions/session_state.h"
 #include "controller/sessions/sessions.h"
-#include "metadata/leader_check.h"
+#include "metadata/rules/leader_check.h"
 
 namespace barnabas::controller {
 namespace {

@@ -6,7 +6,7 @@
 #include "common/status.h"
 #include "metadata/newer_records.h"
 #include "metadata/records.h"
-#include "metadata/scram_records.h"
+#include "metadata/values/scram_records.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 

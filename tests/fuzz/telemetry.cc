@@ -8,7 +8,7 @@
 #include "broker/clients/pushed_metrics.h"
 #include "common/bytes.h"
 #include "common/utf8.h"
-#include "metadata/client_metrics.h"
+#include "metadata/settings/client_metrics.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace barnabas::fuzz {

@@ -30,7 +30,7 @@ _FOLDERS = {
         "remote/s3",
     ],
     "raft": ["core", "formation", "store", "transport", "node"],
-    "metadata": [""],
+    "metadata": ["values", "", "settings", "rules"],
     "controller": [
         "plan",
         "decide/rules",

@@ -42,7 +42,7 @@ PRODUCT = {
     """),
     "object_store": _cold("storage/remote storage/remote/s3"),
     "raft": _hot("storage/kv raft/core raft/formation raft/store raft/transport raft/node"),
-    "metadata": _hot("metadata controller/decide/rules"),
+    "metadata": _hot("metadata/values metadata metadata/settings metadata/rules controller/decide/rules"),
     "controller": _hot("""
         controller/plan controller/decide/topics controller/decide controller/state controller/brokers
         controller/health controller/migration controller/moves controller/sessions
@@ -151,7 +151,8 @@ TESTS = {
     "controller_tests": _tests("""
         controller/access controller/admin controller/brokers controller/decide controller/events controller/mirrors
         controller/moves controller/plan controller/recovery controller/rpc controller/server controller/sessions
-        controller/state controller/health controller/migration metadata
+        controller/state controller/health controller/migration
+        metadata metadata/rules metadata/settings metadata/values
     """),
     # CI builds this one under ASan. A test that needs //broker/testing would add the whole broker.
     "partition_tests": _tests("broker/partition broker/partition/core broker/partition/producers broker/replication"),

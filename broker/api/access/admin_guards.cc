@@ -12,8 +12,8 @@
 #include "kafka/messages/delete_topics.h"
 #include "kafka/messages/describe_configs.h"
 #include "kafka/messages/incremental_alter_configs.h"
-#include "metadata/config_keys.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::api {
 namespace {

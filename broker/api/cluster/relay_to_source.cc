@@ -10,7 +10,7 @@
 #include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_cluster.h"
 #include "metadata/mirrors.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::api {
 namespace {

@@ -22,8 +22,8 @@
 #include "broker/api/table.h"
 #include "common/topic_names.h"
 #include "kafka/messages/incremental_alter_configs.h"
-#include "metadata/config_keys.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::api {
 namespace {

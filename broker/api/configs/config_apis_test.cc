@@ -242,7 +242,8 @@ TEST_F(Configs, EveryKeyOfAFileThatHasAnEffectIsDescribed) {
   for (const Config& config : got.body.results.at(0).configs) described.emplace(config.name);
   for (const std::string& key : broker::all_key_names()) {
     if (broker::kind_of(key) != broker::KeyKind::kEffective) continue;
-    EXPECT_TRUE(described.contains(key)) << key << " has no row in metadata/broker_settings.h";
+    EXPECT_TRUE(described.contains(key))
+        << key << " has no row in metadata/settings/broker_settings.h";
   }
 }
 

@@ -21,7 +21,7 @@
 #include "broker/api/replica_wait.h"
 #include "broker/api/table.h"
 #include "common/topic_names.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::api {
 namespace {

@@ -13,7 +13,7 @@
 #include "broker/api/replicas.h"
 #include "broker/api/table.h"
 #include "kafka/extensions/leader_check.h"
-#include "metadata/leader_check.h"
+#include "metadata/rules/leader_check.h"
 
 namespace barnabas::api {
 namespace {

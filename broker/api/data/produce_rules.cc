@@ -2,8 +2,8 @@
 
 #include "broker/api/brokers_only.h"
 #include "broker/registry/service/service.h"
-#include "metadata/group_settings.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/group_settings.h"
+#include "metadata/settings/schema_settings.h"
 #include "security/acl/acl_set.h"
 
 namespace barnabas::api {

@@ -1,6 +1,7 @@
 // The rules that features add to Produce for their own topics. Each sees the request before it
 // reaches a partition. A rule that needs only the partition's metadata belongs in
-// metadata/write_policy.cc. Both functions run for every request, so keep the common case cheap.
+// metadata/rules/write_policy.cc. Both functions run for every request, so keep the common case
+// cheap.
 
 #pragma once
 

@@ -5,7 +5,7 @@
 #include "broker/testing/batches.h"
 #include "broker/testing/kafka_port.h"
 #include "kafka/errors.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::api {
 namespace {

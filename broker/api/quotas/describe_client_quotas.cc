@@ -6,7 +6,7 @@
 #include <set>
 
 #include "broker/api/table.h"
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::api {
 namespace {

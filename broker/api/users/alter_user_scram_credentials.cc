@@ -11,7 +11,7 @@
 #include "broker/api/forwarding.h"
 #include "broker/api/table.h"
 #include "common/utf8.h"
-#include "metadata/scram_records.h"
+#include "metadata/values/scram_records.h"
 #include "security/sasl/mechanism.h"
 #include "security/sasl/scram.h"
 

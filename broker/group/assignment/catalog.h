@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "common/uuid.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::group {
 

@@ -21,7 +21,7 @@
 #include "broker/group/state/group.h"
 #include "broker/group/state/modern_group.h"
 #include "broker/group/state/modern_member.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::group {
 

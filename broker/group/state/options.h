@@ -11,7 +11,7 @@
 #include "broker/group/assignment/catalog.h"
 #include "common/clock.h"
 #include "common/limits/memory_budget.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::group {
 

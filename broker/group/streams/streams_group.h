@@ -17,7 +17,7 @@
 
 #include "broker/group/state/group.h"
 #include "broker/group/streams/topology.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::group {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "common/ids.h"
-#include "metadata/mirror_state.h"
+#include "metadata/values/mirror_state.h"
 
 namespace barnabas::mirror {
 

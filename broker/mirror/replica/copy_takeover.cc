@@ -7,7 +7,7 @@
 #include "broker/mirror/replica/reversal.h"
 #include "common/probe.h"
 #include "kafka/records/marker.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::mirror {
 namespace {

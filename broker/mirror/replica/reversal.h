@@ -5,7 +5,7 @@
 #include <string>
 
 #include "broker/partition/core/leader_plan.h"
-#include "metadata/mirror_state.h"
+#include "metadata/values/mirror_state.h"
 
 namespace barnabas::mirror {
 

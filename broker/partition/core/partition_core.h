@@ -80,7 +80,7 @@ class PartitionCore {
   void commit(const metadata::PartitionImage& state, BrokerEpoch own_epoch,
               const std::map<BrokerId, BrokerEpoch>& epochs, const LogView& log, Instant now,
               Effects& effects);
-  // The demoted replicas (metadata/sickness.h). Call before commit(), which acts on them.
+  // The demoted replicas (metadata/values/sickness.h). Call before commit(), which acts on them.
   void set_demoted(std::vector<BrokerId> replicas) { demoted_ = std::move(replicas); }
   void set_min_in_sync(int32_t replicas, const LogView& log, Instant now, Effects& effects);
   void tick(const LogView& log, Instant now, Effects& effects);

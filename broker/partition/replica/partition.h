@@ -39,8 +39,8 @@
 #include "common/ids.h"
 #include "common/uuid.h"
 #include "kafka/errors.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 #include "storage/journal/flush_scheduler.h"
 #include "storage/log/log.h"
 #include "storage/log/segment/txn_index.h"
@@ -311,7 +311,7 @@ class Partition : public storage::FlushClient, public std::enable_shared_from_th
     return produce_within(unlimited, records, nullptr, nullptr, acks, deadline, loop,
                           std::move(done));
   }
-  // Why the metadata lets no producer write (metadata/write_policy.h); empty: it does.
+  // Why the metadata lets no producer write (metadata/rules/write_policy.h); empty: it does.
   virtual std::string why_read_only() const = 0;
   // `records` was rejected with the transient `error` before it reached the partition. The
   // producer's later batches must not be appended ahead of its retry.

@@ -20,7 +20,7 @@
 #include "broker/partition/replica/partition.h"
 #include "broker/partition/replica/remote_log.h"
 #include "common/invariant.h"
-#include "metadata/write_policy.h"
+#include "metadata/rules/write_policy.h"
 
 namespace barnabas::partition {
 

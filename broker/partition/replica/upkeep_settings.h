@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "common/clock.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::partition {
 

@@ -6,7 +6,7 @@
 
 #include "broker/group/coordinator.h"
 #include "common/probe.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::registry {
 namespace {

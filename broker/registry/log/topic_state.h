@@ -8,7 +8,7 @@
 #include "common/clock.h"
 #include "common/transport.h"
 #include "metadata/image.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::registry {
 

@@ -6,7 +6,7 @@
 
 #include "broker/registry/state/names.h"
 #include "common/utf8.h"
-#include "metadata/schema_subjects.h"
+#include "metadata/rules/schema_subjects.h"
 
 namespace barnabas::registry {
 namespace {

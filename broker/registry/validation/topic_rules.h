@@ -12,7 +12,7 @@
 #include "broker/registry/state/store.h"
 #include "common/mutex.h"
 #include "metadata/image.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::registry {
 

@@ -43,7 +43,7 @@
 #include "broker/share/delivery/stored_state.h"
 #include "common/random.h"
 #include "kafka/errors.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::share {
 

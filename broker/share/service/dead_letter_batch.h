@@ -13,7 +13,7 @@
 #include "broker/share/delivery/share_partition.h"
 #include "common/buffer.h"
 #include "common/uuid.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::share {
 

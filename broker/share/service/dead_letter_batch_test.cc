@@ -6,8 +6,8 @@
 #include "common/sim/missed_bugs.h"
 #include "kafka/records/builder.h"
 #include "kafka/records/compression.h"
-#include "metadata/dead_letter_settings.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/dead_letter_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::share {
 namespace {

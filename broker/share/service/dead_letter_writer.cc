@@ -8,8 +8,8 @@
 
 #include "broker/share/service/dead_letter_batch.h"
 #include "common/probe.h"
-#include "metadata/config_keys.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/group_settings.h"
 #include "proto/admin.pb.h"
 
 namespace barnabas::share {

@@ -8,7 +8,7 @@
 #include "common/escape.h"
 #include "common/log_limit.h"
 #include "common/probe.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::share {
 

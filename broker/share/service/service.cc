@@ -8,8 +8,8 @@
 #include "broker/api/replicas.h"
 #include "common/refusals.h"
 #include "common/topic_names.h"
-#include "metadata/group_settings.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::share {
 namespace {

@@ -18,7 +18,7 @@
 #include "broker/share/state/coordinator.h"
 #include "common/mutex.h"
 #include "common/task_scope.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::share {
 

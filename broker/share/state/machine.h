@@ -25,7 +25,7 @@
 #include "broker/share/state/commands.h"
 #include "common/random.h"
 #include "common/topic_names.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::share {
 

@@ -12,7 +12,7 @@
 
 #include "broker/tier/objects/records_object.h"
 #include "broker/tier/objects/store.h"
-#include "metadata/tier_state.h"
+#include "metadata/values/tier_state.h"
 #include "proto/tier.pb.h"
 #include "storage/log/log.h"
 

@@ -15,7 +15,7 @@
 #include "broker/peer/dialer.h"
 #include "broker/transaction/coordinator.h"
 #include "common/uuid.h"
-#include "metadata/broker_settings.h"
+#include "metadata/settings/broker_settings.h"
 
 namespace barnabas::transaction {
 

@@ -12,7 +12,7 @@
 #include "client/operations/node_changes.h"
 #include "client/operations/settings.h"
 #include "common/escape.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::cli {
 namespace {

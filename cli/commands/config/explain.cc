@@ -14,7 +14,7 @@
 #include "client/connection/error_advice.h"
 #include "client/operations/settings.h"
 #include "client/text/words.h"
-#include "metadata/runtime_keys.h"
+#include "metadata/settings/runtime_keys.h"
 
 namespace barnabas::cli {
 namespace {

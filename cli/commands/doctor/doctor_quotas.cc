@@ -7,7 +7,7 @@
 #include <string>
 
 #include "kafka/messages/describe_client_quotas.h"
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "client/connection/addresses.h"
 #include "client/operations/topics.h"
 #include "kafka/errors.h"
-#include "metadata/mirror_state.h"
+#include "metadata/values/mirror_state.h"
 
 namespace barnabas::cli {
 namespace {

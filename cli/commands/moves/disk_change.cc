@@ -12,7 +12,7 @@
 #include "cli/output/duration.h"
 #include "client/operations/topics.h"
 #include "client/text/json.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/output/duration.h"
 #include "client/text/json.h"
 #include "kafka/errors.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include "cli/commands/table.h"
 #include "client/operations/quotas.h"
 #include "client/text/message_json.h"
-#include "metadata/client_quotas.h"
+#include "metadata/rules/client_quotas.h"
 
 namespace barnabas::cli {
 namespace {

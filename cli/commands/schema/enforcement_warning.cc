@@ -9,7 +9,7 @@
 #include "client/operations/settings.h"
 #include "client/registry/loader.h"
 #include "common/escape.h"
-#include "metadata/schema_subjects.h"
+#include "metadata/rules/schema_subjects.h"
 
 namespace barnabas::cli {
 namespace {

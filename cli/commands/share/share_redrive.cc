@@ -6,7 +6,7 @@
 #include "cli/output/json_text.h"
 #include "client/operations/dead_letters.h"
 #include "common/escape.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -13,8 +13,8 @@
 #include "cli/output/duration.h"
 #include "client/operations/tiers.h"
 #include "client/operations/topics.h"
-#include "metadata/config_keys.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -19,7 +19,7 @@
 #include "client/text/message_json.h"
 #include "common/topic_names.h"
 #include "kafka/errors.h"
-#include "metadata/internal_topics.h"
+#include "metadata/rules/internal_topics.h"
 
 namespace barnabas::cli {
 namespace {

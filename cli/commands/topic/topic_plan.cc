@@ -8,8 +8,8 @@
 
 #include "cli/output/output.h"
 #include "client/operations/settings.h"
-#include "metadata/config_keys.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "metadata/partition_image.h"
+#include "metadata/values/partition_image.h"
 
 namespace barnabas::controller {
 

@@ -8,7 +8,8 @@
 //   - The leader epoch increases whenever the leader changes, also to no leader (S9).
 //   - A member that restarted uncleanly is unconfirmed. It leads only after a leader or a log
 //     comparison has confirmed it (S30, best_copy.h), or when no other member is left.
-//   - A demoted replica (metadata/sickness.h) leaves the ISR only if min ISR, and at least two,
+//   - A demoted replica (metadata/values/sickness.h) leaves the ISR only if min ISR, and at least
+//   two,
 //     healthy members remain (S100).
 //   - A broker that the active controller has not heard from is not elected (S105). If all
 //     candidates are such, the election is deferred (deferred_elections.h).
@@ -31,8 +32,8 @@
 
 #include "controller/decide/rules/absent_replica.h"
 #include "controller/decide/rules/move_state.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 #include "proto/metadata.pb.h"
 
 namespace barnabas::controller {

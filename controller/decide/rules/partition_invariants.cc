@@ -12,7 +12,7 @@
 
 #include "common/invariant.h"
 #include "metadata/records.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
 
 namespace barnabas::controller {
 

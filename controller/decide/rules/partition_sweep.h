@@ -8,8 +8,8 @@
 
 #include "controller/decide/rules/decided.h"
 #include "controller/decide/rules/partition_change.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 

@@ -7,7 +7,7 @@
 
 #include "controller/decide/topics/new_partitions.h"
 #include "controller/decide/topics/topic_name.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 

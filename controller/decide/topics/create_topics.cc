@@ -11,10 +11,11 @@
 #include "common/topic_names.h"
 #include "controller/decide/topics/new_partitions.h"
 #include "controller/decide/topics/topic_name.h"
-#include "metadata/config_keys.h"
-#include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/dead_letter_settings.h"
+#include "metadata/settings/schema_settings.h"
+#include "metadata/settings/tier_settings.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {

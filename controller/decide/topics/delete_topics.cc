@@ -8,9 +8,9 @@
 
 #include "controller/decide/topics/trash.h"
 #include "metadata/default_layers.h"
-#include "metadata/published_keys.h"
-#include "metadata/schema_settings.h"
-#include "metadata/topic_settings.h"
+#include "metadata/settings/published_keys.h"
+#include "metadata/settings/schema_settings.h"
+#include "metadata/settings/topic_settings.h"
 
 namespace barnabas::controller {
 

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "metadata/dead_letter_settings.h"
 #include "metadata/default_layers.h"
-#include "metadata/group_settings.h"
+#include "metadata/settings/dead_letter_settings.h"
+#include "metadata/settings/group_settings.h"
 
 namespace barnabas::controller {
 

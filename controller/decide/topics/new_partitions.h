@@ -9,8 +9,8 @@
 
 #include "controller/decide/rules/decided.h"
 #include "controller/decide/topics/placement.h"
-#include "metadata/config_keys.h"
 #include "metadata/image.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 

@@ -8,8 +8,8 @@
 #include "common/probe.h"
 #include "common/topic_names.h"
 #include "controller/decide/topics/create_topics.h"
-#include "metadata/config_keys.h"
 #include "metadata/records.h"
+#include "metadata/settings/config_keys.h"
 #include "metadata/tiered_store.h"
 
 namespace barnabas::controller {

@@ -13,10 +13,10 @@
 #include "controller/decide/topics/delete_topics.h"
 #include "controller/decide/topics/tiers.h"
 #include "controller/decide/topics/topic_name.h"
-#include "metadata/config_keys.h"
 #include "metadata/default_layers.h"
 #include "metadata/records.h"
-#include "metadata/trash.h"
+#include "metadata/rules/trash.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::controller {
 

@@ -1,4 +1,4 @@
-// Moves deleted topics to the trash (metadata/trash.h), undeletes them and purges them.
+// Moves deleted topics to the trash (metadata/rules/trash.h), undeletes them and purges them.
 
 #pragma once
 

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "common/ids.h"
-#include "metadata/partition_image.h"
+#include "metadata/values/partition_image.h"
 
 namespace barnabas::simulation {
 

@@ -4,7 +4,7 @@
 
 #include "kafka/messages/alter_replica_log_dirs.h"
 #include "metadata/default_layers.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 #include "tests/simulation/clients/move_operator.h"
 
 namespace barnabas::simulation {

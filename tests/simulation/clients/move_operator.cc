@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "metadata/default_layers.h"
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 
 namespace barnabas::simulation {
 namespace {

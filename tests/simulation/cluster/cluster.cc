@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/sickness.h"
+#include "metadata/values/sickness.h"
 #include "tests/simulation/cluster/security.h"
 
 namespace barnabas::simulation {

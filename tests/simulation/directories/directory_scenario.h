@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 #include "tests/simulation/scenarios/scenario.h"
 
 #define ASSERT_REACHES(condition) \

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "tests/simulation/faults/fault_driver.h"
 
 namespace barnabas::simulation {

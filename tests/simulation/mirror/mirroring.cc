@@ -3,7 +3,7 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_join.h>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "tests/simulation/mirror/copies.h"
 
 namespace barnabas::simulation {

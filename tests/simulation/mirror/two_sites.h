@@ -9,7 +9,7 @@
 #include <string>
 
 #include "kafka/records/builder.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "tests/simulation/mirror/copies.h"
 #include "tests/simulation/mirror/mirroring.h"
 

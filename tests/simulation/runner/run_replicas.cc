@@ -7,7 +7,7 @@
 #include "common/status.h"
 #include "kafka/records/batch.h"
 #include "kafka/records/record.h"
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "storage/log/segment/txn_index.h"
 #include "tests/simulation/checks/log/equal_replicas.h"
 #include "tests/simulation/checks/log/replica_contents.h"

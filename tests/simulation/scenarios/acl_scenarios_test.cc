@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 #include "security/acl/acl_fields.h"
 #include "security/acl/acl_set.h"
 #include "tests/simulation/cluster/admin_calls.h"

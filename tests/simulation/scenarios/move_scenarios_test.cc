@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "metadata/move_settings.h"
+#include "metadata/settings/move_settings.h"
 #include "tests/simulation/cluster/admin_calls.h"
 #include "tests/simulation/scenarios/scenario.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "common/sim/probes.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 #include "tests/simulation/scenarios/scenario.h"
 #include "tests/simulation/schemas/registry_client.h"
 

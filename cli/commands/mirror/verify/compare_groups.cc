@@ -7,7 +7,7 @@
 #include "cli/commands/mirror/verify/compare.h"
 #include "cli/commands/mirror/verify/patterns.h"
 #include "client/kafka_admin/broker_pool.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "cli/commands/mirror/verify/compare.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {

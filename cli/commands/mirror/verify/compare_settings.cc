@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "cli/commands/mirror/verify/compare.h"
-#include "metadata/config_keys.h"
-#include "metadata/source_settings.h"
+#include "metadata/settings/config_keys.h"
+#include "metadata/settings/source_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {

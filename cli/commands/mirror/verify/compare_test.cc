@@ -7,7 +7,7 @@
 
 #include "cli/commands/mirror/verify/patterns.h"
 #include "cli/commands/mirror/verify/schema_log.h"
-#include "metadata/source_settings.h"
+#include "metadata/settings/source_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {

@@ -13,8 +13,8 @@
 #include "kafka/extensions/source_relay.h"
 #include "kafka/messages/describe_acls.h"
 #include "kafka/messages/describe_configs.h"
-#include "metadata/schema_settings.h"
-#include "metadata/source_settings.h"
+#include "metadata/settings/schema_settings.h"
+#include "metadata/settings/source_settings.h"
 #include "security/acl/acl_set.h"
 
 namespace barnabas::cli::verify {

@@ -10,7 +10,7 @@
 #include "kafka/extensions/source_relay.h"
 #include "kafka/records/compression.h"
 #include "kafka/records/record.h"
-#include "metadata/schema_settings.h"
+#include "metadata/settings/schema_settings.h"
 
 namespace barnabas::cli::verify {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-#include "metadata/config_keys.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::simulation {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "controller/decide/testing/invariants.h"
-#include "metadata/config_keys.h"
 #include "metadata/recovery.h"
+#include "metadata/settings/config_keys.h"
 
 namespace barnabas::simulation {
 namespace {
