@@ -189,7 +189,9 @@ void Brokers::check_waiting(BrokerId broker) {
 
 void Brokers::attached(Incarnation who) {
   liveness_.attached(who, now());
-  const BrokerImage* broker = ledger_.committed().broker(who.broker);
+  // The working image, because the broker needs a deadline as soon as its unfencing is appended.
+  const BrokerImage* broker =
+      (ledger_.is_active() ? ledger_.working() : ledger_.committed()).broker(who.broker);
   if (broker != nullptr && broker->epoch == who.epoch && broker->fenced && !broker->returning) {
     // The broker is already fenced, so it needs no session deadline.
     liveness_.fenced(who);

@@ -76,6 +76,25 @@ TEST_F(BrokersTest, ADeadProcessIsFencedWithinMilliseconds) {
   }
 }
 
+TEST_F(BrokersTest, ABrokerThatAttachesBeforeItsUnfencingCommitsIsFencedWhenItFallsSilent) {
+  lead_with_brokers();
+  const auto is_fenced = [&] { return image().broker(BrokerId{2})->fenced; };
+  simulation_.pause("broker2");
+  ASSERT_TRUE(run_until(is_fenced));
+  node_->commits_by_itself = false;
+  simulation_.resume("broker2");
+  ASSERT_TRUE(run_until([&] { return !controller_->working_image().broker(BrokerId{2})->fenced; }));
+  FakeBroker& broker = *brokers_[2].broker;
+  broker.stop_heartbeats();
+  const int links = broker.links();
+  network_.break_links("controller1", "broker2");
+  ASSERT_TRUE(run_until([&] { return broker.links() > links && broker.joined(); }));
+  node_->commits_by_itself = true;
+  on_loop([&] { node_->commit(); });
+  ASSERT_FALSE(is_fenced());
+  EXPECT_TRUE(run_until(is_fenced));
+}
+
 // One that was to take over does not, and this controller stays the active one.
 TEST_F(BrokersTest, S12_ABrokerThatDiesDuringAFailedLeadershipTransferIsFencedAfterwards) {
   lead_with_brokers();
