@@ -47,7 +47,8 @@ class RollingUpgrade(harness.ClusterTest):
         other.up()
         other.create("kept", replicas=1)
         ran = subprocess.run(
-            other.tool("barnabas", "topic", "trim", "kept", "--before=end", "--controllers", self.cluster.controllers),
+            other.tool("barnabas", "topic", "trim", "kept", "--before=end", "--yes",
+                       "--controllers", self.cluster.controllers),
             env={**os.environ, "BARNABAS_BROKERS": other.bootstrap, "BARNABAS_CONTROLLERS": ""},
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=100, check=False)
         self.assertEqual(ran.returncode, 8, ran.stderr)
