@@ -17,6 +17,37 @@ bool fits_epoch_checksum(const std::string& text, const std::string& checksum) {
   return checksum == epoch_checksum_name(text);
 }
 
+bool is_last_of(const EpochCache& epochs, LeaderEpoch epoch) {
+  return !epochs.empty() && epoch == epochs.last();
+}
+
+// The batches from `begin` to `end` are damaged, and the next one has the epoch `after`. Fails if
+// their epoch is uncertain, except for a sole replica, which keeps them in the previous epoch.
+//
+// Suppose the batch before the gap has epoch 3, and the one after it has epoch 5. The gap may
+// belong to 3, 4 or 5. After a wrong guess, this log would seem to diverge from the other replicas
+// and from the tier, and as leader it would drop committed records (S44).
+absl::Status derive_in_gap(const RecoveryHints& hints, const Segment& segment, Boundary begin,
+                           Offset end, LeaderEpoch after, EpochCache& epochs) {
+  if (!hints.keep_gaps || end <= std::max(begin.offset, hints.local_start.value_or(Offset{0}))) {
+    return absl::OkStatus();
+  }
+  if (end <= epochs.last_start() || is_last_of(epochs, after)) return absl::OkStatus();
+  INJECTED_BUG("storage: recovery guesses the epoch of damaged batches", return absl::OkStatus());
+  ASSIGN_OR_RETURN(const FilePtr file, segment.file());
+  const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
+  ASSIGN_OR_RETURN(const auto header, read_unchecked_header(read, begin, segment.size()));
+  if (header.has_value() && header->has_magic && header->epoch == after && after > epochs.last()) {
+    epochs.begin(after, begin.offset);
+    return absl::OkStatus();
+  }
+  if (hints.sole_replica) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(
+      segment.path(kLogSuffix), " is damaged at offsets ", begin.offset.value(), " to ",
+      end.value() - 1, ", and the leader epoch checkpoint lacks their epoch. This replica must be ",
+      "rebuilt from another one"));
+}
+
 }  // namespace
 
 absl::Status EpochRecovery::load() {
@@ -67,7 +98,7 @@ absl::Status EpochRecovery::derive(size_t behind) {
   if (sound_ && hints_.clean) return absl::OkStatus();
   if (sound_ && behind < log_.segments.size()) {
     ASSIGN_OR_RETURN(const LeaderEpoch next, first_epoch(*log_.segments[behind]));
-    if (next == log_.epochs.last()) return absl::OkStatus();
+    if (is_last_of(log_.epochs, next)) return absl::OkStatus();
   }
   for (size_t i = 0; i < behind; ++i) {
     const bool newest = i + 1 == log_.segments.size();
@@ -77,7 +108,7 @@ absl::Status EpochRecovery::derive(size_t behind) {
     }
     if (!newest) {
       ASSIGN_OR_RETURN(const LeaderEpoch next, first_epoch(*log_.segments[i + 1]));
-      if (next == log_.epochs.last()) continue;
+      if (is_last_of(log_.epochs, next)) continue;
     }
     RETURN_IF_ERROR(derive_in(i));
   }
@@ -90,27 +121,44 @@ absl::Status EpochRecovery::derive_in(size_t number) {
   const auto read = [&](uint64_t at, absl::Span<char> into) { return file->read(at, into); };
   BatchScanner batches = segment.scan(0);
   Offset expected = segment.base();
+  std::optional<Boundary> damage;  // its beginning, until a sound batch follows
   while (true) {
     const absl::StatusOr<std::optional<kafka::BatchView>> batch = batches.next();
-    if (batch.ok() && !batch->has_value()) return absl::OkStatus();
+    if (batch.ok() && !batch->has_value()) break;
     const bool broken = absl::IsOutOfRange(batch.status()) || absl::IsDataLoss(batch.status());
     if (!batch.ok() && !(broken && hints_.keep_gaps)) return batch.status();
+    const Boundary here{batches.position(), expected};
     if (!hints_.keep_gaps ||
         (!broken && (*batch)->base_offset() == expected && (*batch)->crc_matches())) {
-      if ((*batch)->leader_epoch() > log_.epochs.last() &&
-          !is_outlier(**batch, number, batches.next_position())) {
-        log_.epochs.begin((*batch)->leader_epoch(), (*batch)->base_offset());
-      }
+      const LeaderEpoch epoch = (*batch)->leader_epoch();
       expected = (*batch)->next_offset();
+      if (epoch < log_.epochs.epoch_at(here.offset) ||
+          is_outlier(**batch, number, batches.next_position())) {
+        damage = damage.value_or(here);
+        continue;
+      }
+      if (damage.has_value()) {
+        RETURN_IF_ERROR(derive_in_gap(hints_, segment, *damage, here.offset, epoch, log_.epochs));
+      }
+      damage.reset();
+      if (epoch > log_.epochs.last()) log_.epochs.begin(epoch, (*batch)->base_offset());
       continue;
     }
-    ASSIGN_OR_RETURN(const std::optional<Boundary> intact,
-                     find_intact_batch(read, {batches.position(), expected}, segment.size(),
-                                       [](Offset, LeaderEpoch) { return true; }));
-    if (!intact.has_value()) return absl::OkStatus();
+    damage = damage.value_or(here);
+    ASSIGN_OR_RETURN(
+        const std::optional<Boundary> intact,
+        find_intact_batch(read, here, segment.size(), [](Offset, LeaderEpoch) { return true; }));
+    if (!intact.has_value()) break;
     batches.skip_to(intact->position);
     expected = intact->offset;
   }
+  const Boundary tail = damage.value_or(Boundary{segment.size(), expected});
+  const Segment* const next = log_.next_segment(number);
+  if (next == nullptr) {
+    return derive_in_gap(hints_, segment, tail, log_.end, kNoLeaderEpoch, log_.epochs);
+  }
+  ASSIGN_OR_RETURN(const LeaderEpoch after, first_epoch(*next));
+  return derive_in_gap(hints_, segment, tail, next->base(), after, log_.epochs);
 }
 
 absl::StatusOr<LeaderEpoch> first_epoch(const Segment& segment) {

@@ -65,6 +65,79 @@ TEST_F(LogRecovery, S25_EpochsThatTheLazyCheckpointMissedAreDerivedFromTheBatche
   }
 }
 
+TEST_F(LogRecovery, S25_EpochsAreDerivedFromTheOnlySegmentBeforeAnEmptyOne) {
+  append(2, 20, 3);
+  ASSERT_TRUE(flush());
+  log_.reset();
+  ASSERT_TRUE(disk_.open(file(2), OpenMode::kCreate).ok());
+  ASSERT_TRUE(unlink_if_exists(disk_, std::string(kDirectory) + "/leader-epoch-checkpoint").ok());
+  ASSERT_NO_FATAL_FAILURE(open({.clean = true}));
+  EXPECT_EQ(log_->epoch_before(Offset{2}), LeaderEpoch{3});
+}
+
+// Two segments without an epoch checkpoint. Recovery scans only the second.
+class EpochsOfDamagedBatches : public Logs {
+ protected:
+  EpochsOfDamagedBatches() {
+    for (const int32_t epoch : {3, 3, 5, 5, 7, 7, 7}) {
+      if (log_->end() == Offset{5}) {
+        EXPECT_TRUE(log_->roll_now().ok());
+      }
+      append(1, 20, epoch);
+      flush();
+    }
+    batch_bytes_ = read(0, 1).size();
+    log_.reset();
+    EXPECT_TRUE(disk_.unlink(std::string(kDirectory) + "/leader-epoch-checkpoint").ok());
+    image_ = disk_.image();
+  }
+  void flip(uint64_t batch, uint64_t byte) {
+    log_.reset();
+    disk_.restore(image_);
+    disk_.flip_bit(file(0), batch * batch_bytes_ + byte, 0);
+  }
+  static RecoveryHints hints(bool clean) {
+    return {.clean = clean, .recovery_point = Offset{7}, .keep_gaps = true};
+  }
+
+  static constexpr uint64_t kInBaseOffset = 3;
+  static constexpr uint64_t kInEpoch = 13;
+  static constexpr uint64_t kInRecords = 70;
+  uint64_t batch_bytes_ = 0;
+  MemoryDisk::Image image_;
+};
+
+TEST_F(EpochsOfDamagedBatches, S25_AnUncertainEpochFailsTheRecovery) {
+  for (const bool clean : {false, true}) {
+    for (const uint64_t batch : {0U, 2U, 4U}) {
+      flip(batch, kInBaseOffset);
+      EXPECT_TRUE(absl::IsDataLoss(reopen_status(hints(clean)))) << batch;
+    }
+    flip(2, kInEpoch);
+    EXPECT_TRUE(absl::IsDataLoss(reopen_status(hints(clean))));
+    flip(0, kInRecords);
+    disk_.cut_tail(file(0), batch_bytes_);
+    EXPECT_TRUE(absl::IsDataLoss(reopen_status(hints(clean))));
+  }
+}
+
+TEST_F(EpochsOfDamagedBatches, S25_TheNextBatchConfirmsTheEpochOfADamagedOne) {
+  for (const auto& [batch, epoch] : {std::pair(0U, 3), std::pair(2U, 5), std::pair(4U, 7)}) {
+    flip(batch, kInRecords);
+    ASSERT_NO_FATAL_FAILURE(open(hints(/*clean=*/false)));
+    EXPECT_EQ(log_->epoch_before(Offset{batch + 1}), LeaderEpoch{epoch});
+  }
+}
+
+TEST_F(EpochsOfDamagedBatches, S25_ASoleReplicaKeepsThemInThePreviousEpoch) {
+  flip(4, kInBaseOffset);
+  RecoveryHints sole = hints(/*clean=*/false);
+  sole.sole_replica = true;
+  ASSERT_NO_FATAL_FAILURE(open(sole));
+  EXPECT_EQ(log_->end(), Offset{7});
+  EXPECT_EQ(log_->epoch_before(Offset{5}), LeaderEpoch{5});
+}
+
 // It led, wrote nothing, and follows a leader of a newer epoch that has more of an older one.
 TEST_F(LogRecovery, S25_AnEpochWithoutRecordsIsNoWitnessAgainstWhatIsCopiedLater) {
   const auto copy = [&](int records, int64_t at) {

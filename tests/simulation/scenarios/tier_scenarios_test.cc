@@ -187,6 +187,55 @@ TEST_F(TierTransactionScenario, S44_AnUncleanLeaderContinuesAtTheTieredEnd) {
   EXPECT_EQ(reached_branches().count("tier: a leader started again at the tiered end"), 1U);
 }
 
+// The leader loses its epoch checkpoint, and the last tiered batches, which began an epoch. With a
+// guessed epoch its log would not continue the tier, and it would drop the records after it (S44).
+TEST_F(TierScenario, S25_DamageAtTheTieredEndDropsNoLaterRecords) {
+  SwarmOptions options = tiered(912300028);
+  options.cluster.tier.topic_configs["local.retention.bytes"] = "10000000";
+  ASSERT_NO_FATAL_FAILURE(set_up(options));
+  const auto stop = [&](const std::string& name) {
+    cluster().stop(name);
+    return reaches([&] { return !cluster().running(name); }, seconds(20));
+  };
+  ASSERT_TRUE(reaches([&] { return !tier_of(topic_).is_empty(); }, seconds(20))) << run_->report();
+  const LeaderEpoch first_epoch = partition(topic_)->leader_epoch;
+  const std::string first_leader = leader_of(topic_);
+  ASSERT_TRUE(stop(first_leader)) << run_->report();
+  cluster().start(first_leader);
+  ASSERT_TRUE(reaches([&] { return tier_of(topic_).last_epoch > first_epoch; }, seconds(20)));
+  set_outage(true);
+  ASSERT_TRUE(reaches(
+      [&] {
+        return view_at(leader_of(topic_), topic_).high_watermark >
+               advance(tier_of(topic_).end, int64_t{200});
+      },
+      seconds(20)));
+  const std::string victim = leader_of(topic_);
+  for (const std::string& follower : followers_of(topic_)) ASSERT_TRUE(stop(follower));
+  ASSERT_TRUE(stop(victim)) << run_->report();
+
+  const metadata::TierState tier = tier_of(topic_);
+  const std::string directory = "/broker/" + topic_ + "-0/";
+  storage::MemoryDisk& disk = cluster().disk(victim);
+  ASSERT_TRUE(disk.unlink(directory + "leader-epoch-checkpoint").ok());
+  for (const std::string& path : cluster().log_files(victim)) {
+    if (!path.starts_with(directory)) continue;
+    const std::string bytes = storage::read_file(disk, path).value();
+    uint64_t position = 0;
+    for (kafka::BatchStream batches(bytes); const auto batch = batches.next();) {
+      if (batch->leader_epoch() == tier.last_epoch && batch->base_offset() < tier.end) {
+        disk.flip_bit(path, position, 0);  // in the base offset
+      }
+      position += batch->size();
+    }
+  }
+  cluster().start(victim);
+  pass(seconds(3));
+  set_outage(false);
+  cluster().start_all();
+  finish();
+}
+
 TEST_F(TierScenario, S45_ReadersWaitForTheStore) {
   set_up(tiered(10));
   ASSERT_TRUE(offloads(topic_, 200)) << run_->report();
