@@ -39,10 +39,15 @@ bool UnplacedReplicas::are_placed_up_to(LogIndex index) const {
 std::string UnplacedReplicas::describe_offline(const metadata::Image& image) const {
   if (offline_.empty()) return "";
   const metadata::TopicPartition& id = *offline_.begin();
-  const bool led = image.partition(id)->leader != kNoBroker;
+  const metadata::PartitionImage& state = *image.partition(id);
+  const char* reason = " waits for a directory with room";
+  if (state.leader == kNoBroker) {
+    reason = " has no leader to copy from";
+  } else if (!state.eligible.empty()) {
+    reason = " waits for a directory with room, or for another replica to rejoin the ISR";
+  }
   return absl::StrCat(offline_.size(), " in offline directories; ", image.topic(id.topic)->name,
-                      "-", id.index.value(),
-                      led ? " waits for a directory with room" : " has no leader to copy from");
+                      "-", id.index.value(), reason);
 }
 
 }  // namespace barnabas::directories

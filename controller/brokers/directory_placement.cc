@@ -48,11 +48,20 @@ std::vector<DirectoryLoad> online_directories(const metadata::BrokerImage& broke
   return out;
 }
 
+// A rebuild removes the replica from the ELR. If that left only the leader, damage to the leader
+// would leave no replica to elect, even after the offline disk has returned. So a third replica
+// must join the ISR first. With two replicas, only the rebuild can restore the second copy.
+bool is_needed_as_second_copy(const PartitionImage& state, BrokerId broker) {
+  INJECTED_BUG("controller: a rebuild leaves one trusted copy", return false);
+  return state.in_sync.size() == 1 && state.eligible == std::vector{broker} &&
+         state.replication_factor() > 2;
+}
+
 // An empty log may replace the replica only while a leader has every committed record.
 bool may_rebuild(const PartitionImage& state, BrokerId broker, const StorageUsage& usage) {
   INJECTED_BUG("controller: rebuilds a replica without a leader", return true);
   return state.leader != kNoBroker && !state.is_in_sync(broker) &&
-         usage.disk(state.leader).sizes_complete;
+         !is_needed_as_second_copy(state, broker) && usage.disk(state.leader).sizes_complete;
 }
 
 void place_replicas(const metadata::Image& image, const metadata::BrokerImage& broker,

@@ -124,6 +124,20 @@ TEST_F(SeveralDirectories, S48_RebuildsStopWhenTheirSizesFillTheRoom) {
   EXPECT_GT(first().leader_epoch, before);
 }
 
+TEST_F(SeveralDirectories, S48_TheSecondTrustedCopyIsRebuiltOnlyAfterAThirdReplicaHasJoined) {
+  cluster_.start(3);
+  create(1, {1, 2, 3}, {{"min.insync.replicas", "2"}});
+  cluster_.fence(3);
+  second_broker_reports(1, 100);
+  fail_first();
+  EXPECT_EQ(first().eligible, brokers({1}));
+  EXPECT_EQ(replicas_in(0), 1);
+  cluster_.unfence(3);
+  EXPECT_EQ(cluster_.propose("t", 0, brokers({2, 3})), ErrorCode::kNone);
+  beat();
+  EXPECT_EQ(replicas_in(1), 1);
+}
+
 TEST_F(SeveralDirectories, S47_TheLastCopyWaitsForItsDiskThroughRestarts) {
   create(1, {1}, {{"unclean.leader.election.enable", "true"}});
   fail_first();

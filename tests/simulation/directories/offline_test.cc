@@ -81,6 +81,28 @@ TEST_F(DirectoryScenario, S48_AReplicaIsRebuiltAndItsOutdatedCopyIsNotUsed) {
   EXPECT_EQ(directory(), other_);
 }
 
+// One follower is down when the disk fails, and the new leader loses its own disk before a rebuild
+// could have copied anything. The failed disk then returns with every committed record.
+TEST_F(DirectoryScenario, S48_TheSecondTrustedCopyIsNotRebuiltAndLeadsWhenItsDiskReturns) {
+  ASSERT_NO_FATAL_FAILURE(begin(with_replicas(3)));
+  const std::string heir = other_brokers()[0];
+  const size_t heirs_disk = cluster().directory_of(heir, id()).value();
+  cluster().kill(other_brokers()[1]);
+  ASSERT_REACHES(partition(0)->in_sync.size() == 2);
+  ASSERT_TRUE(more_is_acknowledged(kLimit)) << run_->report();
+  cluster().network().reachability().cut(broker_, heir);
+  cluster().fail_disk(broker_, home_, /*reads_too=*/true);
+  ASSERT_REACHES(leader_of(0) == heir);
+  pass(seconds(3));
+  for (const std::string& name : {heir, broker_}) cluster().cut_power(name);
+  cluster().replace_disk(heir, heirs_disk);
+  cluster().mend_disk(broker_, home_);
+  cluster().network().reachability().heal();
+  cluster().start_all();
+  finish();
+  EXPECT_EQ(partition(0)->lineage, Lineage(0));
+}
+
 // The replica's disk is unmounted, and its rebuild gets no records.
 class StalledRebuild : public DirectoryScenario {
  protected:
