@@ -3,7 +3,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/probe.h"
+
 namespace barnabas::api {
+namespace {
+
+// A follower discards the response for a partition that it has assigned to its fetcher again, for
+// example in a new leader epoch. It then names the partition without a higher offset.
+bool may_have_missed_response(const SessionPartition& known, const SessionPartition& asked) {
+  INJECTED_BUG("broker: a session sends a follower each high watermark only once", return false);
+  return asked.offset <= known.offset;
+}
+
+}  // namespace
 
 class SessionWakeups::Watcher final : public partition::Waiter {
  public:
@@ -51,6 +63,9 @@ void FetchSession::set(const SessionPartition& asked) {
     return;
   }
   SessionPartition& known = partitions_[place->second];
+  if (owner_ != kNoBroker && may_have_missed_response(known, asked)) {
+    known.told_high_watermark = kNoOffset;
+  }
   known.offset = asked.offset;
   known.leader_epoch = asked.leader_epoch;
   known.last_fetched_epoch = asked.last_fetched_epoch;
