@@ -640,7 +640,10 @@ TEST_F(Fetch, ASessionTellsAReplicaWhereTheLogStartsUntilItsOwnStartsThere) {
     EXPECT_EQ(told.body.responses[0].partitions.at(0).log_start_offset, 2);
   }
   from.topics[0].partitions[0].log_start_offset = 2;
-  EXPECT_TRUE(call(of_replica(from, session, 3), 17).body.responses.empty());
+  // It repeats its offset, so it may have missed the high watermark.
+  const auto again = call(of_replica(from, session, 3), 17);
+  EXPECT_EQ(again.body.responses.at(0).partitions.at(0).high_watermark, 3);
+  EXPECT_TRUE(call(of_replica(FetchRequest(), session, 4), 17).body.responses.empty());
 }
 
 TEST_F(Fetch, ASessionOutOfStepIsRefused) {
