@@ -74,6 +74,10 @@ std::string default_min_in_sync(client::AdminClient& client) {
   return found == settings.value().end() ? "" : found->value;
 }
 
+Advice advise_unlisted_topics(const Problem& problem) {
+  return {"the topics were not all checked: " + problem.came_back, problem.cause, problem.next};
+}
+
 }  // namespace
 
 std::vector<Advice> advise_degraded(const proto::DescribeClusterAnswer& cluster,
@@ -130,10 +134,10 @@ std::vector<Advice> advise_readiness(client::AdminClient& client,
                    "set broker.rack on every broker"});
   }
   if (racks.size() == 1 || racks.contains("")) review.racks.clear();
-  // After a failure, the advice covers the topics that were listed.
-  static_cast<void>(
+  const auto listed =
       client::for_each_topic(client, /*partitions=*/!review.racks.empty(),
-                             [&](const proto::TopicView& topic) { review.add(topic); }));
+                             [&](const proto::TopicView& topic) { review.add(topic); });
+  if (!listed) out.push_back(advise_unlisted_topics(listed.error()));
 
   const auto add = [&](const std::vector<std::string>& topics, const std::string& what,
                        const char* cause, const std::string& fix) {
@@ -164,7 +168,9 @@ std::optional<Advice> advise_local_retention(client::AdminClient& client) {
     const client::Retention retention = defaults.value().with(topic.configs());
     if (!retention.copy_disabled && !retention.frees_local_disk()) topics.push_back(topic.name());
   };
-  static_cast<void>(client::for_each_topic(client, /*partitions=*/false, add));
+  if (const auto listed = client::for_each_topic(client, /*partitions=*/false, add); !listed) {
+    return advise_unlisted_topics(listed.error());
+  }
   if (topics.empty()) return std::nullopt;
   return Advice{
       some_topics(topics) + ": tiered, but the local retention equals the total retention",
