@@ -26,7 +26,8 @@ install_packages() {
       return
     fi
   done
-  echo "Barnabas needs GCC $major or later. Install micromamba, mamba or conda, and repeat your command, which then runs:"
+  echo "Barnabas needs GCC $major or later. Install micromamba, mamba or conda," \
+    "and repeat your command, which then runs:"
   echo "  micromamba$(printf ' %q' "${words[@]}")"
   return 1
 } >&2

@@ -34,8 +34,7 @@ client::Result<client::SchemaVersion> version_of_frame(client::RegistryClient& r
       if (registry.now() >= deadline) {
         return client::Problem{client::ExitCode::kTimedOut, tried, "the lookups timed out", "", ""};
       }
-      TRY_ASSIGN(const client::SchemaVersion version,
-                 client::get_version(registry, subject, number));
+      TRY_ASSIGN(client::SchemaVersion version, client::get_version(registry, subject, number));
       if (frame.guid.empty() ? version.id == frame.id : version.guid == frame.guid) return version;
     }
   }

@@ -94,7 +94,7 @@ class Migration(MigrationCase):
 
     def test_it_waits_while_it_would_lock_out_a_broker_whose_login_the_release_ignored(self):
         cluster = self.unpack("stopped")
-        controller, careless = cluster.node("controller", 1), cluster.node("broker", 2)
+        careless = cluster.node("broker", 2)
         cluster.passwords = {node.name: "wrong" if node is careless else "secret" for node in cluster.nodes}
         before = [cluster.data_of(node) for node in cluster.of("broker")]
         for node in cluster.nodes:
