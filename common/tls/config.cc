@@ -1,5 +1,6 @@
 #include "common/tls/config.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -79,9 +80,35 @@ bool restates_default(std::string_view key, const std::string& value) {
   return apply_tls_setting(key, value, settings).ok() && settings == TlsSettings{};
 }
 
-SecurityProtocol mapped_protocol(const ConfigReader& reader, const std::string& listener) {
-  const std::string protocol = listener_protocol(reader.text(kProtocolMapKey, ""), listener);
-  return parse_security_protocol(protocol).value_or(SecurityProtocol::kPlaintext);
+// A controller listener without an entry is PLAINTEXT, as in Kafka. So a mistyped entry must fail.
+SecurityProtocol mapped_protocol(ConfigReader& reader, const std::string& listener,
+                                 bool is_controller) {
+  const std::string map = reader.text(kProtocolMapKey, "");
+  const std::string protocol = listener_protocol(map, listener);
+  const std::optional<SecurityProtocol> known = parse_security_protocol(protocol);
+  const std::vector<ProtocolMapping> mappings = parse_protocol_map(map);
+  const auto has_entry = [&](const std::string& name) {
+    return std::ranges::any_of(mappings, [&](const ProtocolMapping& mapping) {
+      return mapping.well_formed && absl::EqualsIgnoreCase(mapping.listener, name);
+    });
+  };
+  // A broker reports malformed entries with its own listeners.
+  const auto malformed = std::ranges::find(mappings, false, &ProtocolMapping::well_formed);
+  if (is_controller && malformed != mappings.end()) {
+    reader.fail(kProtocolMapKey,
+                absl::StrCat("\"", malformed->text, "\" is not of the form NAME:PROTOCOL"));
+  } else if (!known.has_value() && has_entry(listener)) {
+    reader.fail(kProtocolMapKey,
+                absl::StrCat(protocol, " is not PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"));
+  } else if (!known.has_value() && has_entry("CONTROLLER") &&
+             parse_security_protocol(listener_protocol(map, "CONTROLLER")) !=
+                 SecurityProtocol::kPlaintext) {
+    reader.fail(
+        kProtocolMapKey,
+        absl::StrCat("the controller listener is named ", listener,
+                     ", so the entry for CONTROLLER does not secure it. Add one for ", listener));
+  }
+  return known.value_or(SecurityProtocol::kPlaintext);
 }
 
 }  // namespace
@@ -172,7 +199,8 @@ ControllerListener read_controller_listener(ConfigReader& reader, bool is_contro
   std::vector<std::string> names = reader.list("controller.listener.names");
   names.resize(1, "CONTROLLER");
   ControllerListener listener{.name = own_name.empty() ? names[0] : own_name};
-  const SecurityProtocol protocol = listener.protocol = mapped_protocol(reader, listener.name);
+  const SecurityProtocol protocol = listener.protocol =
+      mapped_protocol(reader, listener.name, is_controller);
   listener.mixed =
       is_controller &&
       reader.boolean(kMixedKey, default_of<bool, ControllerTlsKeys::kMixedProtocols>());

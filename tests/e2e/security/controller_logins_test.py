@@ -1,5 +1,8 @@
 """Nodes without node certificates log in at the controllers with SASL."""
 
+import os
+import unittest
+
 import harness
 from harness import wait_until
 from logins import openssl
@@ -162,6 +165,23 @@ class ControllerLogins(LoginCase):
                               "ssl.keystore.location": self.cluster.tls_file("client-alice.pem")})
         self.wait_logged(second, "it needs a broker's certificate")
         self.assertEqual([self.cluster.ready(node) for node in (controller, first, second)], [True, True, False])
+
+
+class MistypedProtocol(unittest.TestCase):
+    def test_it_is_an_error_and_not_plaintext(self):
+        cluster = harness.Barnabas(1, 0)
+        path = os.path.join(cluster.directory, "typo.properties")
+        for name, entry, said in (("CONTROLLER", "CONTROLLER:PLAINTEXT", ""),
+                                  ("CONTROLLER", "CONTROLLER:TLS", "TLS is not PLAINTEXT"),
+                                  ("CONTROLLER", "CONTROLLER=SSL", "NAME:PROTOCOL"),
+                                  ("CTRL", "CONTROLLER:SSL", "is named CTRL")):
+            with open(path, "w", encoding="utf-8") as file:
+                file.write(f"process.roles=controller\nnode.id=1\nlog.dirs={cluster.directory}/data\n"
+                           f"controller.quorum.voters=1@127.0.0.1:9093\nlisteners={name}://127.0.0.1:9093\n"
+                           f"controller.listener.names={name}\nlistener.security.protocol.map={entry}\n")
+            ran = cluster.barnabas("config", "check", path, check=False)
+            self.assertEqual(ran.returncode != 0, bool(said), ran.stdout + ran.stderr)
+            self.assertIn(said, ran.stdout + ran.stderr)
 
 
 if __name__ == "__main__":
