@@ -220,7 +220,10 @@ Result<ClusterStatus> cluster_status(AdminClient& client) {
   status.quorum = quorum.value();
   const auto answer = describe_cluster_after_failover(client);
   if (!answer) {
-    return without_cluster(answer.error(), kStatusDegraded, "no controller is active");
+    const bool migrates = answer.error().error_code == ErrorCode::kFeatureUpdateFailed;
+    return without_cluster(
+        answer.error(), kStatusDegraded,
+        migrates ? "the migration of older data waits" : "no controller is active");
   }
   proto::DescribeClusterAnswer& cluster = status.cluster.emplace(answer.value());
   std::sort(cluster.mutable_brokers()->begin(), cluster.mutable_brokers()->end(),

@@ -14,6 +14,7 @@
 #include "controller/admin/describe.h"
 #include "controller/admin/operations.h"
 #include "controller/admin/upgrade.h"
+#include "metadata/baseline.h"
 #include "metadata/records.h"
 
 namespace barnabas::controller {
@@ -220,6 +221,7 @@ void Admin::change_quorum(const AdminRequest& request, Answered answered) {
   quorum_.call(request, std::move(respond), [&](const QuorumChange& change) {
     // A transfer is the remedy for a sick leader, so it must not wait for a further entry.
     if (change.kind == QuorumChange::Kind::kTransfer) return;
+    if (metadata::needs_migration(ledger_.working())) return;  // an older release lacks the record
     proto::Decision decision;
     decision.add_records()->mutable_quorum_request()->set_description(to_string(change));
     set_author(request, decision);

@@ -44,7 +44,10 @@ MigrationGate::Verdict MigrationGate::check(std::span<const raft::ProgressView> 
   for (const raft::ProgressView& member : members) {
     if (member.kind != raft::MemberKind::kVoter) continue;
     if (member.id != self_ && (member.max_level == 0 || member.since_contact > kVoterTrustedFor)) {
-      verdict.obstacles.push_back(std::format("controller {} is not connected", member.id.value()));
+      verdict.obstacles.push_back(
+          std::format("controller {0} is not connected (start it or, if its data is lost, run "
+                      "barnabas quorum remove {0})",
+                      member.id.value()));
     } else if (member.min_level < metadata::kOldestMetadataVersion) {
       verdict.obstacles.push_back(
           std::format("controller {} runs an older release", member.id.value()));

@@ -41,6 +41,10 @@ class OldQuorum : public Quorum {
       (*record.mutable_register_broker()->mutable_features())[metadata::kMetadataVersion].set_max(
           level);
       *decision.add_records() = std::move(record);
+      proto::BrokerChange& unfencing = *decision.add_records()->mutable_broker_change();
+      unfencing.set_id(removal.id());
+      unfencing.set_epoch(removal.epoch());
+      unfencing.set_fenced(false);
     });
     // No decision of a controller lowers the level, so this one bypasses its ledger.
     members_[active_id()].node->propose(metadata::serialize(decision), [](const auto&) {});
@@ -141,6 +145,15 @@ TEST(Migration, WaitsForEveryVoterAndLetsAnOlderOneLead) {
   quorum.kill_controller(3);
   quorum.min_level_ = metadata::kOldestMetadataVersion;
   quorum.start_controller(3);
+  quorum.expect_migration();
+}
+
+TEST(Migration, FollowsOnceALostVoterIsRemoved) {
+  OldQuorum quorum(1, 9);
+  for (const int id : {1, 2, 3}) quorum.restart_broker(id);
+  quorum.start_controllers({1, 2});
+  EXPECT_THAT(quorum.obstacles(), HasSubstr("barnabas quorum remove 3"));
+  EXPECT_EQ(quorum.remove_voter(3), 0);
   quorum.expect_migration();
 }
 

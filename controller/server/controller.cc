@@ -19,6 +19,16 @@
 
 namespace barnabas::controller {
 
+namespace {
+
+// These write no metadata. With them an operator can save the metadata, and replace a lost voter.
+bool is_served_before_migration(const proto::AdminRequest& request) {
+  return request.has_describe_quorum() || request.has_backup_metadata() ||
+         request.has_add_voter() || request.has_remove_voter();
+}
+
+}  // namespace
+
 Controller::Controller(Options options, Executor& loop, Transport& transport, Random& random,
                        storage::MetadataStore& store)
     : options_(std::move(options)),
@@ -70,7 +80,7 @@ void Controller::attach(raft::Node& node) {
 }
 
 void Controller::call(proto::AdminRequest request, Admin::Answered answered, const Caller& caller) {
-  if (migration_.is_pending() && !request.has_describe_quorum()) {
+  if (migration_.is_pending() && !is_served_before_migration(request)) {
     proto::AdminAnswer refusal;
     set_error(refusal.mutable_error(), ErrorCode::kFeatureUpdateFailed, migration_.describe());
     return answered(std::move(refusal));

@@ -28,7 +28,11 @@ std::optional<Advice> ask_for_pending_recovery(const client::ConnectionSettings&
   }
   auto admin = client::connect_controllers(settings, kLimit);
   const auto cluster = admin.describe_cluster("describe the cluster");
-  if (!cluster) return std::nullopt;
+  if (!cluster) {
+    const client::Problem& problem = cluster.error();
+    if (problem.error_code != kafka::ErrorCode::kFeatureUpdateFailed) return std::nullopt;
+    return Advice{problem.came_back, problem.cause, problem.next};  // a migration waits
+  }
   if (auto pending = client::advise_pending_recovery(cluster.value())) return pending;
   const auto quorum = client::describe_quorum(admin);
   if (!quorum) return std::nullopt;

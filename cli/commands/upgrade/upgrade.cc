@@ -47,7 +47,7 @@ void define_upgrade_status(Command& command) {
     proto::AdminRequest request;
     request.mutable_describe_upgrade();
     const auto answer = context.client.call(std::move(request), "describe the upgrade");
-    if (!answer) return fail_upgrade(context.output, answer.error());
+    if (!answer) return context.output.fail(answer.error());
     const proto::UpgradeAnswer& state = answer.value().describe_upgrade();
     if (context.output.data()) {
       context.output.print_data(client::message_json(state), "nodes");

@@ -105,6 +105,9 @@ class Migration(MigrationCase):
             return "waits, because the login of the node" in said and all(way in said for way in WAYS_UP)
 
         wait_until("only the login is in the way", only_the_login_is_in_the_way, every=0.2)
+        ran = cluster.barnabas("doctor", cluster.bootstrap, check=False)
+        self.assertIn("The migration waits", ran.stdout + ran.stderr)
+        cluster.barnabas("quorum", "backup", os.path.join(cluster.directory, "metadata.backup"))
         self.assertEqual([cluster.data_of(node) for node in cluster.of("broker")], before)
         cluster.stop([careless])
         cluster.passwords[careless.name] = "secret"
