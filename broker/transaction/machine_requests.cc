@@ -68,7 +68,6 @@ void Machine::force_abort(Entry& entry, bool may_continue, Now now, Effects& eff
   Metadata& metadata = entry.metadata;
   CHECK(metadata.state == State::kOngoing && metadata.producer.epoch < kFinalEpoch);
   metadata.previous = may_continue ? metadata.producer : Producer();
-  metadata.forced_abort = true;
   ++metadata.producer.epoch;
   INJECTED_BUG("txn: a forced abort keeps the epoch", --metadata.producer.epoch);
   prepare(entry, /*commit=*/false, now, effects);
@@ -188,7 +187,6 @@ bool Machine::add_partitions(Entry& entry, const AddCommand& command, Now now, E
     next.state = State::kOngoing;
     next.started_ms = next.updated_ms;
     next.previous = {};
-    next.forced_abort = false;
     next.version = command.mode == AddCommand::Mode::kFromLeader ? int8_t{2} : int8_t{0};
   }
   // The Prepare record and that of a kept marker must fit too, and have a few more fields.
@@ -245,7 +243,6 @@ void Machine::run(Token token, EndCommand& command, Now now, Effects& effects) {
   }
   if (metadata.state != State::kOngoing) metadata.started_ms = now.wall.time_since_epoch().count();
   metadata.version = command.bump_epoch ? int8_t{2} : int8_t{0};
-  metadata.forced_abort = false;
   if (command.bump_epoch) {
     metadata.previous = metadata.producer;
     ++metadata.producer.epoch;

@@ -438,7 +438,6 @@ TEST(TxnRecords, RoundTripAndSurviveDamage) {
     stored.timeout_ms = 1 + number(1000);
     stored.state = static_cast<State>(number(kStateCount));
     stored.version = random->chance(50) ? int8_t{2} : int8_t{0};
-    stored.forced_abort = random->chance(50);
     while (stored.open() && random->chance(70)) {
       stored.partitions.insert({std::to_string(number(3)), number(9)});
     }

@@ -20,8 +20,8 @@ using kafka::TransactionLogKey;
 using kafka::TransactionLogValue;
 
 constexpr int16_t kValueVersion = 1;
-// A tagged field of our own, which Kafka's tools skip: the previous epoch (int16) and whether the
-// abort was forced (int8). With it, a retry that reaches a new coordinator is not fenced.
+// A tagged field of our own, which Kafka's tools skip: the previous epoch (int16) and an unused
+// byte. With it, a retry that reaches a new coordinator is not fenced.
 constexpr uint32_t kRetryTag = 15'000;
 constexpr size_t kRetryTagBytes = 3;
 // A key type of our own, which Kafka's tools skip: the transactional id, then a topic id.
@@ -79,7 +79,6 @@ absl::StatusOr<Metadata> decode_value(std::string_view bytes) {
       out.previous = {
           value.previous_producer_id >= 0 ? value.previous_producer_id : value.producer_id, epoch};
     }
-    out.forced_abort = field.bytes[2] != 0;
   }
   return out;
 }
@@ -124,9 +123,8 @@ coordinator::LogRecord encode_record(std::string_view id, const Metadata* metada
   }
   if (metadata->state == State::kEmpty) value.transaction_partitions.reset();
   std::array<char, kRetryTagBytes> retry{};
-  if (metadata->previous.exists() || metadata->forced_abort) {
+  if (metadata->previous.exists()) {
     store_big_endian(retry.data(), metadata->previous.epoch);
-    retry[2] = metadata->forced_abort ? 1 : 0;
     value.unknown_tags.add({kRetryTag, std::string_view(retry.data(), retry.size())});
   }
   record.value = kafka::frame_coordinator_value(kValueVersion, body_of(value, kValueVersion));

@@ -60,8 +60,7 @@ struct Metadata {
   int64_t next_producer_id = -1;  // while prepared with kFinalEpoch: replaces producer.id
   int32_t timeout_ms = 0;
   State state = State::kEmpty;
-  int8_t version = 0;         // 2: the transaction uses the protocol of KIP-890; else 0
-  bool forced_abort = false;  // the coordinator aborted it; only older releases act on this
+  int8_t version = 0;  // 2: the transaction uses the protocol of KIP-890; else 0
   PartitionSet partitions;
   int64_t updated_ms = -1;
   int64_t started_ms = -1;
