@@ -121,9 +121,12 @@ std::string resolve_value(const Providers& providers, const std::string& key,
     const auto provider = providers.find(wanted.has_value() ? wanted->provider : inside);
     if (provider == providers.end()) {
       if (!wanted.has_value() || end == std::string::npos) continue;
-      reader.warn(key,
-                  "NOT ENFORCED: config.providers does not name the provider of a ${...}, so "
-                  "the placeholder's own text is the value");
+      const std::string cause = "config.providers does not name the provider of a ${...}";
+      if (is_secret(key)) {
+        reader.fail_hidden(key, cause + ". Declare the provider");
+      } else {
+        reader.warn(key, "NOT ENFORCED: " + cause + ", so the placeholder's own text is the value");
+      }
       continue;
     }
     if (!wanted.has_value() || end == std::string::npos) {

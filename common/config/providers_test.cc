@@ -82,8 +82,9 @@ TEST_F(ConfigProviders, HonourTheirRestrictions) {
   EXPECT_THAT(resolved("${file:/none2/x:pw}", rules), HasSubstr("allowed.paths"));
 }
 
-TEST_F(ConfigProviders, AnUndeclaredProviderIsAWarning) {
-  EXPECT_EQ(resolved("${other:x}"), "${other:x}");
+TEST_F(ConfigProviders, AnUndeclaredProviderIsAnErrorInASecretAndElsewhereAWarning) {
+  EXPECT_THAT(resolved("${other:x}"), HasSubstr("Declare the provider"));
+  EXPECT_EQ(resolved("plain", "client.id=${other:x}\n"), "plain");
   ASSERT_EQ(properties.warnings().size(), 1U);
   EXPECT_THAT(properties.warnings()[0].text, HasSubstr("NOT ENFORCED"));
 }
