@@ -13,7 +13,7 @@ namespace barnabas::directories {
 // The online directories, and how their last use ended (S10).
 void add_to_registration(const LogDirs& dirs, proto::Register& registration);
 void add_to_inventory(const LogDirs& dirs, proto::Inventory& inventory);
-// The space, the damage and the replica sizes, as far as the image's level has them.
+// The space, the damage and the replica sizes.
 void add_disk_health(LogDirs& dirs, proto::Heartbeat& heartbeat);
 
 // ---- Thread-safe ----

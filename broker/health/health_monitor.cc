@@ -23,7 +23,6 @@ void HealthMonitor::image_changed(const metadata::Image& image, const metadata::
   if (is_stopped_ || (!delta.whole && delta.brokers.empty())) return;
   const metadata::BrokerImage* own = image.broker(self_);
   set_running(own != nullptr && own->served == own->epoch &&
-
               image.brokers().size() >= metadata::kMinBrokersForDemotion);
   if (own != nullptr && timer_.pending()) update_peers(image, *own);
 }

@@ -107,7 +107,6 @@ void LateWrites::drop_source() {
 void LateWrites::tick() {
   const Instant now = context_.loop.now();
   if (watched_.empty() || !context_.can_reach_source() || now < not_before_ ||
-
       !rounds_.begin(/*is_urgent=*/false, now)) {
     return;
   }

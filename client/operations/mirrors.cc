@@ -40,9 +40,6 @@ Problem with_mirror_advice(Problem problem, const std::string& name) {
       advise("the request does not fit the mirror or its topics",
              "barnabas mirror list; barnabas mirror --help");
       break;
-    case kUnsupportedVersion:
-      advise("the cluster's metadata.version has no mirrors", "barnabas upgrade status");
-      break;
     default:
       break;
   }

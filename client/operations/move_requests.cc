@@ -25,11 +25,6 @@ Result<proto::AdminAnswer> MoveRequests::call_when_ready(const proto::AdminReque
     auto answer = client_.call(request, tried, limit);
     if (answer) return answer;
     Problem problem = answer.error();
-    if (problem.error_code == ErrorCode::kUnsupportedVersion) {
-      problem.exit = ExitCode::kPrecondition;
-      problem.cause = "an upgrade is not finalized";
-      problem.next = "barnabas upgrade status";
-    }
     if (problem.error_code != kBusyCode) return problem;
     if (patience_.now() - start >= limit) {
       problem.exit = ExitCode::kTimedOut;

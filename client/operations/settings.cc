@@ -34,11 +34,6 @@ Result<std::vector<Values>> ask_configs(
     // The resources after the first one only supply its defaults.
     if (!out.empty() && exit_of(error_of(resource)) == ExitCode::kUnauthorised) {
       note = "the cluster's own defaults are not shown: that needs DescribeConfigs on the cluster";
-    } else if (resource.type() == kFiles && error_of(resource) != ErrorCode::kNone) {
-      // Controllers know the nodes' files only after the upgrade is finalized.
-      note =
-          "values in the brokers' files are not shown until `barnabas upgrade finalize`; "
-          "`barnabas config get --node ID` shows those of one broker";
     } else if (error_of(resource) != ErrorCode::kNone) {
       return problem_of(error_of(resource), resource.error().message(), tried, resource.name());
     }

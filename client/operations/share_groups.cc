@@ -43,10 +43,6 @@ Problem share_problem(Problem problem, const std::string& group) {
       problem.next =
           absl::StrCat("stop them; barnabas share describe ", shell_quote(group), " lists them");
       break;
-    case ErrorCode::kUnsupportedVersion:
-      problem.cause = "the cluster has not enabled share groups";
-      problem.next = "barnabas upgrade status";
-      break;
     default:
       break;
   }

@@ -1,4 +1,4 @@
-// The lines that differ between two texts.
+// The lines that differ between two texts. Debian's dtl 1.20 would do this, but GCC 16 rejects it.
 
 #pragma once
 

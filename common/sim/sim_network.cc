@@ -322,7 +322,6 @@ void SimNetwork::deliver(const ConnectionPtr& connection, int side_index) {
         if (!s.gone && s.sink != nullptr) s.sink->drained();
       });
     }
-    ++frames_delivered_;
     if (serves) {
       size_t& most = peaks_.requests[connection->channel];
       most = std::max(most, ++connection->unanswered);

@@ -67,7 +67,6 @@ class SimNetwork final : private Simulation::NodeObserver {
   void limit_frames(const std::string& from, const std::string& to, size_t max_bytes);
   // Open links and those under way.
   size_t connections() const { return connections_.size(); }
-  uint64_t frames_delivered() const { return frames_delivered_; }
   // The longest queues so far, each of one link.
   struct Peaks {
     size_t queued_bytes = 0;             // sent and not read yet, when even more was sent
@@ -131,7 +130,6 @@ class SimNetwork final : private Simulation::NodeObserver {
   std::map<uint64_t, ConnectionPtr> connections_;
   uint64_t last_connection_ = 0;
   uint16_t next_port_ = 20000;
-  uint64_t frames_delivered_ = 0;
   Peaks peaks_;
 };
 

@@ -226,7 +226,7 @@ TEST_F(GuardedController, AListingAndItsPageTokenShowOnlyDescribableTopics) {
   EXPECT_EQ(first.next_page_token(), "board!");
   EXPECT_EQ(first.topics(0).configs_size(), 0);
   const auto second =
-      ask_as("alice", parsed("describe_topics {page_token: 'board'}")).describe_topics();
+      ask_as("alice", parsed("describe_topics {page_token: 'board!'}")).describe_topics();
   ASSERT_EQ(second.topics_size(), 1);
   EXPECT_EQ(second.topics(0).configs_size(), 1);
   // Removing the only name must not turn the request into a listing.

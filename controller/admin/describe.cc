@@ -111,7 +111,7 @@ void describe_topic(const Image& image, const TopicImage& topic, bool partitions
 }
 
 // A page token is the name of the last topic of the previous page, and this character. It sorts
-// before those of topic names, so an older controller continues at the same topic.
+// before those of topic names, so the next page skips no topic.
 constexpr char kPageTokenEnd = '!';
 
 void list_topics(const Image& image, const proto::DescribeTopicsRequest& request,
@@ -160,13 +160,9 @@ void describe_sickness(const metadata::BrokerImage& broker, proto::BrokerHealth&
 
 }  // namespace
 
-bool is_topics_page_token(const Image& image, const std::string& token,
-                          const std::function<bool(std::string_view)>& visible) {
-  if (token.ends_with(kPageTokenEnd)) {
-    return !check_topic_name(token.substr(0, token.size() - 1)).failed();
-  }
-  // An older controller issues the bare name.
-  return token.empty() || (image.topic_by_name(token) != nullptr && (!visible || visible(token)));
+bool is_topics_page_token(const std::string& token) {
+  return token.empty() || (token.ends_with(kPageTokenEnd) &&
+                           !check_topic_name(token.substr(0, token.size() - 1)).failed());
 }
 
 proto::DescribeTopicsAnswer describe_topics(const Image& image,

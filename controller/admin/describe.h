@@ -38,7 +38,6 @@ proto::DescribeQuorumAnswer describe_quorum(
 void describe_clock(const CheckedClock& clock, proto::DescribeQuorumAnswer& answer);
 
 // Whether describe_topics() can have issued `token`, or it is empty.
-bool is_topics_page_token(const metadata::Image& image, const std::string& token,
-                          const std::function<bool(std::string_view)>& visible);
+bool is_topics_page_token(const std::string& token);
 
 }  // namespace barnabas::controller

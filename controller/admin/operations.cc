@@ -118,7 +118,7 @@ void handle_describe_topics(const QueryContext& context, const proto::AdminReque
                             proto::AdminAnswer& answer) {
   const proto::DescribeTopicsRequest& asked = request.describe_topics();
   if (refuse_repeats(asked.names(), std::identity(), answer)) return;
-  if (!is_topics_page_token(context.image, asked.page_token(), context.visible_topics)) {
+  if (!is_topics_page_token(asked.page_token())) {
     return set_error(answer.mutable_error(), ErrorCode::kInvalidRequest,
                      "page_token was not issued by this cluster.");
   }

@@ -139,7 +139,7 @@ def up(cluster, args):
     elif args.build or not running:
         build(cluster, args.build or "opt")
     if newly_secured:
-        cluster.strict = cluster.security.knows_strict()
+        cluster.strict = True
     cluster.save()
     cluster.up()
     old = [node.name for node in running if args.build or told(cluster)[node.role] != before[node.role]]

@@ -47,11 +47,6 @@ class Security:
                 "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                 "super.users": f"User:{ADMIN}"}
 
-    def knows_strict(self) -> bool:
-        """False for the binaries of a release that would refuse the key."""
-        words = [os.path.join(self.binaries, "barnabas"), "config", "explain", "security.strict"]
-        return os.path.exists(words[0]) and subprocess.run(words, capture_output=True, check=False).returncode == 0
-
     def context(self, node: str = "") -> ssl.SSLContext:
         """A node's certificate needs no login and passes every ACL."""
         context = ssl.create_default_context(cafile=self.store("ca"))

@@ -38,12 +38,6 @@ class Worker:
     def names(self) -> list[str]:
         return list(self.call("GET", ""))
 
-    def topics_of(self, name: str) -> list[str]:
-        """Empty if the worker has no such connector."""
-        if name not in self.names():
-            return []
-        return str(self.call("GET", f"/{name}/config")["topics"]).replace("\\", "").split(",")
-
     def remove(self, name: str) -> None:
         """Connect keeps a deleted connector's offsets, and a later copy must not resume from them."""
         self.call("PUT", f"/{name}/stop")
@@ -51,15 +45,14 @@ class Worker:
         self.call("DELETE", f"/{name}")
 
 
-def route(source: Cluster, target: Cluster) -> str:
-    """The start of each connector's name. Earlier releases ran one connector of this name for all topics."""
-    return f"{source.id}-to-{target.id}"
+def connector_name(source: Cluster, target: Cluster, topic: str) -> str:
+    return f"{source.id}-to-{target.id}-{topic}"
 
 
 class Connector:
     def __init__(self, worker: Worker, source: Cluster, target: Cluster, topic: str) -> None:
         self.worker, self.source, self.target, self.topic = worker, source, target, topic
-        self.name = f"{route(source, target)}-{topic}"
+        self.name = connector_name(source, target, topic)
         # The worker stores offsets by alias, so those of a deleted topic do not apply to a new one of the same name.
         self.alias = "source-" + source.topic_id(topic)
         self.partitions = source.partitions([topic])

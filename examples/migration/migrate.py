@@ -11,7 +11,7 @@ from pathlib import Path
 
 from cluster import Cluster, Failure, Partition, PartitionLog, label
 from confluent_kafka import KafkaException, TopicPartition
-from connector import Connector, Worker, route
+from connector import Connector, Worker, connector_name
 from positions import Began, first_missing, has_gaps, resume_offset, shared_end, translate, uncopied_offsets
 
 # These name the source's brokers, or would change or reject the timestamps of copied records.
@@ -62,22 +62,8 @@ class Migration:
         self.options, self.source, self.target, self.worker = options, source, target, Worker(options.connect)
         self.connectors = [Connector(self.worker, source, target, topic) for topic in dict.fromkeys(options.topics)]
 
-    def split_shared_connector(self) -> None:
-        """Replaces the connector of an earlier release with one for each of its topics."""
-        name = route(self.source, self.target)
-        if topics := self.worker.topics_of(name):
-            connectors = [Connector(self.worker, self.source, self.target, topic) for topic in topics]
-            self.worker.call("PUT", f"/{name}/stop")
-            stored = {(one["partition"]["topic"], one["partition"]["partition"]): one["offset"]["offset"] + 1
-                      for one in self.worker.call("GET", f"/{name}/offsets")["offsets"]}
-            for connector in connectors:
-                connector.create_stopped(self.options.connector_config)
-                self.resume(connector, stored | connector.positions())
-            self.worker.remove(name)
-
     def check_topic(self, topic: str) -> None:
-        reverse = route(self.target, self.source)
-        if topic in self.worker.topics_of(reverse) + self.worker.topics_of(f"{reverse}-{topic}"):
+        if connector_name(self.target, self.source, topic) in self.worker.names():
             raise Failure("the worker copies it in the opposite direction; finish that copy first")
         if mirrored := self.source.is_mirrored(topic):
             raise Failure("a mirror still copies it, so records would go around forever; promote it first")
@@ -121,7 +107,6 @@ class Migration:
         connector.resume_at(positions, beginnings)
 
     def start(self) -> None:
-        self.split_shared_connector()
         started, problems = [], []
         for connector in self.connectors:
             try:
@@ -260,7 +245,6 @@ class Migration:
             raise Failure(f"stop the consumers of {', '.join(active)} on the target, then run this again")
         others = [group for group in self.source.groups()
                   if group not in groups and ends.keys() & self.source.offsets(group, stable=False).keys()]
-        self.split_shared_connector()
         while True:
             # A topic without a connector may have been copied completely before the worker's restart.
             topics = {topic: one for topic, one in self.watch().items() if one.state != "absent"}

@@ -300,8 +300,6 @@ inline constexpr const char* kDeadLetterTopicKey =
 inline constexpr const char* kDeadLetterCopyKey =
     ShareGroupSettings::copy_dead_letters_row.c_name();
 inline constexpr const char* kDeadLetterEnableKey = TopicSettings::kTakesDeadLetters.c_name();
-inline constexpr const char* kDeadLetterCreateKey =
-    ShareGroupSettings::creates_dead_letter_topic_row.c_name();
 inline constexpr const char* kDeadLetterPrefixKey = ShareGroupSettings::kDeadLetterPrefix.c_name();
 
 // On the broker whose file has the defaults `file` (BrokerConfig::topic_defaults).

@@ -8,6 +8,7 @@
 namespace barnabas::schema::json {
 
 // Resolves `reference` as RFC 3986 does. Neither has a fragment, and `base` may be relative.
+// Boost.URL and uriparser refuse such a base, and the spaces that a reference's name may have.
 std::string resolve_uri(std::string_view base, std::string_view reference);
 
 // The start of `text`, safe to print.

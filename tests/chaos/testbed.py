@@ -178,7 +178,7 @@ class Testbed(harness.Barnabas):
 
     def make_secure(self, nodes_log_in: bool) -> None:
         """Creates the certificates, starts the controllers and stores the users."""
-        self.secure, self.strict = True, self.security.knows_strict()
+        self.secure, self.strict = True, True
         self.logins = NodeLogins(self.security) if nodes_log_in and self.strict else None
         self.settings |= {"delegation.token.secret.key": secrets.token_hex(16),
                           "delegation.token.expiry.time.ms": TOKEN_LIFETIME_MS}

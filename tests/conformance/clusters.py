@@ -108,11 +108,6 @@ class Barnabas(Cluster):
     def __init__(self, layout, folder):
         super().__init__(folder)
         self.layout, self.bin, self.patience = layout, os.environ["BARNABAS_BIN"], 120
-        # An older release has fewer settings, and refuses those that it does not know.
-        self.unknown = {key for key in layout.settings if subprocess.run(
-            [f"{self.bin}/barnabas", "config", "explain", key], capture_output=True).returncode != 0}
-        if self.unknown:
-            print(f"these binaries do not know {', '.join(sorted(self.unknown))}", flush=True)
         # As long as Apache Kafka's: the tests keep every core busy.
         self.controller_settings = {"broker.session.timeout.ms": 9000}
         self.define(1, layout.brokers, CONTROLLER_PORT, layout.port(1))
@@ -120,7 +115,7 @@ class Barnabas(Cluster):
 
     def properties_of(self, node):
         settings = broker_settings(self.layout, node.number) if node.role == "broker" else {}
-        return {**super().properties_of(node), **{key: settings[key] for key in settings if key not in self.unknown}}
+        return {**super().properties_of(node), **settings}
 
     def dead(self):
         return [f"{node.name}: {self.last_words(node)}" for node in self.nodes if not node.alive()]

@@ -46,7 +46,7 @@ class DerivedState {
   Offset last_stable(const storage::Log& log, Offset committed) const;
 
   // Replaces the whole state. Falls back from a damaged snapshot to an older one, and finally reads
-  // the whole log.   Errors come from the log.
+  // the whole log. Errors come from the log.
   absl::Status recover(storage::Log& log, WallTime now);
   bool has_skipped_damage() const { return !skipped_.empty(); }
   // Whether a skipped range has a gap that another replica may still supply.

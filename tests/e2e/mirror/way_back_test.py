@@ -255,27 +255,6 @@ class WayBack(MirrorTest):
         self.assertEqual(self.source.values("private"), [b"a", b"b", b"c"])
         self.assertEqual(self.source.committed("auditor"), {("private", 0): 2})
 
-    def test_the_connector_of_an_earlier_release_is_taken_over(self):
-        for topic in ("first", "second"):
-            for side in (self.source, self.copy):
-                side.create(topic)
-            self.copy.write(topic, numbered("before", 3))
-        ours, theirs = (side.admin.list_topics(timeout=SECONDS).cluster_id for side in (self.copy, self.source))
-        self.worker.call("/connectors", {"name": f"{ours}-to-{theirs}", "config": {
-            "connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": "first,second",
-            "source.cluster.alias": "source", "source.cluster.bootstrap.servers": self.copy.bootstrap,
-            "target.cluster.bootstrap.servers": self.source.bootstrap,
-            "producer.override.bootstrap.servers": self.source.bootstrap,
-            "replication.policy.class": "org.apache.kafka.connect.mirror.IdentityReplicationPolicy",
-            "sync.topic.configs.enabled": "false", "sync.topic.acls.enabled": "false",
-            "emit.offset-syncs.enabled": "false"}})
-        self.wait_same("first", "second")
-        self.migrate("finish", "first")
-        self.assertNotIn(f"{ours}-to-{theirs}", self.worker.call("/connectors"))
-        self.copy.write("second", numbered("after", 3))
-        self.migrate("finish", "second")
-        self.wait_same("first", "second")
-
 
 if __name__ == "__main__":
     harness.main()

@@ -15,8 +15,8 @@ constexpr Rule kClusterUnseen{
     "run the command where the brokers can be reached, or pass --bootstrap"};
 constexpr Rule kSourceUnseen{"source_unseen", Level::kUnknown,
                              "nothing was compared with the source",
-                             "a broker reads the source for this command, and cannot reach it ",
-                             "barnabas mirror status NAME; barnabas upgrade status"};
+                             "a broker reads the source for this command, and cannot reach it",
+                             "barnabas mirror status NAME"};
 constexpr Rule kLocalGroupsUnseen{
     "local_groups", Level::kDifferent, "offsets are not copied for groups that consume here",
     "the mirror leaves a group alone while it has members in this cluster",
