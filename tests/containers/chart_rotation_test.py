@@ -88,24 +88,13 @@ class Rotation(KubernetesTest):
                           if pod.spec["name"] in ("broker", "controller") and pod.exit_codes not in ([], [0])], [])
         print(f"\nacks=all waited at most {load.take_longest_wait():.1f} s", file=sys.stderr)
 
-    def test_rollback_to_the_release(self):
-        """Its chart knows only the user node, with the password in kafka-node."""
+    def test_rollback_to_the_release_during_a_change(self):
         self.helm("install", chart=RELEASED_CHART, image={"tag": self.kubelet.image.name.partition(":")[2]},
                   single=True, **ORDERS)
         self.rotate(0, 1)
         first = self.secret("kafka-node")["password"]
-        self.tool("helm", "rollback", "kafka", 1)  # its hook tries that login
-        self.wait_settled()
-
-        # While a rollout has failed, its hook tries no login.
         self.interrupt("to use the new password as node_b", 0, 2)
-        old = self.pod("broker-0")
-        self.kubelet.held.add(old.name)
-        self.tool("kubectl", "rollout", "restart", "statefulset/kafka-broker")
-        self.wait("the rollout is stuck", lambda: self.pod("broker-0") is not old)
-        self.kubelet.held.add(self.pod("broker-0").uid)
-        self.kubelet.held.remove(old.name)
-        self.tool("helm", "rollback", "kafka", 1)
+        self.tool("helm", "rollback", "kafka", 1, "--timeout=20m")
         self.wait_settled()
         self.rotate(0, 2)
         self.wait_settled()

@@ -136,7 +136,9 @@ class Chart(unittest.TestCase):
         """As `helm upgrade --reuse-values` does."""
         chart = Path(self.enterContext(tempfile.TemporaryDirectory()), "barnabas")
         shutil.copytree(CHART, chart, ignore=shutil.ignore_patterns("values.yaml"))
-        (chart / "values.yaml").write_bytes(subprocess.check_output(["helm", "show", "values", RELEASED_CHART]))
+        stored = yaml.safe_load(subprocess.check_output(["helm", "show", "values", RELEASED_CHART]))
+        del stored["backup"], stored["restore"]  # a cluster that began with 0.1.0 has neither
+        (chart / "values.yaml").write_text(yaml.safe_dump(stored), encoding="utf-8")
         for values in ({}, ALL_PARTS):
             self.assertEqual(objects(values, chart=chart), objects(values))
 

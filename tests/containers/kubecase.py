@@ -20,7 +20,7 @@ from kubelet import Kubelet
 from pod_image import Image
 
 CHART = Path(harness.ROOT, "deploy/helm/barnabas")
-RELEASED_CHART = Path(harness.ROOT, "tests/containers/4e457c19-chart.tgz")
+RELEASED_CHART = Path(harness.ROOT, "tests/containers/bcf617af-chart.tgz")
 HOOKS = ("before", "after", "backup")
 SECONDS = 300
 PARTITIONS = 12

@@ -41,7 +41,6 @@ node_pods() {
   of_nodes pods | jq -c 'map(select(.metadata.deletionTimestamp == null) | {
     role: .metadata.labels["app.kubernetes.io/component"], revision: .metadata.labels["controller-revision-hash"],
     id: .metadata.labels["apps.kubernetes.io/pod-index"] | tonumber,
-    reads_login: any(.spec.containers[].env[]?; .name == "NODE_USER"),
     ready: any(.status.conditions[]?; .type == "Ready" and .status == "True")})'
 }
 
@@ -90,6 +89,10 @@ if [[ $running == false ]] || is_restoring; then
   exit 0
 fi
 
+# The chart only rolls, and a new node does not join a cluster below level 10.
+if level=$(barnabas upgrade status --format json | jq -e .finalized) && ((level < 10)); then
+  die "the cluster has metadata.version $level. First upgrade to 0.2.0, and run barnabas upgrade finalize"
+fi
 if jq -e 'all(.ready)' <<<"$pods" >/dev/null; then
   within 30 barnabas node list || die "the nodes are ready, but the CA or the nodes' password does not reach them." \
     "Put both CAs into your ca.crt before you change it, and change the password in an upgrade of its own"

@@ -2,7 +2,7 @@
 # The nodes' login, and the change of its password. Source this file.
 #
 # A node reads the Secret RELEASE-login when it starts. A user has one password, so the nodes move to the user node_b
-# with the new password. They then move back to node, the only user that an earlier chart knows after a rollback.
+# with the new password. They then move back to node, which makes the brokers forget the old password.
 # The Secret's `step` says what remains to do, and nodes of two successive steps accept each other:
 #
 #   accept  Brokers restart to accept the other user too. Then both users are stored, for the controllers.
@@ -33,26 +33,18 @@ put_login() {
   load_login
 }
 
-# Without the Secret, the nodes have the password of the values. So do the pods of an earlier chart, even if a rollback
-# has left the Secret behind. Sets $guessed_step if keep_login must write the Secret.
+# Without the Secret, the nodes have the password of the values. Sets $is_guessed if keep_login must write the Secret.
 guess_login() {
-  guessed_step=
-  if [[ -z $(node_secret) ]]; then return; fi
-  if [[ $login == null ]]; then
-    guessed_step="done"
-  elif [[ $running == true ]] && jq -e 'any(.reads_login) | not' <<<"$pods" >/dev/null; then
-    guessed_step=retire
-  else
-    return 0
-  fi
-  NODE_USER=node NODE_PASSWORD=$(node_password)
+  is_guessed=false
+  if [[ -z $(node_secret) || $login != null ]]; then return; fi
+  is_guessed=true NODE_USER=node NODE_PASSWORD=$(node_password)
   if [[ $running == true ]] && ! barnabas node list &>/dev/null && NODE_USER=node_b barnabas node list &>/dev/null; then
-    NODE_USER=node_b guessed_step="done"
+    NODE_USER=node_b
   fi
 }
 
 keep_login() {
-  if [[ -n $guessed_step ]]; then put_login "$guessed_step" "$NODE_USER" "$NODE_PASSWORD"; fi
+  if [[ $is_guessed == true ]]; then put_login "done" "$NODE_USER" "$NODE_PASSWORD"; fi
 }
 
 # store_user USER PASSWORD
@@ -106,8 +98,6 @@ advance_login() {
       if [[ $NODE_USER != node ]]; then
         put_login accept node_b "$NODE_PASSWORD" "$NODE_PASSWORD"
       elif is_outdated "$secret" .passwordGeneration; then
-        # Pods of an earlier chart read this Secret.
-        wait_for_rollouts
         generate_password node "$(node_secret)"
       elif [[ $password != "$NODE_PASSWORD" ]]; then
         wait_for_rollouts

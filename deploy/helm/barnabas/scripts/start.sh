@@ -59,8 +59,6 @@ mark_new_disks() {
   done
 }
 
-# A pod of an earlier chart lacks these, and its container may restart during an upgrade.
-export NODE_USER=${NODE_USER-node} NODE_OTHER_LOGIN=${NODE_OTHER_LOGIN-}
 if [[ -n ${RESTORE-} ]]; then restore_quorum; fi
 settings=(--override "node.id=$NODE_ID")
 if [[ $ROLE == controller ]]; then

@@ -152,7 +152,7 @@ on a machine without a zone. Takes (list $ ROLE).
 {{- end }}
 {{- end }}
 
-{{/* `helm upgrade --reuse-values` lacks the values that an earlier chart did not have. These helpers supply them. */}}
+{{/* Helm stores the values of the first install, and `--reuse-values` adds no newer ones. These helpers supply them. */}}
 {{- define "barnabas.restoreFrom" }}{{ (.Values.restore).from | default "" }}{{ end }}
 
 {{- define "barnabas.backup" }}

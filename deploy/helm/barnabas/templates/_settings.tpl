@@ -119,7 +119,7 @@ sasl.password=${env:NODE_PASSWORD}
 
 {{/*
 The files of a node's ConfigMap. A change restarts the pods. Takes (list $ ROLE).
-In an upgrade or a rollback, pods of another chart read these files too. So client.properties needs no NODE_USER.
+During an upgrade, the pods of the previous release read these files too, and choose one by NODE_SUFFIX.
 */}}
 {{- define "barnabas.nodeFiles" -}}
 server.properties: |
