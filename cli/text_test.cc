@@ -136,6 +136,8 @@ TEST(Data, IsTheSameInYamlAndInLines) {
       yaml_of(json),
       "topics:\n  - name: a\n    count: 1\n    empty: []\n    list:\n      - 1\n      - \"x: y\"\n"
       "  - name: \"null\"\n    count: \"2\"\nz:\n  k: true\n");
+  EXPECT_EQ(yaml_of(R"({"on":"No","1":null,"k":".inf","t":"a\r","e":{}})"),
+            "\"on\": \"No\"\n\"1\": null\nk: \".inf\"\nt: \"a\\r\"\ne: {}\n");
   EXPECT_EQ(json_lines_of(json, "topics"),
             "{\"name\":\"a\",\"count\":1,\"empty\":[],\"list\":[1,\"x: y\"]}\n"
             "{\"name\":\"null\",\"count\":\"2\"}\n");

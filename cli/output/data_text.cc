@@ -1,5 +1,8 @@
 #include "cli/output/data_text.h"
 
+#include <absl/strings/ascii.h>
+#include <yaml-cpp/yaml.h>
+
 #include <nlohmann/json.hpp>
 
 #include "cli/output/output.h"
@@ -8,72 +11,42 @@
 namespace barnabas::cli {
 namespace {
 
-// Whether YAML would read `text` as a number, a boolean, a null or syntax.
-bool needs_quotes(const std::string& text) {
-  static constexpr std::string_view kWords[] = {"null", "true", "false", "yes", "no",
-                                                "on",   "off",  "y",     "n",   "~"};
-  if (text.empty() || text.front() == ' ' || text.back() == ' ') return true;
-  if (!is_safe_text(text)) return true;
-  std::string lower;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || c == '#' || c == ':' || c == '"' || c == '\\') return true;
-    lower += static_cast<char>(byte >= 'A' && byte <= 'Z' ? byte + 32 : byte);
-  }
-  for (const std::string_view word : kWords) {
-    if (lower == word) return true;
-  }
-  return std::string_view("0123456789+-.!&*?|>%@`'{}[],=<").find(text.front()) !=
-         std::string_view::npos;
+// The emitter quotes only for YAML's syntax, not a string that reads as a number or a boolean.
+void emit_string(const std::string& text, YAML::Emitter& out) {
+  bool flag = false;
+  const bool is_plain = !text.empty() && absl::ascii_isalpha(text[0]) && is_safe_text(text) &&
+                        !YAML::convert<bool>::decode(YAML::Node(text), flag);
+  out << (is_plain ? YAML::Auto : YAML::DoubleQuoted) << text;
 }
 
-std::string scalar(const Json& value) {
-  if (!value.is_string()) return value.dump();
-  const auto& text = value.get_ref<const std::string&>();
-  return needs_quotes(text) ? value.dump() : text;
-}
-
-bool is_short(const Json& value) { return !value.is_structured() || value.empty(); }
-
-std::string key_text(const std::string& key) { return needs_quotes(key) ? Json(key).dump() : key; }
-
-// `indent` is for every line but the first, whose beginning the caller has written.
-void write(const Json& value, size_t indent, std::string& out) {
-  const std::string blanks(indent, ' ');
-  bool first = true;
-  const auto begin_line = [&] {
-    if (!first) out += blanks;
-    first = false;
-  };
-  if (is_short(value)) {
-    out += scalar(value) + '\n';
-  } else if (value.is_object()) {
+void emit(const Json& value, YAML::Emitter& out) {
+  if (value.is_structured() && value.empty()) out << YAML::Flow;
+  if (value.is_object()) {
+    out << YAML::BeginMap;
     for (const auto& [key, inner] : value.items()) {
-      begin_line();
-      out += key_text(key) + ':';
-      if (is_short(inner)) {
-        out += ' ' + scalar(inner) + '\n';
-      } else {
-        out += '\n' + std::string(indent + 2, ' ');
-        write(inner, indent + 2, out);
-      }
+      emit_string(key, out);
+      emit(inner, out);
     }
+    out << YAML::EndMap;
+  } else if (value.is_array()) {
+    out << YAML::BeginSeq;
+    for (const Json& inner : value) emit(inner, out);
+    out << YAML::EndSeq;
+  } else if (value.is_string()) {
+    emit_string(value.get_ref<const std::string&>(), out);
+  } else if (value.is_null()) {
+    out << YAML::LowerNull << YAML::Null;
   } else {
-    for (const Json& inner : value) {
-      begin_line();
-      out += "- ";
-      write(inner, indent + 2, out);
-    }
+    out << value.dump();
   }
 }
 
 }  // namespace
 
 std::string yaml_of(std::string_view json) {
-  const Json value = Json::parse(json, nullptr, false);
-  std::string out;
-  write(value, 0, out);
-  return out;
+  YAML::Emitter out;
+  emit(Json::parse(json, nullptr, false), out);
+  return std::string(out.c_str()) + '\n';
 }
 
 std::string json_lines_of(std::string_view json, std::string_view list) {
